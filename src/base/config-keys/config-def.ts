@@ -190,6 +190,9 @@ export type ConfigValues<D extends ConfigDefs> = {
   readonly [K in keyof D & string as CamelCase<K>]: D[K] extends ConfigDef<infer V> ? V : never;
 };
 
+/** Of defined keys alone. A broker has hundreds, and builds its configuration anew at each change. */
+const propertyNames = new Map<string, string>();
+
 /** Freezes checked values under their camel-case names. */
 export function configValues<D extends ConfigDefs>(
   defs: D,
@@ -199,7 +202,9 @@ export function configValues<D extends ConfigDefs>(
   for (const name of Object.keys(defs)) {
     const entry = checked.get(name);
     if (entry === undefined) throw new ConfigError(`${name} has no value`, name);
-    values[camelCase(name)] = entry.value;
+    const property = propertyNames.get(name) ?? camelCase(name);
+    propertyNames.set(name, property);
+    values[property] = entry.value;
   }
   // Each value was parsed by the definition that its type is inferred from.
   return Object.freeze(values) as ConfigValues<D>;

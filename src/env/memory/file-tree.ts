@@ -28,7 +28,11 @@ function copyEntries<F extends TreeFile>(from: Directory<F>, to: Directory<F>): 
   }
 }
 
+/** Absolute, and without a name that is empty or begins with a dot: nothing to normalize. */
+const PLAIN_PATH = /^(?:\/[^/.][^/]*)+$/;
+
 function split(path: string): string[] {
+  if (PLAIN_PATH.test(path)) return path.slice(1).split('/');
   return posix
     .normalize(`/${path}`)
     .split('/')
@@ -42,7 +46,7 @@ export function parentOf(path: string): string {
 
 /** One form for all spellings of a path; relative ones start at the root. */
 export function canonical(path: string): string {
-  return `/${split(path).join('/')}`;
+  return PLAIN_PATH.test(path) ? path : `/${split(path).join('/')}`;
 }
 
 /** Names and directories of a file system in memory. */

@@ -53,7 +53,7 @@ export function structWriter(type: StructType, since: string, place: Place): Wri
   tagged.sort((a, b) => a.tag - b.tag);
   const writeTags = place.flexible ? tagWriter(tagged, place) : refuseTags(tagged, place);
   return (writer, value) => {
-    assert(typeof value === 'object' && value !== null, `${place.path} is not a struct`);
+    if (typeof value !== 'object' || value === null) assert(false, `${place.path} is not a struct`);
     const struct = value as Struct;
     for (const slot of absent) {
       const left = struct[slot.name];
@@ -78,7 +78,7 @@ function slotOf(name: string, field: Field, state: FieldState, since: string): S
 function slotValue(slot: Slot, struct: Struct): unknown {
   const value = struct[slot.name];
   if (value !== undefined) return value;
-  assert(!slot.required, `${slot.path} is missing`);
+  if (slot.required) assert(false, `${slot.path} is missing`);
   return slot.default.make === undefined ? slot.default.shared : slot.default.make();
 }
 
@@ -244,7 +244,7 @@ function writeMessage(writer: ByteWriter, text: string, place: Place): void {
 
 function writeBytes(writer: ByteWriter, chunks: readonly (Buffer | LateBytes)[], place: Place): void {
   const length = totalBytes(chunks);
-  assert(length < MAX_INT32, `${place.path}: ${length} bytes are too many`);
+  if (length >= MAX_INT32) assert(false, `${place.path}: ${length} bytes are too many`);
   if (place.flexible) writer.uvarint(length + 1);
   else writer.int32(length);
   for (const chunk of chunks) {
@@ -263,7 +263,7 @@ function arrayWriter(type: ArrayType, since: string, place: Place): Write {
   const write =
     typeof type.of === 'string' ? scalarWriter(type.of, place) : structWriter(type.of, since, place);
   return (writer, value) => {
-    assert(Array.isArray(value), `${place.path} is not an array`);
+    if (!Array.isArray(value)) assert(false, `${place.path} is not an array`);
     if (place.flexible) writer.uvarint(value.length + 1);
     else writer.int32(value.length);
     for (const element of value) write(writer, element);

@@ -19,6 +19,7 @@ interface Known {
 /** Watches the replicas of one life of a broker from within: looks at each after every event. */
 export class ReplicaTap {
   private readonly known = new Map<string, Known>();
+  private readonly named = new Map<Partition, { readonly topicId: string; readonly name: string }>();
   private readonly life: BrokerLife;
   private readonly replicas: ReplicaManager;
   private readonly names: PartitionNames;
@@ -76,9 +77,19 @@ export class ReplicaTap {
     };
   }
 
+  /** Kept, for it is asked for after every event. */
+  private nameOf(partition: Partition): string {
+    const { topicId, topicPartition } = partition;
+    const known = this.named.get(partition);
+    if (known?.topicId === topicId) return known.name;
+    const name = this.names.of(topicPartition.topic, topicId, topicPartition.partition);
+    this.named.set(partition, { topicId, name });
+    return name;
+  }
+
   private lookAt(partition: Partition, log: UnifiedLog): void {
-    const { topic, partition: index } = partition.topicPartition;
-    const name = this.names.of(topic, partition.topicId, index);
+    const { topic } = partition.topicPartition;
+    const name = this.nameOf(partition);
     const { leaderEpoch, isLeader } = partition;
     const { highWatermark } = log;
     const before = this.known.get(name);
