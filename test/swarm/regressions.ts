@@ -132,4 +132,11 @@ export const regressions: readonly Regression[] = [
     story:
       'a leader was not heard while its successor took what came next from the same producer, dozens of batches: when the open ones were sent again nobody knew that they were there, and they were refused for ever; the producer stays within the five batches that brokers remember now',
   },
+  {
+    system: 'kafka-cluster',
+    seed: 548,
+    steps: 300,
+    story:
+      'a broker had no descriptor when it set the log of a deleted topic aside, refused the new replica, and was never told of it again; it waits for one now',
+  },
 ];

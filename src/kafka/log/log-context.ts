@@ -2,12 +2,14 @@ import type { Lanes } from '../../base/lanes.ts';
 import type { Env } from '../../env/env.ts';
 import type { HotTailBudget } from './hot-tail.ts';
 import type { LogDirFailures } from './log-dir-failures.ts';
+import type { Patience } from './patience.ts';
 import type { Removals } from './removals.ts';
 
 /** What all logs of a broker share. */
 export interface LogContext {
   readonly env: Env;
   readonly failures: LogDirFailures;
+  readonly patience: Patience;
   readonly hotTails: HotTailBudget;
   readonly removals: Removals;
   /** By which the small files that each log has go to the disk, a few at a time in a log directory. */

@@ -86,7 +86,7 @@ export class LogDirectory {
     });
     if (this.lock === undefined) {
       throw new LogDirectoryError(
-        `log directory ${path} is in use by another broker: stop it, or choose another log.dirs`,
+        `log directory ${path} is in use by another broker: stop it, or choose another log.dirs (streamkeeper start: --data)`,
       );
     }
     const checkpoint = (name: string, offsets: (logs: readonly UnifiedLog[]) => PartitionOffset[]) =>
@@ -219,7 +219,10 @@ export class LogDirectory {
 
   /** Resolves when the names of all directories in here are durable as they are now. */
   namesWritten(): Promise<void> {
-    return this.context.failures.guardRepeatableAsync(this.path, 'rename a log', () => this.names.run());
+    const { failures, patience } = this.context;
+    return patience.insist(() =>
+      failures.guardRepeatableAsync(this.path, 'rename a log', () => this.names.run()),
+    );
   }
 
   writeRecoveryPoints(): Promise<void> {

@@ -14,6 +14,7 @@ import { LogDirectory, LogDirectoryError } from './log-directory.ts';
 import { describeDiskError, isDiskError, LogError, storageError } from './log-error.ts';
 import { LogTasks, type LogTaskTimes, tellFailure } from './log-tasks.ts';
 import { openLog } from './open-log.ts';
+import { Patience } from './patience.ts';
 import { Removals } from './removals.ts';
 import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
 import type { UnifiedLog } from './unified-log.ts';
@@ -80,12 +81,14 @@ export class LogManager {
     this.options = options;
     this.unreadable = new UnreadableLogs(env);
     const failures = new LogDirFailures((logDir, what, error) => this.onFailure(logDir, what, error));
+    const patience = new Patience(env);
     const lanes = new Map(options.logDirs.map((logDir) => [logDir, new Lanes(SMALL_WRITES)]));
     this.context = {
       env,
       failures,
+      patience,
       hotTails: new HotTailBudget(options.hotTailBytes),
-      removals: new Removals(env, failures),
+      removals: new Removals(env, failures, patience),
       smallWrites(logDir) {
         const own = lanes.get(logDir);
         assert(own !== undefined, `${logDir} is one of log.dirs`);
@@ -216,9 +219,11 @@ export class LogManager {
    */
   forgetEarlier(topicPartition: TopicPartition): Promise<void> | undefined {
     const key = topicPartitionKey(topicPartition);
-    const remembering = [...this.directories.values()].filter((directory) => directory.remembers(key));
-    if (remembering.length === 0) return undefined;
-    return this.checkpoint((directory) => directory.writeAll(), remembering);
+    const remembering = [...this.directories.values()].filter(
+      (directory) => directory.remembers(key) && !this.context.failures.isOffline(directory.path),
+    );
+    if (remembering.length === 0 || this.isShutDown) return undefined;
+    return this.checkpoint((directory) => directory.writeAll(), remembering, 'until written');
   }
 
   /**
@@ -477,15 +482,18 @@ export class LogManager {
   /** A log has been cut: resolves when recovery would look at what comes in place of the old records. */
   lowerRecoveryPoint({ logDir }: UnifiedLog): Promise<void> {
     const directory = this.directories.get(logDir);
-    return this.checkpoint((each) => each.writeRecoveryPoints(), directory === undefined ? [] : [directory]);
+    const directories = directory === undefined ? [] : [directory];
+    return this.checkpoint((each) => each.writeRecoveryPoints(), directories, 'until written');
   }
 
   /** The end of a cleaning, or a truncation, has moved it. */
   private async checkpointCleanedOffsets(logDir: string): Promise<void> {
     const directory = this.directories.get(logDir);
     if (directory === undefined || this.isShutDown) return;
-    await this.context.failures.guardRepeatableAsync(logDir, 'write the checkpoint of the log cleaner', () =>
-      directory.writeCleanedOffsets(),
+    const { failures, patience } = this.context;
+    const what = 'write the checkpoint of the log cleaner';
+    await patience.insist(() =>
+      failures.guardRepeatableAsync(logDir, what, () => directory.writeCleanedOffsets()),
     );
   }
 
@@ -497,13 +505,15 @@ export class LogManager {
   private async checkpoint(
     write: (directory: LogDirectory) => Promise<void>,
     directories: Iterable<LogDirectory> = this.directories.values(),
+    tries: 'once' | 'until written' = 'once',
   ): Promise<void> {
     if (this.isShutDown) return;
+    const { failures, patience } = this.context;
     const writes = Array.from(directories, async (directory) => {
+      const once = () =>
+        failures.guardRepeatableAsync(directory.path, 'write a checkpoint', () => write(directory));
       try {
-        await this.context.failures.guardRepeatableAsync(directory.path, 'write a checkpoint', () =>
-          write(directory),
-        );
+        await (tries === 'once' ? once() : patience.insist(once));
       } catch (error) {
         if (!(error instanceof LogError)) throw error;
         this.env.log.error(error.message);
@@ -541,6 +551,7 @@ export class LogManager {
     if (this.isShutDown) return;
     this.isShutDown = true;
     this.tasks.stop();
+    this.context.patience.end();
     await this.cleaner.stop();
     const directories = [...this.directories.values()];
     await Promise.all(directories.map((directory) => this.closeDirectory(directory, brokerEpoch)));

@@ -2,6 +2,7 @@ import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import type { LogDirFailures } from './log-dir-failures.ts';
 import { LogError } from './log-error.ts';
+import type { Patience } from './patience.ts';
 
 /** A smaller file is gone at once. */
 const LARGE_BYTES = 1024 * 1024;
@@ -25,12 +26,14 @@ export interface Removal {
 export class Removals {
   private readonly env: Env;
   private readonly failures: LogDirFailures;
+  private readonly patience: Patience;
   private readonly waiting = new Map<() => void, Timer>();
   private readonly queues = new Map<string, Promise<void>>();
 
-  constructor(env: Env, failures: LogDirFailures) {
+  constructor(env: Env, failures: LogDirFailures, patience: Patience) {
     this.env = env;
     this.failures = failures;
+    this.patience = patience;
   }
 
   schedule(removal: Removal): void {
@@ -60,9 +63,11 @@ export class Removals {
   private async removeAll({ logDir, directory, names }: Removal): Promise<void> {
     if (this.failures.isOffline(logDir)) return;
     try {
-      await this.failures.guardRepeatableAsync(logDir, `remove ${directory()}/${names[0]}`, async () => {
-        for (const name of names) await this.remove(logDir, `${directory()}/${name}`);
-      });
+      await this.patience.insist(() =>
+        this.failures.guardRepeatableAsync(logDir, `remove ${directory()}/${names[0]}`, async () => {
+          for (const name of names) await this.remove(logDir, `${directory()}/${name}`);
+        }),
+      );
     } catch (error) {
       if (!(error instanceof LogError)) throw error;
       this.env.log.error(error.message);

@@ -123,14 +123,31 @@ describe('a broker that has no file descriptor when a log gets another name', ()
     await cluster.close();
   });
 
-  it('keeps the log directory of one that is deleted', async () => {
+  it('goes on with the deletion of the log', async () => {
     const cluster = await ReplicaCluster.start(1);
     const node = cluster.node(1);
     exhaustAtNextName(node);
-    await assert.rejects(node.logManager.delete(PARTITION), /ulimit -n/);
-    await cluster.run(10);
+    const deleted = node.logManager.delete(PARTITION);
+    await cluster.run(1000);
     assert.deepEqual(node.logManager.offlineLogDirs, []);
+    node.disks.isOutOfDescriptors = false;
+    await cluster.run(61_000);
+    await deleted;
+    assert.deepEqual(
+      node.disk.list('/data').filter((name) => name.startsWith('t-0')),
+      [],
+    );
     await cluster.close();
+  });
+
+  it('stops without waiting for one', async () => {
+    const cluster = await ReplicaCluster.start(1);
+    const node = cluster.node(1);
+    exhaustAtNextName(node);
+    const refused = assert.rejects(node.logManager.delete(PARTITION), /ulimit -n/);
+    await cluster.run(1000);
+    await cluster.close();
+    await refused;
   });
 });
 

@@ -251,4 +251,22 @@ describe('a follower whose log was cut below its recovery point', () => {
     assert.equal(node.partition.settled(), undefined);
     await cluster.close();
   });
+
+  it('waits as long as the checkpoint lacks a file descriptor', async () => {
+    const cluster = await ReplicaCluster.start(2);
+    const node = cluster.node(2);
+    for (const value of 'abc') cluster.node(1).append(value);
+    await cluster.until('it has all', () => node.log.logEndOffset === 3);
+    await node.log.flush();
+    node.logManager.checkpointRecoveryPoints();
+    await cluster.run(10);
+    node.partition.truncateTo(1);
+    node.disks.isOutOfDescriptors = true;
+    await cluster.run(300);
+    assert.notEqual(node.partition.recoveryKnowsCut, undefined);
+    node.disks.isOutOfDescriptors = false;
+    await cluster.until('recovery knows', () => node.partition.recoveryKnowsCut === undefined);
+    assert.equal(node.disk.readFile('/data/recovery-point-offset-checkpoint').toString(), '0\n1\nt 0 1\n');
+    await cluster.close();
+  });
 });

@@ -206,6 +206,17 @@ export class Stage {
     this.cures.add(cure);
   }
 
+  /** The broker can open no file for so long. */
+  takeDescriptors(broker: number, forMs: number): void {
+    const { faults } = this.server(broker).host.disk;
+    const cure = (): void => {
+      if (this.cures.delete(cure)) faults.outOfDescriptors = false;
+    };
+    faults.outOfDescriptors = true;
+    this.cures.add(cure);
+    this.sim.schedule(forMs, 'trouble: descriptors are back', cure);
+  }
+
   kill(broker: number): void {
     this.server(broker).kill();
   }

@@ -82,10 +82,17 @@ const strayLog: Trouble = {
     await stage.until(() => !tap.topics.has(topic));
     const isBackFirst = stage.random.chance(0.5);
     if (isBackFirst) await stage.start(away);
+    const lacksDescriptors = isBackFirst && stage.random.chance(0.5);
+    if (lacksDescriptors) {
+      await stage.until(() => tap.brokers.has(away));
+      await stage.pause(100, 300);
+      stage.takeDescriptors(away, stage.random.between(50, 1500));
+    }
     await admin.createTopic(topic, { replicas: isBackFirst ? [away, first] : [first, second] });
     if (!isBackFirst) await stage.start(away);
     await stage.pause(0, 1000);
-    await admin.reassign(target, [away, second]);
+    // A move tells the broker of its replica once more, which hides that it has given up the first time.
+    if (!lacksDescriptors) await admin.reassign(target, [away, second]);
   },
 };
 
