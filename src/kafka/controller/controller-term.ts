@@ -467,9 +467,11 @@ export class ControllerTerm {
     const { topicIds } = this.#parts.protocol;
     if (stored.topicId === null && topicIds) {
       // Old admin clients write it without (KAFKA-14190). With another id no broker takes its logs for this topic's any more.
-      const { random, knownTopicId } = this.#parts;
+      const { random, knownTopicId, store } = this.#parts;
       const known = knownTopicId(name) ?? zeroUuid;
-      const withId = { ...stored, topicId: known === zeroUuid ? randomUuid(random) : known };
+      // One whose partitions have no states yet was made anew, and old logs must not be taken for its own.
+      const isSame = known !== zeroUuid && (await store.topics.partitionsWithNode(name)).size > 0;
+      const withId = { ...stored, topicId: isSame ? known : randomUuid(random) };
       return (await this.#replaceAssignment(name, withId, stored))
         ? this.#addTopic(name, withId)
         : this.#readTopic(name);

@@ -71,7 +71,7 @@ export class Reassignments {
     }
     const resumed = await this.requested(watch);
     for (const partition of [...this.#ongoing]) {
-      if (!resumed.has(partition)) await this.#resume(partition);
+      if (!resumed.has(partition)) await this.#lookAndResume(partition);
     }
   }
 
@@ -84,15 +84,10 @@ export class Reassignments {
 
   /** Partitions whose ISR has changed may have come to their targets. */
   async isrsChanged(partitions: readonly PartitionContext[]): Promise<void> {
-    const arrived: PartitionContext[] = [];
     for (const partition of partitions) {
       if (!this.#isOngoing(partition)) continue;
-      if (await this.#isComplete(partition, partition.assignment)) arrived.push(partition);
+      if (await this.#isComplete(partition, partition.assignment)) await this.#lookAndResume(partition);
     }
-    if (arrived.length === 0) return;
-    // A target that has restarted since may lack what only those have who are deleted next.
-    await this.#lookAtBrokers();
-    for (const partition of arrived) await this.#resume(partition);
   }
 
   /** Reads `/admin/reassign_partitions`; returns the partitions whose move was taken up. */
@@ -162,6 +157,8 @@ export class Reassignments {
   async #takeUp(requests: readonly ReassignmentRequest[]): Promise<ReassignmentOutcome[]> {
     const outcomes: ReassignmentOutcome[] = [];
     for (const request of requests) {
+      // The moves before this one have taken their time.
+      if (outcomes.length > 0) await this.#lookAtBrokers();
       const next = this.#next(request);
       const partition = this.#machines.context.partition(request.topic, request.partition);
       if (next === null) outcomes.push(outcome(request, ErrorCode.NO_REASSIGNMENT_IN_PROGRESS));
@@ -224,6 +221,12 @@ export class Reassignments {
       'Replica assignment has brokers that are not alive. Replica list: ' +
       `[${addingReplicas.join(', ')}], live broker list: [${live.join(', ')}]`
     );
+  }
+
+  /** A target that has restarted unseen may lack what only those have who are deleted next. */
+  async #lookAndResume(partition: PartitionContext): Promise<void> {
+    await this.#lookAtBrokers();
+    await this.#resume(partition);
   }
 
   async #resume(partition: PartitionContext): Promise<void> {

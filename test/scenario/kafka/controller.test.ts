@@ -90,6 +90,25 @@ scenario(
   },
 );
 
+scenario('a topic that an old tool has made anew does not get the id of the one before', async (story) => {
+  const { cluster, zooKeeper, settle } = story;
+  await cluster.start(1);
+  await settle();
+  const two = await cluster.start(2);
+  await settle();
+  await two.stores.topics.create('t', { topicId, partitions: assignment([2]) });
+  await settle();
+  await cluster.broker(1).controller?.stop();
+  for (const below of ['/partitions/0/state', '/partitions/0', '/partitions', ''])
+    await two.zk.run((session) => session.delete(`/brokers/topics/t${below}`, -1));
+  await two.stores.topics.create('t', { topicId: null, partitions: assignment([2]) });
+  await cluster.kill(1);
+  await settle();
+  const given = JSON.parse(zooKeeper.data('/brokers/topics/t') ?? '').topic_id;
+  assert.equal(typeof given, 'string');
+  assert.notEqual(given, topicId);
+});
+
 scenario('a topic is deleted: brokers first, then its znodes', async ({ cluster, zooKeeper, settle }) => {
   const broker = await cluster.start(1);
   await settle();

@@ -242,6 +242,24 @@ controllerScenario('replicas are taken away only once nobody left has restarted 
   assert.equal(cluster.broker(2).replicas.has('t-0'), true);
 });
 
+controllerScenario('the later moves of a request know who has restarted during the first', async (story) => {
+  const { cluster, settle } = story;
+  const { controller, release } = await withBusyController(story, [2, 3]);
+  const moves = controller.alterReassignments([
+    { topic: 'u', partition: 0, replicas: [1] },
+    { topic: 't', partition: 0, replicas: [3] },
+  ]);
+  await settle();
+  await cluster.kill(3);
+  await cluster.start(3);
+  release();
+  await moves;
+  await settle();
+  const [leader, , isr] = leadership(story);
+  assert.deepEqual([leader, isr], [2, [2]]);
+  assert.equal(cluster.broker(2).replicas.has('t-0'), true);
+});
+
 controllerScenario('nobody is preferred as leader who has restarted unseen', async (story) => {
   const { cluster, zooKeeper, settle } = story;
   const { controller, release } = await withBusyController(story, [3, 2]);
