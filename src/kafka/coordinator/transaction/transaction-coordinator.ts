@@ -108,7 +108,10 @@ export class TransactionCoordinator {
   }
 
   elect(partition: number, leaderEpoch: number): Promise<void> {
-    this.epochs.set(partition, Math.max(leaderEpoch, this.epochs.get(partition) ?? leaderEpoch));
+    const known = this.epochs.get(partition) ?? leaderEpoch;
+    // Another broker may have led in between, after which partitions refuse the ends under way: a load tells them anew.
+    if (leaderEpoch > known + 1) this.resign(partition, leaderEpoch);
+    this.epochs.set(partition, Math.max(leaderEpoch, known));
     return this.runtime.elect(partition, leaderEpoch);
   }
 

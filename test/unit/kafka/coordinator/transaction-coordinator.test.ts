@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Pace } from '../../../../src/base/pace.ts';
 import type { Transaction } from '../../../../src/kafka/coordinator/transaction/transaction.ts';
-import { TransactionCoordinator } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts';
+import {
+  TransactionCoordinator,
+  type TransactionMarkers,
+} from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts';
 import { flush, MemoryPartitionLog, quietLog } from '../../../support/group-harness.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
@@ -11,7 +14,7 @@ const IDS = ['one', 'two', 'three'];
 function coordinatorOn(
   partitionLog: MemoryPartitionLog,
   time: VirtualTime,
-  parts: { readonly told: Promise<boolean>; readonly shareUs: number },
+  parts: { readonly tell: TransactionMarkers['write']; readonly shareUs: number },
 ): TransactionCoordinator {
   let producerId = 0n;
   const coordinator = new TransactionCoordinator({
@@ -27,7 +30,7 @@ function coordinatorOn(
     partitionLog,
     statePartitions: () => 1,
     producerIds: { next: async () => producerId++ },
-    markers: { write: () => parts.told, forget() {} },
+    markers: { write: parts.tell, forget() {} },
   });
   partitionLog.onHighWatermark = (highWatermark) => coordinator.highWatermarkAdvanced(0, highWatermark);
   return coordinator;
@@ -38,7 +41,7 @@ describe('the next transaction coordinator', () => {
     const log = new MemoryPartitionLog();
     const time = new VirtualTime();
     const silent = new Promise<boolean>(() => undefined);
-    const first = coordinatorOn(log, time, { told: silent, shareUs: Number.POSITIVE_INFINITY });
+    const first = coordinatorOn(log, time, { tell: () => silent, shareUs: Number.POSITIVE_INFINITY });
     await first.elect(0, 0);
     for (const transactionalId of IDS) {
       const producer = await first.init({ transactionalId, timeoutMs: 60_000, expected: undefined });
@@ -48,7 +51,7 @@ describe('the next transaction coordinator', () => {
     }
     time.dropTimers();
 
-    const next = coordinatorOn(log, time, { told: Promise.resolve(true), shareUs: 1 });
+    const next = coordinatorOn(log, time, { tell: () => Promise.resolve(true), shareUs: 1 });
     void next.elect(0, 1);
     for (let turns = 0; turns < 50; turns++) {
       await flush();
@@ -56,5 +59,25 @@ describe('the next transaction coordinator', () => {
     }
     const states = IDS.map((id): Transaction['state'] | undefined => next.describe(id).transaction?.state);
     assert.deepEqual(states, ['CompleteCommit', 'CompleteCommit', 'CompleteCommit']);
+  });
+});
+
+describe('a transaction coordinator that has missed the term of another one', () => {
+  it('tells anew, once it is elected again, what partitions have refused for its old epoch', async () => {
+    const coordinator = coordinatorOn(new MemoryPartitionLog(), new VirtualTime(), {
+      tell: async ({ coordinatorEpoch }) => coordinatorEpoch >= 1,
+      shareUs: Number.POSITIVE_INFINITY,
+    });
+    await coordinator.elect(0, 0);
+    const transactionalId = 'one';
+    const producer = await coordinator.init({ transactionalId, timeoutMs: 60_000, expected: undefined });
+    const request = { transactionalId, ...producer };
+    await coordinator.addPartitions(request, new Map([['ledger', new Set([0])]]));
+    assert.equal(await coordinator.end(request, true), 0);
+    await flush();
+    assert.equal(coordinator.describe(transactionalId).transaction?.state, 'PrepareCommit');
+    await coordinator.elect(0, 2);
+    await flush();
+    assert.equal(coordinator.describe(transactionalId).transaction?.state, 'CompleteCommit');
   });
 });
