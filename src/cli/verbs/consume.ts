@@ -49,7 +49,7 @@ export async function consume(given: Context): Promise<number> {
   } catch (error) {
     if (error !== context.signal.reason) throw error;
   } finally {
-    await consumer.close();
+    await consumer.close({ commit: !closed.aborted });
   }
   return EXIT.ok;
 }

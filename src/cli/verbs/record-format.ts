@@ -54,12 +54,13 @@ const known = () =>
 
 /** A record for programs; bytes that are no UTF-8 come in base64, under a name that says so. */
 export function recordJson(record: ConsumerRecord): Readonly<Record<string, unknown>> {
-  const { topic, partition, offset, timestamp, timestampType, key, value, headers } = record;
+  const { topic, partition, offset, timestamp, exactTimestamp, timestampType, key, value, headers } = record;
   return {
     topic,
     partition,
     offset,
     timestamp,
+    ...(exactTimestamp === undefined ? {} : { exactTimestamp: String(exactTimestamp) }),
     timestampType,
     ...named('key', key),
     ...named('value', value),

@@ -157,10 +157,8 @@ export { type AdminConfig, parseAdminConfig } from './config/admin-config.ts';
 export type { ClientConfig, ClientProperties, ConfigNote } from './config/client-config.ts';
 export { type ConsumerConfig, parseConsumerConfig } from './config/consumer-config.ts';
 export { type ProducerConfig, parseProducerConfig } from './config/producer-config.ts';
-export type {
-  CloseOptions as ConsumerCloseOptions,
-  PollOptions,
-} from './consumer/consumer.ts';
+export type { CloseOptions as ConsumerCloseOptions } from './consumer/close-options.ts';
+export type { PollOptions } from './consumer/consumer.ts';
 export { Consumer } from './consumer/consumer.ts';
 export type { ConsumerMetrics, PartitionMetrics } from './consumer/consumer-metrics.ts';
 export type {

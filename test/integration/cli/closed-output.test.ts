@@ -48,6 +48,13 @@ describe('commands whose output nobody reads any more', { timeout: 60_000 }, () 
     assert.deepEqual(await readOnce('streamkeeper', args), { code: 0, stderr: '' });
   });
 
+  it('consume commits nothing that the reader may have missed', async () => {
+    const args = ['consume', 't', '-g', 'g', '-o', 'beginning', '-b', cluster.broker.bootstrapServers];
+    const noneInBetween = ['-X', 'auto.commit.interval.ms=600000'];
+    assert.deepEqual(await readOnce('streamkeeper', [...args, ...noneInBetween]), { code: 0, stderr: '' });
+    assert.equal((await runScript(launcher('streamkeeper'), [...args, '-n', '2'])).stdout, 'a\nb\n');
+  });
+
   it('what is still to be written is no error', async () => {
     const args = ['-server', cluster.zookeeper.address, 'get', '/large'];
     assert.deepEqual(await readOnce('zkCli.sh', args), { code: 0, stderr: '' });

@@ -8,6 +8,7 @@ import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { KafkaError } from '../kafka-error.ts';
 import { topicNames } from '../topic-names.ts';
 import type { AssignedPartition } from './assigned-partition.ts';
+import { type CloseOptions, DEFAULT_CLOSE_TIMEOUT_MS } from './close-options.ts';
 import { ClientMetrics, type ConsumerMetrics } from './consumer-metrics.ts';
 import type { CommittedPosition, FoundOffset, GroupMetadata, OffsetToCommit } from './consumer-offsets.ts';
 import {
@@ -43,14 +44,6 @@ interface ReadOptions extends PollOptions {
   readonly keep?: boolean;
 }
 
-export interface CloseOptions {
-  /** How long committing and leaving may take. Default 30 s. */
-  readonly timeoutMs?: number;
-  /** Whether a member leaves its group. Default: static members stay (KIP-1092). */
-  readonly leaveGroup?: boolean;
-}
-
-const DEFAULT_CLOSE_TIMEOUT_MS = 30_000;
 /** After so many records in one go, sockets and timers get their turn. */
 const RECORDS_PER_TURN = 1000;
 
@@ -559,6 +552,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private async shutDown(options: CloseOptions): Promise<void> {
+    if (options.commit === false) this.group?.stopAutoCommits();
     // Readers see that it is closing, in a turn after this one.
     await Promise.resolve();
     this.driver.stop();
@@ -573,7 +567,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     } finally {
       timer?.cancel();
       this.isGone = true;
-      this.group?.close();
+      this.group?.stopAutoCommits();
       this.metadata.close();
       this.cluster.close();
     }

@@ -57,6 +57,12 @@ describe('how consume prints', () => {
     assert.throws(() => printed('%x'), /^UsageError: --format has %x: known are %t %p/);
   });
 
+  it('JSON has every digit of a timestamp in nanoseconds', () => {
+    const exactTimestamp = 1_798_158_000_123_456_789n;
+    const json = recordJson({ ...record, timestamp: Number(exactTimestamp), exactTimestamp });
+    assert.equal(json.exactTimestamp, '1798158000123456789');
+  });
+
   it('JSON, with base64 for what is no text', () => {
     assert.deepEqual(recordJson(record), {
       topic: 't',

@@ -24,7 +24,7 @@ export class GroupSide implements MembershipHost {
   private readonly context: ConsumerContext;
   private readonly groupId: string;
   private membership: GroupMembership | undefined;
-  private readonly autoCommits: Timer | undefined;
+  private autoCommits: Timer | undefined;
 
   constructor(context: ConsumerContext, groupId: string) {
     this.context = context;
@@ -100,8 +100,8 @@ export class GroupSide implements MembershipHost {
     partitions: Iterable<AssignedPartition> = this.subscription.partitions,
     isAgain = false,
   ): Promise<void> {
-    const { settings, cluster } = this.context;
-    if (!settings.enableAutoCommit) return;
+    const { cluster } = this.context;
+    if (this.autoCommits === undefined) return;
     const due = [...partitions].filter(
       ({ hasPosition, consumed, committed }) =>
         hasPosition && consumed >= 0 && (isAgain || consumed !== committed),
@@ -177,8 +177,9 @@ export class GroupSide implements MembershipHost {
     }
   }
 
-  close(): void {
+  stopAutoCommits(): void {
     this.autoCommits?.cancel();
+    this.autoCommits = undefined;
   }
 
   private async commitAll(offsets: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
