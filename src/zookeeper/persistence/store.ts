@@ -423,7 +423,7 @@ export class Store {
       const lock = disk.lock(directory, () => this.lose(directory));
       if (lock === undefined) {
         throw new PersistenceError(
-          `${directory} is in use by another server process. Stop that one, or give this one another dataDir`,
+          `${directory} is in use by another server process. Stop that one, or give this one another dataDir (streamkeeper start: --data)`,
         );
       }
       this.locks.push(lock);

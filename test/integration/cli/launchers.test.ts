@@ -243,7 +243,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
       [
         'a data directory in use by another process',
         () => [`dataDir=${dir('zk')}`, 'clientPort=0', 'clientPortAddress=127.0.0.1'],
-        /zk\/version-2 is in use by another server process\. Stop that one, or give this one another dataDir$/,
+        /zk\/version-2 is in use by another server process\. Stop that one, or give this one another dataDir \(streamkeeper start: --data\)$/,
         3,
       ],
       [
