@@ -139,4 +139,11 @@ export const regressions: readonly Regression[] = [
     story:
       'a broker had no descriptor when it set the log of a deleted topic aside, refused the new replica, and was never told of it again; it waits for one now',
   },
+  {
+    system: 'zookeeper-ensemble',
+    seed: 8647,
+    steps: 1500,
+    story:
+      'a loss of power left three bytes of the header of a new log, and the server took it for a foreign file and never started again; such a log counts as not begun now',
+  },
 ];

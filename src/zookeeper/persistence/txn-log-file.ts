@@ -68,15 +68,15 @@ export class TxnLogFile {
 
   /**
    * Reads the file's header, which comes before the first `load`. False when there is none yet: the file is
-   * shorter than a header, or starts with zeros where it should be.
+   * shorter than a header, or its first write ended before the magic was whole.
    */
   async readHeader(): Promise<boolean> {
     assert(this.windowOffset + this.at === 0, 'the header comes first');
     if (!(await this.fill(LOG_HEADER_BYTES))) return false;
     const bytes = this.window.subarray(0, LOG_HEADER_BYTES);
-    if (bytes.every((byte) => byte === 0)) return false;
     const { magic } = FileHeader.decode(bytes);
     if (magic !== FileMagic.log) {
+      if (isUnwritten(this.window.subarray(0, LOG_HEADER_BYTES + RECORD_HEADER_BYTES))) return false;
       throw new PersistenceError(
         `${this.path} is not a transaction log: it begins with 0x${magic.toString(16)} instead of "ZKLG". ` +
           'Move the file away if it does not belong here, or restore it from a backup',
@@ -188,6 +188,12 @@ export class TxnLogFile {
         'its ensemble have the data',
     );
   }
+}
+
+/** A part of a header or none of it, then zeros. With a record right behind it the header was written, and is damaged. */
+function isUnwritten(begin: Buffer): boolean {
+  const written = begin.findLastIndex((byte) => byte !== 0) + 1;
+  return begin.subarray(0, written).equals(logHeader().subarray(0, written));
 }
 
 function isZero(byte: number): boolean {

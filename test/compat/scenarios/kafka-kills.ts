@@ -16,7 +16,7 @@ import { type Sufferer, Troubles } from '../troubles.ts';
 
 const topic = 'kills';
 
-/** The bound for the time from the end of a dead leader's session to another leader. */
+/** The bound for the time from the end of a dead leader's session to another leader. */
 const LEADER_MOVED_MEDIAN_MS = 2000;
 
 function median(values: readonly number[]): number {

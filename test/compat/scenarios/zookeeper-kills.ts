@@ -7,7 +7,7 @@ import type { Context, Scenario } from '../scenario.ts';
 import { type Sufferer, Troubles } from '../troubles.ts';
 import { noMismatches } from './zookeeper-ensemble.ts';
 
-/** The bound for the time from the death of a leader to a new one that serves. */
+/** The bound for the time from the death of a leader to a new one that serves. */
 const FAILOVER_MEDIAN_MS = 1000;
 
 /** Apache's defaults in its own example of a zoo.cfg. */

@@ -221,6 +221,29 @@ describe('a log that a crash has cut', () => {
   });
 });
 
+describe('the header of the newest log', () => {
+  for (const written of ['Z', 'ZK', 'ZKL']) {
+    it(`counts as not there when a loss of power has left ${written} of it`, async () => {
+      const server = await serverWith(2);
+      server.overwrite('log.3', Buffer.concat([Buffer.from(written), Buffer.alloc(1000)]));
+      const again = await server.restart();
+      await again.recover();
+      assert.equal(again.tree.lastProcessedZxid, 2);
+    });
+  }
+
+  it('is damaged when it is zeros in front of transactions, and these stay', async () => {
+    const server = await serverWith(2);
+    server.store.log.roll();
+    await server.create(2);
+    const content = server.env.disk.readFile(`${DIRECTORY}/log.3`).fill(0, 0, 16);
+    server.overwrite('log.3', content);
+    const again = await server.restart();
+    await assert.rejects(again.recover(), /log\.3 is not a transaction log/);
+    assert.notEqual(server.env.disk.stat(`${DIRECTORY}/log.3`), undefined);
+  });
+});
+
 describe('a damaged snapshot', () => {
   it('is never loaded, wherever a bit flips or the file ends', async () => {
     const server = await serverWith(2);
