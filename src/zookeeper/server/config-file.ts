@@ -103,7 +103,8 @@ class ConfigReader {
     for (const [name, value] of this.properties) this.readProperty(name, value);
     const lines = this.settings === undefined ? this.readLines(this.path) : this.linesOf(this.settings);
     const dynamicPath = lines.findLast(({ key }) => key === 'dynamicConfigFile')?.value;
-    for (const line of lines) this.readLine(line, dynamicPath !== undefined);
+    const keys = new Set(lines.map(({ key }) => key));
+    for (const line of lines) this.readLine(line, keys);
     if (dynamicPath !== undefined) this.readDynamicFile(dynamicPath);
     this.refuseMissingGuards();
     const dataDir = this.values.get('dataDir');
@@ -190,18 +191,18 @@ class ConfigReader {
     }
   }
 
-  private readLine({ key, value, line }: Property, hasDynamicFile: boolean): void {
+  private readLine({ key, value, line }: Property, keysOfFile: ReadonlySet<string>): void {
     const where = this.settings === undefined ? `${this.path}, line ${line}: ${key}` : `${this.path}: ${key}`;
     if (isQuoted(value))
       this.warnings.push(`${where}=${shortened(value)}: the quotes belong to the value: leave them out`);
     const named = BY_NAME.get(key);
     const setting = named ?? BY_PROPERTY.get(key);
-    if (setting !== undefined && named === undefined && setting.isGuard) {
+    if (setting !== undefined && named === undefined && (setting.isGuard || keysOfFile.has(setting.name))) {
       this.warnings.push(`${where} changes nothing: in this file the key is ${setting.name}`);
     } else if (setting !== undefined) {
       this.set(setting, value, where);
     } else if (this.isEnsembleLine(key, value, where)) {
-      if (hasDynamicFile) {
+      if (keysOfFile.has('dynamicConfigFile')) {
         throw new ZooKeeperConfigError(
           `${where} must be in the file that dynamicConfigFile names: move the line there`,
         );
@@ -432,6 +433,12 @@ class ConfigReader {
       );
     }
     const isAnyHost = client.host === '0.0.0.0' || client.host === '::';
+    if (isAnyHost && !isEverywhere) {
+      throw new ZooKeeperConfigError(
+        `${this.path}: clientPortAddress=${clientPortAddress}, but server.${ensemble.serverId} opens port ${client.port} on ` +
+          `all interfaces: end that line with ;${clientPortAddress}:${client.port}, or remove clientPortAddress`,
+      );
+    }
     return { clientPort: client.port, clientPortAddress: isAnyHost ? undefined : client.host };
   }
 }

@@ -90,7 +90,11 @@ export const SETTINGS: readonly Setting[] = [
   propertyKey('admin.serverPort', 'adminPort', decodedInteger(0, 65_535)),
   propertyKey('admin.serverAddress', 'adminAddress', text),
   propertyKey('admin.commandURL', 'adminCommandUrl', urlPath),
-  propertyKey('admin.idleTimeout', 'adminIdleTimeoutMs', decodedInteger(1, MAX_INT)),
+  propertyKey(
+    'admin.idleTimeout',
+    'adminIdleTimeoutMs',
+    (value) => limitOrNone(decodedInteger)(value) || MAX_INT,
+  ),
   propertyKey('admin.snapshot.enabled', 'adminSnapshotEnabled', trueOrFalse),
   propertyKey('admin.rateLimiterIntervalInMS', 'adminSnapshotIntervalMs', millis),
   propertyKey('request_throttle_max_requests', 'requestThrottleMaxRequests', limitOrNone(decodedInteger)),
@@ -142,7 +146,7 @@ export const SETTINGS: readonly Setting[] = [
   propertyKey('txnLogSizeLimitInKb', 'txnLogSizeLimitBytes', (value) => kibibytes(value) || undefined),
   propertyKey('preAllocSize', 'preAllocSizeBytes', kibibytes),
   guardKey('forceSync', 'forceSync', yesUnlessNo),
-  propertyKey('fsync.warningthresholdms', 'syncWarningThresholdMs', millis),
+  propertyKey('fsync.warningthresholdms', 'syncWarningThresholdMs', decodedInteger(-MAX_INT)),
   guardKey('snapshot.trust.empty', 'trustEmptySnapshot', trueOrFalse),
   propertyKey('snapshot.compression.method', 'snapshotCompression', (value) =>
     value === '' ? 'none' : oneOf('gz', 'snappy')(value),
@@ -178,7 +182,7 @@ export const ENSEMBLE_KEYS: ReadonlyMap<string, (value: string, warn: Warn) => u
 >([
   ['initLimit', integer(0, MAX_INT)],
   ['syncLimit', integer(0, MAX_INT)],
-  ['connectToLearnerMasterLimit', integer(0, MAX_INT)],
+  ['connectToLearnerMasterLimit', limitOrNone(integer)],
   ['electionAlg', integer(3, 3)],
   ['peerType', oneOf('participant', 'observer')],
   ['observerMasterPort', integer(0, 65_535)],
@@ -196,11 +200,10 @@ export const ENSEMBLE_KEYS: ReadonlyMap<string, (value: string, warn: Warn) => u
   ['leaderServes', yesUnlessNo],
   ['readonlymode.enabled', trueOrFalse],
   ['cnxTimeout', integer(1, MAX_INT)],
-  ['electionPortBindRetry', integer(0, MAX_INT)],
-  ['fastleader.minNotificationInterval', integer(1, MAX_INT)],
-  ['fastleader.maxNotificationInterval', integer(1, MAX_INT)],
+  ['electionPortBindRetry', decodedInteger(0, MAX_INT)],
+  ['fastleader.minNotificationInterval', decodedInteger(1, MAX_INT)],
+  ['fastleader.maxNotificationInterval', decodedInteger(1, MAX_INT)],
   ['dynamicConfigFile', text],
-  ['oraclePath', text],
 ]);
 
 /** Those that open something, and which Apache's server reads from the file alone, not from system properties. */
@@ -224,6 +227,7 @@ export const UNSUPPORTED_GUARDS: ReadonlyMap<string, { harmless: string; what: s
   ],
   ['admin.forceHttps', { harmless: 'false', what: 'HTTPS for the AdminServer' }],
   ['admin.needClientAuth', { harmless: 'false', what: 'certificates for the AdminServer' }],
+  ['metricsProvider.httpsPort', { harmless: '-1', what: 'HTTPS for metrics' }],
   ['quorum.auth.enableSasl', { harmless: 'false', what: 'SASL between servers' }],
   ['quorum.auth.serverRequireSasl', { harmless: 'false', what: 'SASL between servers' }],
   ['quorum.auth.learnerRequireSasl', { harmless: 'false', what: 'SASL between servers' }],
@@ -234,6 +238,9 @@ export const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   'IPAuthenticationProvider.usexforwardedfor',
   'SASLAuthenticationProvider.superPassword',
   'X509AuthenticationProvider.superUser',
+  'admin.httpVersion',
+  'admin.portUnification',
+  'admin.restore.enabled',
   'allowSaslFailedClients',
   'bitHashCacheSize',
   'clientTcpKeepAlive',
@@ -255,6 +262,7 @@ export const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   'maxInProcessingDeadWatchers',
   'maxResponseCacheSize',
   'maxWriteQueuePollTime',
+  'oraclePath',
   'quorumCnxnTimeoutMs',
   'request.timeout',
   'requireKerberosConfig',
@@ -275,7 +283,6 @@ export const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
 
 /** The same, by how their names begin. */
 export const WITHOUT_EFFECT_PREFIXES: readonly string[] = [
-  'admin.',
   'audit.',
   'authProvider.',
   'client.',

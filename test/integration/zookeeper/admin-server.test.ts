@@ -99,6 +99,13 @@ describe('the AdminServer', { timeout: 60_000 }, () => {
     assert.ok(Number(values['max_file_descriptor_count']) > 0 || process.platform !== 'linux');
   });
 
+  it("names the parts of a digest as Apache's does", async () => {
+    // One is kept for every 128 transactions.
+    await Promise.all(Array.from({ length: 128 }, () => client.setData('/q', Buffer.from('2'))));
+    const [first = {}] = (await json('/commands/hash'))['digests'] as object[];
+    assert.deepEqual(Object.keys(first), ['zxid', 'digest', 'digest_version']);
+  });
+
   it('gives a snapshot to who may do anything, once in a while', async () => {
     const denied = await get('/commands/snapshot', { Authorization: 'nonsense x' });
     assert.equal(denied.status, 401);

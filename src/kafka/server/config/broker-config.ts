@@ -217,7 +217,8 @@ function located(error: ConfigError, given: readonly GivenProperty[]): ConfigErr
   }
   if (reason !== undefined) {
     const { message } = written.key === key ? error : invalidValue(written.key, written.value, reason);
-    return new ConfigError(`${written.where}: ${message}. ${remedy(written.key)}`, key, reason);
+    const advice = isQuoted(written.value) ? 'Leave out the quotes' : remedy(written.key);
+    return new ConfigError(`${written.where}: ${message}. ${advice}`, key, reason);
   }
   // A rule between keys, which says itself what to do.
   const isSecret = definitionOf(written.key)?.type === 'PASSWORD';

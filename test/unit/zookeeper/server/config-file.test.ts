@@ -456,3 +456,50 @@ describe('zoo.cfg', () => {
     }
   });
 });
+
+describe('a port that the file keeps to itself', () => {
+  it('is not opened on all interfaces by a line of the server that names a port alone', () => {
+    const servers = [1, 2, 3].map((id) => `server.${id}=h${id}:2888:3888;2181`);
+    const lines = ['dataDir=/zk', 'initLimit=10', 'syncLimit=5', 'clientPortAddress=127.0.0.1', ...servers];
+    assert.throws(() => load(lines, {}, { '/zk/myid': '1' }), /end that line with ;127\.0\.0\.1:2181/);
+  });
+
+  it("is not opened under a name that Apache's server passes over", () => {
+    assert.equal(
+      config(['admin.enableServer=false', 'zookeeper.admin.enableServer=true']).adminEnabled,
+      false,
+    );
+  });
+
+  it('is not left open by a typing error without a word', () => {
+    assert.match(
+      load(['dataDir=/zk', 'admin.enableserver=false']).warnings.join(),
+      /perhaps admin\.enableServer/,
+    );
+  });
+
+  it('is not served without the TLS that is asked for', () => {
+    assert.throws(() => config(['metricsProvider.httpsPort=7443']), /asks for HTTPS for metrics/);
+  });
+});
+
+describe("odd numbers that Apache's server takes", () => {
+  it('mean what they mean there', () => {
+    const servers = [1, 2, 3].map((id) => `server.${id}=h${id}:2888:3888;2181`);
+    const odd = [
+      'electionPortBindRetry=0x10',
+      'connectToLearnerMasterLimit=-1',
+      'admin.idleTimeout=0',
+      'fsync.warningthresholdms=-1',
+    ];
+    const { options } = load(
+      ['dataDir=/zk', 'initLimit=10', 'syncLimit=5', ...servers, ...odd],
+      {},
+      { '/zk/myid': '1' },
+    );
+    assert.equal(options.ensemble?.electionBindAttempts, 16);
+    assert.equal(options.ensemble?.connectToLearnerMasterLimit, 0);
+    assert.equal(options.adminIdleTimeoutMs, 2 ** 31 - 1);
+    assert.equal(options.syncWarningThresholdMs, -1);
+  });
+});

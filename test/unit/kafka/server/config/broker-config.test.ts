@@ -140,6 +140,7 @@ describe('a bad configuration names file, line, key and remedy', () => {
       'listeners="PLAINTEXT://:9092"',
       /^server\.properties, line 2: listeners="PLAINTEXT:\/\/:9092": leave out the quotes$/,
     ],
+    ['log.retention.hours="3"', /^server\.properties, line 2: .*\. Leave out the quotes$/],
     ['broker.id=one', /^server\.properties, line 2: Invalid value one for configuration broker\.id: /],
     ['node.id=one', /^server\.properties, line 2: Invalid value one for configuration node\.id: /],
     [
