@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { Checkout } from '../../../tools/surface/checkout.ts';
+import { recordCommands } from '../../../tools/surface/commands.ts';
+import { recordDefaults } from '../../../tools/surface/defaults.ts';
+import { brokenFacts } from '../../../tools/surface/facts.ts';
+import { recordTypes } from '../../../tools/surface/types.ts';
+
+const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
+
+/** Differences that harm no program. */
+const COMPATIBLE = [
+  // Programs get both from `loadBrokerConfig`, which fills these in.
+  'BrokerConfig needs: +streamkeeperQueuedMaxResponseBytes',
+  'Listeners needs: +controlPlaneListener',
+  // Only the types of schemas lead here: no entry point hands out a reader.
+  'ByteReader.varlong() is: +bigint',
+  // One broker could not make the topic of transactions with three replicas, and all clients here share the one address
+  // that `maxClientCnxns` limits. The other four have the values that they had.
+  'embedded presets is: +4lw.commands.whitelist +admin.enableServer +extendedTypesEnabled +maxClientCnxns +tickTime ' +
+    '+transaction.state.log.min.isr +transaction.state.log.replication.factor',
+];
+
+/** Not mended: they break a program that has written its own `disk` or `net` for an `Env`. */
+const KNOWN_BREAKS = [
+  'Disk needs: +removeAsync +removeDirectoryAsync +syncDirectoryAsync',
+  'DiskFile needs: +truncateAsync +writeAsync',
+  'DiskLock needs: +identity',
+  'Net needs: +canonicalHostname',
+];
+
+describe('the public surface of commit 9ea0bd8', () => {
+  const recorded = ['commands', 'defaults', 'types']
+    .map((part) => readFileSync(join(ROOT, `test/golden/releases/1/surface/${part}.txt`), 'utf8'))
+    .join('');
+
+  it('is still there, but for the listed differences', async () => {
+    const checkout = new Checkout(ROOT);
+    const today = (await recordCommands(checkout)) + (await recordDefaults(checkout)) + recordTypes(checkout);
+    assert.deepEqual(brokenFacts(recorded, today).sort(), [...COMPATIBLE, ...KNOWN_BREAKS].sort());
+    assert.ok(!today.includes(join(ROOT, 'src')), 'a path of this machine');
+  });
+
+  for (const [change, fact, values, complaint] of [
+    ['a removed flag', 'kafka-topics --list is', undefined, 'gone'],
+    ['a flag that wants a value', 'kafka-topics --list is', 'value', '-flag +value'],
+    ['a removed member', 'Producer.flush() is', undefined, 'gone'],
+    ['a changed default', 'consumer maxPollRecords is', '100', '-500 +100'],
+    ['a new required parameter', 'Producer.send(...) needs', '0 | 1', '+1'],
+    ['a narrowed input', 'StartOptions.host takes', 'string', '-undefined'],
+    ['a widened input', 'StartOptions.host takes', 'URL | string | undefined', undefined],
+    ['a new option', 'StartOptions.more takes', 'string | undefined', undefined],
+  ] as const) {
+    it(`${complaint === undefined ? 'allows' : 'is broken by'} ${change}`, () => {
+      const lines = recorded.split('\n').filter((line) => !line.startsWith(`${fact}:`));
+      if (values !== undefined) lines.push(`${fact}: ${values}`);
+      assert.deepEqual(
+        brokenFacts(recorded, lines.join('\n')),
+        complaint === undefined ? [] : [`${fact}: ${complaint}`],
+      );
+    });
+  }
+});

@@ -1,0 +1,105 @@
+import { type Checkout, found } from './checkout.ts';
+import { Facts } from './facts.ts';
+
+/** Only parsed, never dialled. */
+const ADDRESS = '127.0.0.1:1';
+const OPTIONS = { bootstrapServers: ADDRESS, groupId: 'g' };
+const PROPERTIES = { 'bootstrap.servers': ADDRESS };
+
+/** Functions that fill defaults in: subject, module, name, and the least that they have to be given. */
+const RESOLVERS = [
+  ['client', 'clients/kafka/cluster/cluster-options', 'clusterSettings', OPTIONS],
+  ['producer', 'clients/kafka/producer/producer-options', 'producerSettings', OPTIONS],
+  ['consumer', 'clients/kafka/consumer/consumer-options', 'consumerSettings', OPTIONS],
+  ['shareConsumer', 'clients/kafka/share/share-options', 'shareConsumerSettings', OPTIONS],
+  ['parseAdminConfig', 'clients/index', 'parseAdminConfig', PROPERTIES],
+  ['parseProducerConfig', 'clients/index', 'parseProducerConfig', PROPERTIES],
+  ['parseConsumerConfig', 'clients/index', 'parseConsumerConfig', PROPERTIES],
+  ['zookeeper', 'zookeeper/server/config', 'completeConfig', { dataDir: '/data' }],
+] as const;
+
+/** Folders that fill defaults in where they use them, which takes a connection: their text is read instead. */
+const INLINE = [
+  'cli/verbs',
+  'clients/kafka/admin',
+  'clients/kafka/classic',
+  'clients/kafkajs',
+  'clients/zookeeper',
+  'embedded',
+];
+const LITERAL = String.raw`(-?\d[\d_.]*(?: \*+ [\d_]+)*|'[^']*'|true|false|[A-Z][A-Z_]+\b)`;
+const FALLBACK = new RegExp(
+  String.raw`\b(?:options|config|given)(?:\??\.\w+)*\??\.(\w+) \?\? ${LITERAL}`,
+  'g',
+);
+const DESTRUCTURED = new RegExp(String.raw`[{,] (\w+) = ${LITERAL}(?=(?:,.*)? \})`, 'g');
+const CONSTANT = new RegExp(`const ([A-Z_]+) = ${LITERAL};`, 'g');
+const TABLE = /const (?:DEFAULT\w+|single[A-Z]\w+) = \{([^}]*)\}/g;
+
+function addValue(facts: Facts, subject: string, value: unknown): void {
+  if (typeof value === 'function' || value instanceof Set) return;
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
+    for (const [key, inner] of value instanceof Map ? value : Object.entries(value))
+      addValue(facts, `${subject} ${key}`, inner);
+  } else {
+    facts.add(subject, 'is', [
+      typeof value === 'string' || Array.isArray(value) ? JSON.stringify(value) : String(value),
+    ]);
+  }
+}
+
+function addInline(facts: Facts, folder: string, codes: readonly string[]): void {
+  const all = codes.join('\n');
+  const constantsOf = (code: string) =>
+    new Map([...code.matchAll(CONSTANT)].map(([, name, value]) => [name, value]));
+  const shared = constantsOf(all);
+  for (const code of codes) {
+    const own = constantsOf(code);
+    for (const [, name, value = ''] of [...code.matchAll(FALLBACK), ...code.matchAll(DESTRUCTURED)]) {
+      facts.add(`${folder} ${name}`, 'is', [own.get(value) ?? shared.get(value) ?? value]);
+    }
+  }
+  for (const table of found(all, TABLE)) {
+    for (const [, key, value = ''] of table.matchAll(new RegExp(String.raw`([\w.]+)'?: ${LITERAL}`, 'g')))
+      facts.add(`${folder} ${key}`, 'is', [value]);
+  }
+}
+
+/** What the options of clients and the keys of servers come to when nobody sets them. */
+export async function recordDefaults(checkout: Checkout): Promise<string> {
+  const facts = new Facts();
+  for (const [subject, module, name, given] of RESOLVERS) {
+    const functions = await checkout.load<Record<typeof name, (given: object) => unknown>>(module);
+    addValue(facts, subject, functions[name](given));
+  }
+  const broker = await checkout.load<typeof import('../../src/kafka/server/config/broker-config.ts')>(
+    'kafka/server/config/broker-config',
+  );
+  const { config } = broker.loadBrokerConfig([{ key: 'zookeeper.connect', value: ADDRESS, where: '' }]);
+  for (const [key, { value }] of config.checked) addValue(facts, `server.properties ${key}`, value);
+  for (const [key, { value }] of config.topicDefaults) addValue(facts, `topic ${key}`, value);
+  const keys = await checkout.load<typeof import('../../src/zookeeper/server/config-keys.ts')>(
+    'zookeeper/server/config-keys',
+  );
+  for (const { name, field, property } of keys.SETTINGS) {
+    facts.add(`zoo.cfg ${name}`, 'takes', property === undefined ? [field] : [field, `-D${property}`]);
+  }
+  for (const name of keys.ENSEMBLE_KEYS.keys()) facts.add(`zoo.cfg ${name}`, 'takes', []);
+  // A further key that `start` sets by itself is no addition: it changes a default.
+  const presets = found(checkout.code('embedded/start'), TABLE).join();
+  facts.add('embedded presets', 'is', found(presets, /([\w.]+)'?: /g));
+  const ensemble = checkout
+    .code('zookeeper/server/config-file')
+    .matchAll(/ensembleValue\('(.*?)', (true|false|\d+)/g);
+  for (const [, name, value = ''] of ensemble) facts.add(`zoo.cfg ${name} default`, 'is', [value]);
+  for (const folder of INLINE)
+    addInline(
+      facts,
+      folder,
+      checkout
+        .modules(folder)
+        .sort()
+        .map((module) => checkout.code(module)),
+    );
+  return String(facts);
+}

@@ -1,0 +1,199 @@
+import { join } from 'node:path';
+import { isParameterDeclaration } from 'typescript/unstable/ast/is';
+import {
+  API,
+  type Checker,
+  type Symbol as Named,
+  type NodeHandle,
+  type Signature,
+  SignatureKind,
+  SymbolFlags,
+  type Type,
+} from 'typescript/unstable/sync';
+import type { Checkout } from './checkout.ts';
+import { Facts } from './facts.ts';
+
+/** Not of the language, of Node or of a dependency. */
+function isOwn(declaration: NodeHandle | undefined): boolean {
+  return !/\/node_modules\/|\/lib\.[\w.]+\.d\.ts$/.test(declaration?.path ?? '');
+}
+
+/** Whether users find it in the declarations, from which `stripInternal` takes some. */
+function isPublic(declaration: NodeHandle | undefined): boolean {
+  if (!isOwn(declaration)) return false;
+  const node = declaration?.resolve();
+  if (node === undefined) return true;
+  const text = node.getSourceFile().text.slice(node.pos, node.end);
+  const comments = /^(\s|\/\*[\s\S]*?\*\/|\/\/.*)*/.exec(text)?.[0] ?? '';
+  return !comments.includes('@internal') && !/^(private |#)/.test(text.slice(comments.length));
+}
+
+/** The stand-in for kafkajs has types with the names of our own. */
+function nameOf({ name, declarations }: Named): string {
+  return declarations[0]?.path.includes('/src/clients/kafkajs/') ? `kafkajs.${name}` : name;
+}
+
+/** Walks through all types that a program can reach; `isInput` where the program is the one that gives the value. */
+class Walk {
+  readonly facts = new Facts();
+  private readonly checker: Checker;
+  private readonly done = new Set<string>();
+  /** Nameless types between the last named one and here. */
+  private open: Type[] = [];
+
+  constructor(checker: Checker) {
+    this.checker = checker;
+  }
+
+  exported(entry: string, exported: Named): void {
+    const { checker } = this;
+    const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
+    // The name of a module is its path on this machine.
+    const name = symbol.name.startsWith('"') ? `${entry} ${exported.name}` : nameOf(symbol);
+    const subject = `export ${entry} ${exported.name}`;
+    if (symbol.flags & SymbolFlags.Value) {
+      this.facts.add(subject, 'takes', ['value']);
+      this.add(
+        symbol.flags & SymbolFlags.Type ? `typeof ${name}` : name,
+        checker.getTypeOfSymbol(symbol),
+        false,
+      );
+    }
+    if (symbol.flags & SymbolFlags.Type) {
+      this.facts.add(subject, 'takes', ['type']);
+      // Only the places that use a union know whether it is input: its members are recorded there.
+      const type = checker.getDeclaredTypeOfSymbol(symbol);
+      const forms = type.isUnionType()
+        ? (type.getTypes() ?? []).flatMap((part) =>
+            part.isLiteralType() || part.isIntrinsicType() ? this.forms(name, part, false) : ['object'],
+          )
+        : this.forms(name, type, false);
+      if (forms.join() !== name) this.facts.add(`type ${name}`, 'takes', forms);
+    }
+  }
+
+  private add(path: string, type: Type | undefined, isInput: boolean): void {
+    const forms = type === undefined ? [] : this.forms(path, type, isInput);
+    // A function shows in the lines of its parameters and result.
+    if (forms.join() !== 'function') this.facts.add(path, isInput ? 'takes' : 'is', forms);
+  }
+
+  /** The alternatives of a type. The members of nameless ones are recorded below `path`. */
+  private forms(path: string, type: Type, isInput: boolean): string[] {
+    if (type.isIntrinsicType()) return [type.intrinsicName];
+    if (type.isStringLiteralType()) return [JSON.stringify(type.value)];
+    if (this.open.includes(type)) return ['itself'];
+    this.open.push(type);
+    const forms = type.isUnionType()
+      ? (type.getTypes() ?? []).flatMap((part) => this.forms(path, part, isInput))
+      : this.formsOfOne(path, type, isInput);
+    this.open.pop();
+    return forms;
+  }
+
+  private formsOfOne(path: string, type: Type, isInput: boolean): string[] {
+    const { checker } = this;
+    if (!type.isObjectType() && !type.isIntersectionType()) return [checker.typeToString(type)];
+    const symbol = type.getSymbol();
+    if (type.isTypeReference() || type.isClassOrInterface()) {
+      const name = symbol === undefined ? 'Tuple' : nameOf(symbol);
+      if (symbol !== undefined && isOwn(symbol.declarations[0])) {
+        // Programs do not make instances of our classes member by member.
+        this.named(
+          name,
+          checker.getDeclaredTypeOfSymbol(symbol),
+          isInput && !(symbol.flags & SymbolFlags.Class),
+        );
+      }
+      // The parameter of these comes and goes with the version of Node's types.
+      const args =
+        type.isTypeReference() && !/^(Buffer|Uint8Array)$/.test(name) ? checker.getTypeArguments(type) : [];
+      const forms = args.flatMap((arg, index) =>
+        this.forms(`${path}<${index}>`, arg, isInput)
+          .filter((form) => form !== 'any')
+          .map((form) => `${name}<${'_,'.repeat(index)}${form}>`),
+      );
+      if (isInput && name === 'Uint8Array') return [name, 'Buffer'];
+      return forms.length === 0 ? [name] : forms;
+    }
+    if (symbol !== undefined && symbol.flags & SymbolFlags.Class)
+      return this.named(`typeof ${nameOf(symbol)}`, type, false);
+    const alias = type.getAliasSymbol();
+    if (alias !== undefined && type.getAliasTypeArguments().length === 0)
+      return this.named(nameOf(alias), type, isInput);
+    return [this.members(path, type, isInput)];
+  }
+
+  private named(name: string, type: Type, isInput: boolean): string[] {
+    const key = `${type.id} ${isInput}`;
+    if (!this.done.has(key)) {
+      this.done.add(key);
+      const { open } = this;
+      this.open = [];
+      this.members(name, type, isInput);
+      this.open = open;
+    }
+    return [name];
+  }
+
+  private members(path: string, type: Type, isInput: boolean): 'function' | 'object' {
+    const { checker } = this;
+    const members = checker.getPropertiesOfType(type).filter((member) => isPublic(member.declarations[0]));
+    const types = members.length === 0 ? [] : checker.getTypeOfSymbol(members);
+    for (const [index, member] of members.entries()) {
+      if (member.name === 'prototype') continue;
+      const name = member.name.replace(/^__@(\w+)@\d+$/, '[$1]');
+      this.add(`${path}.${name}`, types[index], isInput);
+      if (isInput) this.facts.add(path, 'needs', member.flags & SymbolFlags.Optional ? [] : [name]);
+    }
+    for (const { valueType } of checker.getIndexInfosOfType(type)) this.add(`${path}[]`, valueType, isInput);
+    const calls = checker.getSignaturesOfType(type, SignatureKind.Call);
+    for (const call of calls) this.signature(path, call, isInput);
+    if (calls.length > 0) return 'function';
+    for (const call of checker.getSignaturesOfType(type, SignatureKind.Construct))
+      this.signature(`${path}.new`, call, isInput);
+    return 'object';
+  }
+
+  /** Parameters go by position: their names are nothing to a caller. Overloads fall together. */
+  private signature(path: string, signature: Signature, isInput: boolean): void {
+    if (!isPublic(signature.declaration)) return;
+    const needs: string[] = [];
+    for (const [index, parameter] of signature.getParameters().entries()) {
+      this.add(`${path}(${index})`, this.checker.getTypeOfSymbol(parameter), !isInput);
+      const node = parameter.valueDeclaration?.resolve();
+      const isOptional =
+        node !== undefined &&
+        isParameterDeclaration(node) &&
+        (node.questionToken ?? node.initializer ?? node.dotDotDotToken) !== undefined;
+      if (!isOptional) needs.push(String(index));
+      else if (!isInput) this.facts.add(`${path}(${index})`, 'takes', ['undefined']);
+    }
+    if (!isInput) this.facts.add(`${path}(...)`, 'needs', needs);
+    this.add(`${path}()`, this.checker.getReturnTypeOfSignature(signature), isInput);
+  }
+}
+
+/**
+ * The package's `exports` with all names, members and parameters. The compiler is asked about the project from which
+ * the declarations are made: making them takes longer than all of this.
+ */
+export function recordTypes({ root, manifest }: Checkout): string {
+  const api = new API({ cwd: root });
+  try {
+    const [project] = api.updateSnapshot({ openProjects: [join(root, 'tsconfig.types.json')] }).getProjects();
+    if (project === undefined) throw new Error(`${root} has no tsconfig.types.json`);
+    const walk = new Walk(project.checker);
+    for (const [entry, { types }] of Object.entries(manifest.exports)) {
+      const file = project.program.getSourceFile(
+        join(root, types.replace('dist/types', 'src').replace('.d.ts', '.ts')),
+      );
+      const module = file && project.checker.getSymbolAtLocation(file);
+      if (module === undefined) throw new Error(`${types} has no source`);
+      for (const symbol of project.checker.getExportsOfModule(module)) walk.exported(entry, symbol);
+    }
+    return String(walk.facts);
+  } finally {
+    api.close();
+  }
+}
