@@ -21,12 +21,13 @@ export function makeSystems(missingGuards: readonly string[] = []): readonly Sim
   const replication = without(REPLICATION_GUARDS, missingGuards);
   const isWhole = missingGuards.length === 0;
   const ofZooKeeper = [standaloneZooKeeper({}, zab), zooKeeperEnsemble(zab), changingZooKeeper(zab)];
+  // Those with the most parts first: a long run that is going to fail had better do so early.
   return [
-    ...(isWhole || Object.keys(zab).length > 0 ? ofZooKeeper : []),
-    ...(isWhole ? [singleBroker()] : []),
     ...(isWhole || Object.keys(replication).length > 0 ? [kafkaCluster({ guards: replication })] : []),
     ...(isWhole ? [movers()] : []),
     ...(isWhole ? [recipes(), standaloneRecipes()] : []),
+    ...(isWhole ? [singleBroker()] : []),
+    ...(isWhole || Object.keys(zab).length > 0 ? ofZooKeeper : []),
   ];
 }
 

@@ -9,7 +9,7 @@ describe('the command line of the simulation', () => {
     assert.deepEqual(options?.without, ['noHoles', 'truncatesByEpoch', 'historyBeforeAck']);
     assert.deepEqual(
       options.chosen.map(({ name }) => name),
-      ['zookeeper-standalone', 'zookeeper-ensemble', 'zookeeper-reconfig', 'kafka-cluster'],
+      ['kafka-cluster', 'zookeeper-standalone', 'zookeeper-ensemble', 'zookeeper-reconfig'],
     );
   });
 
