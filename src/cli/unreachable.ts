@@ -17,7 +17,6 @@ export function tellingUnreachable(
     listen: (options, accept) => net.listen(options, accept),
     resolve: (host) => net.resolve(host),
     hostname: () => net.hostname(),
-    canonicalHostname: () => net.canonicalHostname(),
     async connect(options) {
       const address = `${options.host}:${options.port}`;
       try {

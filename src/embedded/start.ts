@@ -113,8 +113,7 @@ function running(
 
 /** Who listens on every interface has to say which name clients are to dial. */
 function refuseNameless(host: string, { port = 9092, config = {} }: NonNullable<StartOptions['kafka']> = {}) {
-  const isNameless = host === '0.0.0.0' || host === '::';
-  if (!isNameless || 'advertised.listeners' in config || 'listeners' in config) return;
+  if (host !== '0.0.0.0' || 'advertised.listeners' in config || 'listeners' in config) return;
   throw new StartError(
     `clients cannot dial ${host}: name this machine for them with --override ` +
       `advertised.listeners=PLAINTEXT://NAME:${port} (in a program: kafka.config)`,

@@ -15,14 +15,14 @@ export interface DiskFile {
    * is, the chunks must not change. What comes of several that are under way at the same place, or of one and a
    * `truncate`, nobody can tell.
    */
-  writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined;
+  writeAsync?(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined;
   /** Fills `target` from `position` as far as the file goes; returns the bytes read. */
   read(target: Uint8Array, position: number): number;
   /** As `read`, off the main thread: for long reads that may have to wait for the disk. */
   readAsync(target: Uint8Array, position: number): Promise<number>;
   truncate(length: number): void;
   /** As `truncate`, off the main thread: the more is cut off, the longer it takes. Undefined when it is done already. */
-  truncateAsync(length: number): Promise<void> | undefined;
+  truncateAsync?(length: number): Promise<void> | undefined;
   /** fdatasync off the main thread. Covers every write made before the call. */
   sync(): Promise<void>;
   /** fdatasync that blocks; for start-up and shutdown. */
@@ -55,15 +55,15 @@ export interface Disk {
   /** Removes a file; silent when it is gone already. */
   remove(path: string): void;
   /** As `remove`, off the main thread: the larger a file, the longer its removal takes. */
-  removeAsync(path: string): Promise<void>;
+  removeAsync?(path: string): Promise<void>;
   /** Removes a directory with all that is in it; silent when it is gone already. */
   removeDirectory(path: string): void;
   /** As `removeDirectory`, off the main thread. */
-  removeDirectoryAsync(path: string): Promise<void>;
+  removeDirectoryAsync?(path: string): Promise<void>;
   /** Makes creations, renames and removals in a directory durable. */
   syncDirectory(path: string): void;
   /** As `syncDirectory`, off the main thread. Covers every change made before the call. */
-  syncDirectoryAsync(path: string): Promise<void>;
+  syncDirectoryAsync?(path: string): Promise<void>;
   /**
    * Takes a directory for this process alone by its `.lock` file, until released (or the process ends).
    * Undefined when a living process has it, this one included. `onLost` is told when another process has taken it over,
@@ -77,8 +77,8 @@ export interface Disk {
 export interface DiskLock {
   /**
    * Tells this directory, on this run of the machine, from all others, copies of it included: who has the lock and
-   * finds the same identity written down by an earlier holder knows that this one is gone.
+   * finds the same identity written down by an earlier holder knows that this one is gone. Without one nobody can know.
    */
-  readonly identity: string;
+  readonly identity?: string;
   release(): void;
 }

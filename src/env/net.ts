@@ -75,5 +75,5 @@ export interface Net {
   /** The name that this machine gives itself. */
   hostname(): string;
   /** The name by which others know this machine, as far as the system can tell; else that of `hostname`. */
-  canonicalHostname(): Promise<string>;
+  canonicalHostname?(): Promise<string>;
 }

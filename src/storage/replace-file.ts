@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { Disk, DiskFile } from '../env/disk.ts';
+import { syncDirectoryAsync } from '../env/off-thread.ts';
 
 /** Where the new content waits until it takes the old one's place. */
 function draftPath(path: string): string {
@@ -55,5 +56,5 @@ export async function replaceFileAsync(
   }
   if (!isWanted()) return;
   disk.rename(draftPath(path), path);
-  await disk.syncDirectoryAsync(dirname(path));
+  await syncDirectoryAsync(disk, dirname(path));
 }

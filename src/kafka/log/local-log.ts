@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import type { Log } from '../../env/log.ts';
+import { syncDirectoryAsync } from '../../env/off-thread.ts';
 import { runBlocking } from './file-io.ts';
 import { FileSuffix, offsetFileName } from './file-names.ts';
 import type { LogConfig } from './log-config.ts';
@@ -334,8 +335,8 @@ export class LocalLog {
     if (disk.stat(path) === undefined) return;
     const counts = segments.map((segment) => segment.fileCount);
     await Promise.all([
-      disk.syncDirectoryAsync(path),
-      this.directoryIsDurable ? undefined : disk.syncDirectoryAsync(this.logDir),
+      syncDirectoryAsync(disk, path),
+      this.directoryIsDurable ? undefined : syncDirectoryAsync(disk, this.logDir),
     ]);
     for (const [index, segment] of segments.entries()) segment.namesSynced(counts[index]);
     if (this.path === path) this.directoryIsDurable = true;

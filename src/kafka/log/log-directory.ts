@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { Gathered } from '../../base/gathered.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
+import { syncDirectoryAsync } from '../../env/off-thread.ts';
 import {
   hasCleanShutdownFile,
   removeCleanShutdownFile,
@@ -99,7 +100,7 @@ export class LogDirectory {
       all.map((log) => entry(log, log.highWatermark)),
     );
     this.cleanedOffsets = checkpoint('cleaner-offset-checkpoint', cleanedOnes);
-    this.names = new Gathered(() => disk.syncDirectoryAsync(path));
+    this.names = new Gathered(() => syncDirectoryAsync(disk, path));
   }
 
   /** Undefined once it has been given back. */

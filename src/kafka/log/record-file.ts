@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { DiskFile } from '../../env/disk.ts';
+import { truncateAsync, writeAsync } from '../../env/off-thread.ts';
 import type { ReadableFile } from './file-io.ts';
 import { FileSlices } from './file-slices.ts';
 
@@ -228,7 +229,7 @@ export class RecordFile implements ReadableFile {
       this.cutAt = undefined;
       this.isCutting = true;
       this.follow(
-        () => this.file.truncateAsync(cutAt),
+        () => truncateAsync(this.file, cutAt),
         () => {
           this.isCutting = false;
         },
@@ -238,7 +239,7 @@ export class RecordFile implements ReadableFile {
       this.underWay = next;
       this.fileBytes = Math.max(this.fileBytes, next.end);
       this.follow(
-        () => this.file.writeAsync(next.chunks, next.start),
+        () => writeAsync(this.file, next.chunks, next.start),
         () => {
           this.underWay = undefined;
           // Of what has been cut meanwhile nothing counts.

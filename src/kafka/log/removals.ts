@@ -1,4 +1,5 @@
 import type { Env } from '../../env/env.ts';
+import { removeAsync, removeDirectoryAsync } from '../../env/off-thread.ts';
 import type { Timer } from '../../env/timers.ts';
 import type { LogDirFailures } from './log-dir-failures.ts';
 import { LogError } from './log-error.ts';
@@ -79,7 +80,7 @@ export class Removals {
     // It may have come into other hands meanwhile.
     if (this.failures.isOffline(logDir)) return;
     if (disk.stat(path)?.kind !== 'directory') {
-      await disk.removeAsync(path);
+      await removeAsync(disk, path);
       return;
     }
     for (const name of disk.list(path)) {
@@ -87,7 +88,7 @@ export class Removals {
       if ((disk.stat(each)?.size ?? 0) >= LARGE_BYTES) await this.remove(logDir, each);
     }
     if (this.failures.isOffline(logDir)) return;
-    await disk.removeDirectoryAsync(path);
+    await removeDirectoryAsync(disk, path);
     log.info(`Removed ${path}`);
   }
 }

@@ -437,7 +437,7 @@ class BrokerServer implements Broker {
   /** Told to others where a listener names no host. */
   private async findOwnName(): Promise<void> {
     const isAskedFor = this.config.resolvedListeners.advertised.some(({ host }) => host === '');
-    if (isAskedFor) this.ownName = await this.env.net.canonicalHostname();
+    if (isAskedFor) this.ownName = (await this.env.net.canonicalHostname?.()) ?? this.env.net.hostname();
   }
 
   private registration(): BrokerRegistration {

@@ -91,7 +91,10 @@ export class LeavingAnswer {
 
   private send(piece: Buffer, chunks: readonly Buffer[]): void {
     this.sending = piece;
-    this.options.connection.write(chunks, true);
+    if (!this.options.connection.write(chunks, true)) return;
+    // A connection of the user's own may know nothing of `waits`: no `drain` tells when the piece is free, so it is not reused.
+    if (piece === NOTHING) this.options.hold.release(this.readyBytes);
+    this.sending = undefined;
   }
 
   private readNext(): void {

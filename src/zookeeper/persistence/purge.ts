@@ -1,4 +1,5 @@
 import type { Env } from '../../env/env.ts';
+import { removeAsync } from '../../env/off-thread.ts';
 import { listLogs, listSnapshots, logsFrom, type SnapshotFile } from './file-names.ts';
 import { looksWhole } from './snapshot-reader.ts';
 
@@ -36,7 +37,7 @@ export async function purge(
   for (const { path } of removable) {
     checkHeld();
     log.info('purging a file', { path });
-    await disk.removeAsync(path);
+    await removeAsync(disk, path);
   }
   return removable.map((file) => file.path);
 }

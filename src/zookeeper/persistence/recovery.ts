@@ -1,6 +1,7 @@
 import { hex } from '../../base/hex.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
+import { syncDirectoryAsync } from '../../env/off-thread.ts';
 import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import { decodeTxnEntry, type TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { applyTxn } from '../tree/apply-txn.ts';
@@ -226,7 +227,7 @@ async function makeDurable(
     }
   }
   for (const directory of new Set([snapDirectory, logDirectory])) {
-    await env.disk.syncDirectoryAsync(directory);
+    await syncDirectoryAsync(env.disk, directory);
   }
 }
 

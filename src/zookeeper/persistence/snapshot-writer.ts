@@ -1,6 +1,7 @@
 import { ByteWriter } from '../../base/byte-writer.ts';
 import type { DiskFile } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
+import { syncDirectoryAsync, truncateAsync, writeAsync } from '../../env/off-thread.ts';
 import type { Timers } from '../../env/timers.ts';
 import { int, long, ustring } from '../../wire/jute/types.ts';
 import type { ACL, StatPersisted } from '../../wire/zookeeper/data.ts';
@@ -198,7 +199,7 @@ class SnapshotWriter {
       this.checkHeld?.();
       const { path } = this;
       disk.rename(this.unfinishedPath, path);
-      await disk.syncDirectoryAsync(this.directory);
+      await syncDirectoryAsync(disk, this.directory);
       return { path, zxid: this.zxid, bytes: this.position, nodes };
     } catch (cause) {
       throw this.failed(cause);
@@ -209,7 +210,7 @@ class SnapshotWriter {
   private async writeFile(): Promise<number> {
     const file = this.env.disk.open(this.unfinishedPath, 'write');
     try {
-      await file.truncateAsync(0);
+      await truncateAsync(file, 0);
       await this.append(file, this.compressor.start());
       const { end, nodes } = await this.writeBody(file);
       await file.sync();
@@ -266,7 +267,7 @@ class SnapshotWriter {
   private async append(file: DiskFile, bytes: Buffer): Promise<void> {
     if (bytes.length === 0) return;
     this.checkHeld?.();
-    await file.writeAsync([bytes], this.position);
+    await writeAsync(file, [bytes], this.position);
     this.position += bytes.length;
   }
 

@@ -4,6 +4,7 @@ import { hex } from '../../base/hex.ts';
 import { Sequence } from '../../base/sequence.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
+import { removeAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
 import type { TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { counterOf } from '../../wire/zookeeper/zxid.ts';
 import type { DataTree } from '../tree/data-tree.ts';
@@ -277,7 +278,7 @@ export class Store {
     this.checkHeld();
     // The snapshots first: a log that was cut off must not be replayed over what it had led to.
     for (const { path } of later) await this.removeHeld(path);
-    await disk.syncDirectoryAsync(this.snapDirectory);
+    await syncDirectoryAsync(disk, this.snapDirectory);
     const maxRecordBytes = this.options.maxStoredBytes;
     await truncateLog(this.env, this.logDirectory, zxid, {
       maxRecordBytes,
@@ -367,12 +368,12 @@ export class Store {
     const replacement = disk.list(snapDirectory).find((name) => replacedName(name) !== undefined);
     if (replacement === undefined) return;
     for (const { path } of listSnapshots(disk, snapDirectory)) await this.removeHeld(path);
-    await disk.syncDirectoryAsync(snapDirectory);
+    await syncDirectoryAsync(disk, snapDirectory);
     for (const { path } of listLogs(disk, logDirectory)) await this.removeHeld(path);
-    await disk.syncDirectoryAsync(logDirectory);
+    await syncDirectoryAsync(disk, logDirectory);
     this.checkHeld();
     disk.rename(`${snapDirectory}/${replacement}`, `${snapDirectory}/${replacedName(replacement)}`);
-    await disk.syncDirectoryAsync(snapDirectory);
+    await syncDirectoryAsync(disk, snapDirectory);
   }
 
   /** Removes old snapshots and logs, keeping `retainCount` snapshots (at least 3). Returns the paths. */
@@ -386,7 +387,7 @@ export class Store {
 
   private removeHeld(path: string): Promise<void> {
     this.checkHeld();
-    return this.env.disk.removeAsync(path);
+    return removeAsync(this.env.disk, path);
   }
 
   readEpoch(name: EpochName): number | undefined {

@@ -1,5 +1,6 @@
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
+import { removeAsync, syncDirectoryAsync, truncateAsync } from '../../env/off-thread.ts';
 import { type LogFile, listLogs, logsFrom } from './file-names.ts';
 import { CannotTruncateError } from './persistence-error.ts';
 import { scanTxns } from './txn-log-scan.ts';
@@ -20,9 +21,9 @@ export async function truncateLog(
   const removeAll = async (logs: readonly LogFile[]): Promise<void> => {
     for (const log of [...logs].reverse()) {
       options.checkHeld();
-      await disk.removeAsync(log.path);
+      await removeAsync(disk, log.path);
     }
-    await disk.syncDirectoryAsync(directory);
+    await syncDirectoryAsync(disk, directory);
   };
   const logs = logsFrom(listLogs(disk, directory), zxid);
   const [first, ...later] = logs;
@@ -40,7 +41,7 @@ export async function truncateLog(
   options.checkHeld();
   const file = disk.open(first.path, 'write');
   try {
-    await file.truncateAsync(end);
+    await truncateAsync(file, end);
     await file.sync();
   } finally {
     file.close();

@@ -1,4 +1,5 @@
 import type { Env } from '../../env/env.ts';
+import { removeAsync } from '../../env/off-thread.ts';
 import { TxnHeader } from '../../wire/zookeeper/txn.ts';
 import { type LogFile, listLogs, logsFrom } from './file-names.ts';
 import { PersistenceError } from './persistence-error.ts';
@@ -98,5 +99,5 @@ export async function removeEmptyLog(
   if (newest === undefined) return;
   const file = await openWhole(env, newest, maxRecordBytes);
   file?.close();
-  if (file === undefined) await env.disk.removeAsync(newest.path);
+  if (file === undefined) await removeAsync(env.disk, newest.path);
 }

@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { hex } from '../../base/hex.ts';
 import type { DiskFile } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
+import { syncDirectoryAsync, truncateAsync, writeAsync } from '../../env/off-thread.ts';
 import { encodeTxnEntry, type TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { logName } from './file-names.ts';
 import { PersistenceError } from './persistence-error.ts';
@@ -240,7 +241,7 @@ export class TxnLog {
   private async put(file: DiskFile, bytes: Buffer, position: number): Promise<void> {
     // Another process may have taken the directory over during the last wait for the disk.
     if (this.failure !== undefined) throw this.failure;
-    await file.writeAsync([bytes], position);
+    await writeAsync(file, [bytes], position);
   }
 
   /**
@@ -252,8 +253,8 @@ export class TxnLog {
     this.env.log.info('creating a transaction log', { path: log.path });
     const file = disk.open(log.path, 'write');
     log.file = file;
-    if (file.size() > 0) await file.truncateAsync(0);
-    await disk.syncDirectoryAsync(this.options.directory);
+    if (file.size() > 0) await truncateAsync(file, 0);
+    await syncDirectoryAsync(disk, this.options.directory);
     return file;
   }
 

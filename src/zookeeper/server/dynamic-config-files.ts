@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
+import { removeAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
 import { parsePropertiesFile } from '../../storage/properties.ts';
 import { replaceFileAsync } from '../../storage/replace-file.ts';
 import type { QuorumVerifier } from '../election/quorum-verifier.ts';
@@ -44,8 +45,8 @@ export class DynamicConfigFiles {
   }
 
   async removeNext(): Promise<void> {
-    await this.disk.removeAsync(nextConfigPath(this.path));
-    await this.disk.syncDirectoryAsync(dirname(this.path));
+    await removeAsync(this.disk, nextConfigPath(this.path));
+    await syncDirectoryAsync(this.disk, dirname(this.path));
   }
 
   /** Writes a committed configuration, then points the zoo.cfg to it. The version is in the name alone. */

@@ -2,6 +2,13 @@ import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { NodeDisk } from '../../../src/env/node/node-disk.ts';
+import {
+  removeAsync,
+  removeDirectoryAsync,
+  syncDirectoryAsync,
+  truncateAsync,
+  writeAsync,
+} from '../../../src/env/off-thread.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 
 describe('the real disk', () => {
@@ -79,9 +86,9 @@ describe('the real disk', () => {
   it('writes and cuts off the main thread', async () => {
     const file = disk.open(join(directory, 'a'), 'create');
     const chunks = Array.from({ length: 3000 }, (_, index) => Buffer.from(String(index % 10)));
-    await file.writeAsync([Buffer.alloc(0), ...chunks], 2);
+    await writeAsync(file, [Buffer.alloc(0), ...chunks], 2);
     assert.equal(file.size(), 3002);
-    await file.truncateAsync(5);
+    await truncateAsync(file, 5);
     assert.equal(file.size(), 5);
     file.close();
     assert.equal(disk.readFile(join(directory, 'a')).toString('latin1'), '\0\x00012');
@@ -92,13 +99,13 @@ describe('the real disk', () => {
       disk.makeDirectory(dirname(join(directory, name)));
       disk.open(join(directory, name), 'create').close();
     }
-    await disk.removeAsync(join(directory, 'a'));
-    await disk.removeAsync(join(directory, 'a'));
-    await disk.removeDirectoryAsync(join(directory, 'x'));
-    await disk.removeDirectoryAsync(join(directory, 'x'));
-    await disk.syncDirectoryAsync(directory);
+    await removeAsync(disk, join(directory, 'a'));
+    await removeAsync(disk, join(directory, 'a'));
+    await removeDirectoryAsync(disk, join(directory, 'x'));
+    await removeDirectoryAsync(disk, join(directory, 'x'));
+    await syncDirectoryAsync(disk, directory);
     assert.deepEqual(disk.list(directory), []);
-    await assert.rejects(disk.syncDirectoryAsync(join(directory, 'x')), { code: 'ENOENT' });
+    await assert.rejects(syncDirectoryAsync(disk, join(directory, 'x')), { code: 'ENOENT' });
   });
 
   it('renames, lists in order, removes twice', () => {

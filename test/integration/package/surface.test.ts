@@ -16,20 +16,14 @@ const COMPATIBLE = [
   // Programs get both from `loadBrokerConfig`, which fills these in.
   'BrokerConfig needs: +streamkeeperQueuedMaxResponseBytes',
   'Listeners needs: +controlPlaneListener',
+  // Accepted all the same, with a warning that it has no effect.
+  'zoo.cfg oraclePath takes: gone',
   // Only the types of schemas lead here: no entry point hands out a reader.
   'ByteReader.varlong() is: +bigint',
   // One broker could not make the topic of transactions with three replicas, and all clients here share the one address
   // that `maxClientCnxns` limits. The other four have the values that they had.
   'embedded presets is: +4lw.commands.whitelist +admin.enableServer +extendedTypesEnabled +maxClientCnxns +tickTime ' +
     '+transaction.state.log.min.isr +transaction.state.log.replication.factor',
-];
-
-/** Not mended: they break a program that has written its own `disk` or `net` for an `Env`. */
-const KNOWN_BREAKS = [
-  'Disk needs: +removeAsync +removeDirectoryAsync +syncDirectoryAsync',
-  'DiskFile needs: +truncateAsync +writeAsync',
-  'DiskLock needs: +identity',
-  'Net needs: +canonicalHostname',
 ];
 
 describe('the public surface of commit 9ea0bd8', () => {
@@ -40,7 +34,7 @@ describe('the public surface of commit 9ea0bd8', () => {
   it('is still there, but for the listed differences', async () => {
     const checkout = new Checkout(ROOT);
     const today = (await recordCommands(checkout)) + (await recordDefaults(checkout)) + recordTypes(checkout);
-    assert.deepEqual(brokenFacts(recorded, today).sort(), [...COMPATIBLE, ...KNOWN_BREAKS].sort());
+    assert.deepEqual(brokenFacts(recorded, today).sort(), COMPATIBLE.toSorted());
     assert.ok(!today.includes(join(ROOT, 'src')), 'a path of this machine');
   });
 

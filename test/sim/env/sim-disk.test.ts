@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { removeAsync, syncDirectoryAsync, writeAsync } from '../../../src/env/off-thread.ts';
 import type { SimHost } from '../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 
@@ -154,10 +155,10 @@ describe('simulated disk', () => {
       await sim.run(async () => {
         const { disk } = host.env;
         for (const name of ['/old', '/gone']) disk.open(name, 'create').close();
-        await disk.syncDirectoryAsync('/');
-        const removing = disk.removeAsync('/gone');
+        await syncDirectoryAsync(disk, '/');
+        const removing = removeAsync(disk, '/gone');
         disk.open('/before', 'create').close();
-        const syncing = disk.syncDirectoryAsync('/');
+        const syncing = syncDirectoryAsync(disk, '/');
         disk.open('/during', 'create').close();
         await Promise.all([removing, syncing]);
         assert.equal(disk.stat('/gone'), undefined);
@@ -176,9 +177,9 @@ describe('simulated disk', () => {
       host.disk.faults.asideProbability = 1;
       await sim.run(async () => {
         const file = host.env.disk.open('/log', 'create');
-        await file.writeAsync([Buffer.from('ab'), Buffer.from('cd')], 0);
+        await writeAsync(file, [Buffer.from('ab'), Buffer.from('cd')], 0);
         assert.equal(file.size(), 4);
-        void file.writeAsync([Buffer.from('efgh')], 4);
+        void writeAsync(file, [Buffer.from('efgh')], 4);
         await new Promise<void>((resolve) => void sim.host('b').env.timers.after(0.05, resolve));
       });
       host.kill();

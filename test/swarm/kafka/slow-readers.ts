@@ -30,7 +30,6 @@ export class SlowReaders {
       },
       resolve: (host) => net.resolve(host),
       hostname: () => net.hostname(),
-      canonicalHostname: () => net.canonicalHostname(),
     };
     return { ...env, net: slow };
   }

@@ -147,7 +147,7 @@ describe('a server whose directory another one has taken over while it stood sti
     const env = logEnv();
     let atRemoval = (): void => {};
     const removeAsync: Disk['removeAsync'] = async (path) => {
-      await env.disk.removeAsync(path);
+      env.disk.remove(path);
       atRemoval();
     };
     const { disk, takeOver } = takenOver(Object.assign(Object.create(env.disk) as Disk, { removeAsync }));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { syncDirectoryAsync } from '../../../../src/env/off-thread.ts';
 import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { RecordFile } from '../../../../src/kafka/log/record-file.ts';
@@ -143,7 +144,7 @@ describe('a file of records', () => {
       let goOn = () => {};
       file.holdUntil(new Promise((resolve) => (goOn = resolve)));
       file.append(Buffer.from('abc'));
-      await host.env.disk.syncDirectoryAsync('/');
+      await syncDirectoryAsync(host.env.disk, '/');
       assert.deepEqual([text(host), file.written, file.isSettled], ['', 0, false]);
       goOn();
       await file.settled();
@@ -154,7 +155,7 @@ describe('a file of records', () => {
   it(
     'fails with what it is held for',
     withFile(async (file, host, heard) => {
-      file.holdUntil(host.env.disk.syncDirectoryAsync('/').then(() => Promise.reject(new Error('EIO'))));
+      file.holdUntil(syncDirectoryAsync(host.env.disk, '/').then(() => Promise.reject(new Error('EIO'))));
       file.append(Buffer.from('abc'));
       await assert.rejects(file.settled(), /EIO/);
       assert.deepEqual([text(host), heard], ['', ['EIO']]);

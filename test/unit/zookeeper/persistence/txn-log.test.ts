@@ -104,6 +104,7 @@ describe('the transaction log', () => {
         open: {
           value: (path: string, mode: 'read' | 'write' | 'create') => {
             const file = env.disk.open(path, mode);
+            assert.ok(file.writeAsync);
             const write = file.writeAsync.bind(file);
             file.writeAsync = (chunks, position) => {
               const bytes = Buffer.concat(chunks);

@@ -1,0 +1,37 @@
+/**
+ * Calls of a disk that leave the main thread. Users may hand in a disk of their own that has the plain calls alone: it does
+ * the work in the turn.
+ */
+import type { Disk, DiskFile } from './disk.ts';
+
+export function writeAsync(
+  file: DiskFile,
+  chunks: readonly Uint8Array[],
+  position: number,
+): Promise<void> | undefined {
+  if (file.writeAsync !== undefined) return file.writeAsync(chunks, position);
+  file.write(chunks, position);
+  return undefined;
+}
+
+export function truncateAsync(file: DiskFile, length: number): Promise<void> | undefined {
+  if (file.truncateAsync !== undefined) return file.truncateAsync(length);
+  file.truncate(length);
+  return undefined;
+}
+
+export function removeAsync(disk: Disk, path: string): Promise<void> {
+  return disk.removeAsync?.(path) ?? inTurn(() => disk.remove(path));
+}
+
+export function removeDirectoryAsync(disk: Disk, path: string): Promise<void> {
+  return disk.removeDirectoryAsync?.(path) ?? inTurn(() => disk.removeDirectory(path));
+}
+
+export function syncDirectoryAsync(disk: Disk, path: string): Promise<void> {
+  return disk.syncDirectoryAsync?.(path) ?? inTurn(() => disk.syncDirectory(path));
+}
+
+async function inTurn(work: () => void): Promise<void> {
+  work();
+}
