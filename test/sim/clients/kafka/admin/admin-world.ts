@@ -13,8 +13,9 @@ const SETTINGS = {
 export async function administer(
   story: (admin: Admin, servers: BrokerSimulation) => Promise<void>,
   settings: Readonly<Record<string, string>> = {},
+  seed = 11,
 ): Promise<void> {
-  const servers = new BrokerSimulation(11, { ...SETTINGS, ...settings });
+  const servers = new BrokerSimulation(seed, { ...SETTINGS, ...settings });
   const { sim } = servers;
   await sim.run(async () => {
     await servers.startZooKeeper();

@@ -4,6 +4,9 @@ import { resetOffsets } from '../../../../../src/cli/kafka/reset-offsets.ts';
 import { kafkaConsumerGroupsOptions as specs } from '../../../../../src/cli/options/kafka-consumer-groups.ts';
 import { parseToolArgs } from '../../../../../src/cli/tool.ts';
 import { Admin } from '../../../../../src/clients/kafka/admin/admin.ts';
+import { pause } from '../../../../../src/clients/kafka/cluster/pause.ts';
+import { Consumer } from '../../../../../src/clients/kafka/consumer/consumer.ts';
+import { Producer } from '../../../../../src/clients/kafka/producer/producer.ts';
 import {
   ListOffsetsRequest,
   ListOffsetsResponse,
@@ -16,9 +19,12 @@ import {
   DescribeGroupsRequest,
   DescribeGroupsResponse,
 } from '../../../../../src/wire/kafka/messages/15-describe-groups.ts';
+import { Workspace } from '../../../../../tools/workspace.ts';
 import { ScriptedBrokers } from '../../../../support/kafka/scripted-brokers.ts';
+import { administer } from './admin-world.ts';
 
 const LATEST = -1;
+const ORDERS = { topic: 'orders', partition: 0 };
 
 /** What `--reset-offsets --to-offset 7` commits where the group is in one state after the other, and what it prints. */
 async function reset(states: readonly string[]): Promise<{ committed: unknown[]; printed: string }> {
@@ -66,12 +72,56 @@ async function reset(states: readonly string[]): Promise<{ committed: unknown[];
   return { committed, printed: printed.join('\n') };
 }
 
+/** Where a group of a real broker stands after `--from-file`, run while its only consumer commits 0 and leaves. */
+async function offsetAfterResetAtClose(seed: number, file: string): Promise<number | undefined> {
+  const args = ['--reset-offsets', '--group', 'readers', '--from-file', file, '--execute'];
+  const bootstrapServers = 'broker:9092';
+  let offset: number | undefined;
+  await administer(
+    async (admin, { sim }) => {
+      await admin.createTopics([{ name: 'orders' }]);
+      const { env } = sim.host('service');
+      await using producer = new Producer(env, { bootstrapServers });
+      await Promise.all(Array.from({ length: 10 }, () => producer.send({ ...ORDERS, value: 'an order' })));
+      const consumer = new Consumer(env, {
+        bootstrapServers,
+        groupId: 'readers',
+        autoOffsetReset: 'earliest',
+        // It has work to finish, so that with every seed the command comes before it has left.
+        rebalanceListener: { onRevoked: () => pause(env.timers, 100 * seed) },
+      });
+      consumer.subscribe('orders');
+      assert.notEqual((await consumer.poll({ timeoutMs: 20_000 })).length, 0);
+      consumer.seek(ORDERS, 0);
+      assert.equal((await admin.describeConsumerGroups(['readers'])).get('readers')?.state, 'Stable');
+
+      const options = parseToolArgs(specs, '', args);
+      const { timers } = sim.host('client').env;
+      await Promise.all([consumer.close(), resetOffsets({ options, admin, timers, timeoutMs: 5000 }, specs)]);
+      offset = (await admin.listConsumerGroupOffsets(['readers'])).get('readers')?.get('orders-0')?.offset;
+    },
+    { 'group.initial.rebalance.delay.ms': '0' },
+    seed,
+  );
+  return offset;
+}
+
 describe('kafka-consumer-groups --reset-offsets', () => {
   it('sets the offsets of a group whose last consumer is just leaving', async () => {
     const { committed, printed } = await reset(['Stable', 'PreparingRebalance', 'Empty']);
     assert.deepEqual(committed, [7]);
     assert.doesNotMatch(printed, /Error/);
   });
+
+  for (const seed of [1, 2, 3, 4]) {
+    it(`sets the offsets of a file while a real consumer is closing, seed ${seed}`, async (test) => {
+      // The command reads its file from the real disk.
+      const workspace = new Workspace();
+      test.after(() => workspace.remove());
+      test.mock.method(console, 'log', () => undefined);
+      assert.equal(await offsetAfterResetAtClose(seed, workspace.file('plan.csv', 'orders,0,7\n')), 7);
+    });
+  }
 
   it('leaves a group alone that is in use', async () => {
     const { committed, printed } = await reset(['Stable']);
