@@ -190,7 +190,7 @@ export class Toolbox {
   async python(folder = 'python'): Promise<string> {
     const python = await this.program('python3', ['--version']);
     const requirements = join(this.sources, folder, 'requirements.txt');
-    const dir = await this.once(folder, async (target) => {
+    const dir = await this.once(folder.replaceAll('/', '-'), async (target) => {
       try {
         await run(python, ['-m', 'venv', target]);
       } catch {
@@ -226,11 +226,17 @@ export class Toolbox {
   }
 
   /** A directory in whose `node_modules` the packages are, by exact versions. */
-  packages(dependencies: Readonly<Record<string, string>>): Promise<string> {
+  packages(
+    dependencies: Readonly<Record<string, string>>,
+    npmFlags: readonly string[] = [],
+  ): Promise<string> {
     const names = Object.entries(dependencies).map(([name, version]) => `${name}-${version}`);
-    return this.once(names.join('-').replaceAll('/', '-'), async (target) => {
+    return this.once([...names, ...npmFlags].join('-').replaceAll('/', '-'), async (target) => {
       writeFileSync(join(target, 'package.json'), JSON.stringify({ private: true, dependencies }));
-      await run('npm', ['install', '--no-audit', '--no-fund'], { cwd: target, timeoutMs: 600_000 });
+      await run('npm', ['install', '--no-audit', '--no-fund', ...npmFlags], {
+        cwd: target,
+        timeoutMs: 600_000,
+      });
     });
   }
 

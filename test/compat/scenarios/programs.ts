@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { run } from '../../../tools/peers/process.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { type Context, lastLine, type Scenario } from '../scenario.ts';
@@ -17,6 +17,30 @@ function program(
     fullOnly: true,
     run: async (context) => lastLine((await play(context, await context.shared())).stdout),
   };
+}
+
+/** A script below `programs`, with the packages that its own folder requires, in an empty directory for its state. */
+function pythonProgram(name: string, shows: string, file: string): Scenario {
+  return program(`${name} (Python)`, shows, async ({ toolbox }, { bootstrap, zookeeper }) => {
+    const python = await toolbox.python(join('programs', dirname(file)));
+    const args = [join(toolbox.sources, 'programs', file), bootstrap, zookeeper];
+    const workspace = new Workspace();
+    try {
+      return await run(python, args, { cwd: workspace.path, timeoutMs: LIMIT_MS });
+    } finally {
+      workspace.remove();
+    }
+  });
+}
+
+/** The script `programs/node/NAME.mjs`, run where the package of that name is installed. */
+function nodeProgram(name: string, version: string, shows: string): Scenario {
+  return program(`${name} ${version} (Node)`, shows, async ({ toolbox }, { bootstrap }) => {
+    // The optional snappy of kafka-node would be compiled.
+    const cwd = await toolbox.packages({ [name]: version }, ['--omit=optional']);
+    const script = join(toolbox.sources, `programs/node/${name}.mjs`);
+    return run(process.execPath, [script, bootstrap], { cwd, timeoutMs: LIMIT_MS });
+  });
 }
 
 /** Programs and libraries that people run on Kafka and ZooKeeper, as far as they install quickly. */
@@ -39,6 +63,14 @@ export const programScenarios: readonly Scenario[] = [
       return run(python, [script, bootstrap, zookeeper], { timeoutMs: LIMIT_MS });
     },
   ),
+  pythonProgram('pykafka', 'consumers balanced by the broker and by ZooKeeper', 'pykafka/balanced.py'),
+  pythonProgram('faust-streaming', 'a table and its changelog topic', 'streams/faust_table.py'),
+  pythonProgram('FastStream', 'a subscriber that publishes to another', 'streams/faststream_chain.py'),
+  pythonProgram('Quix Streams', 'sums in windows, with state', 'streams/quix_windows.py'),
+  pythonProgram('tooz', 'a group, a lock, a leader', 'coordination/tooz_group.py'),
+  pythonProgram('aiozk', 'a watch, a transaction, a lock', 'coordination/aiozk_recipes.py'),
+  nodeProgram('kafka-node', '5.0.0', 'plain and gzip, a group and its offsets'),
+  nodeProgram('no-kafka', '3.4.4', 'plain and gzip, a group and its offsets'),
   program(
     'segmentio/kafka-go and go-zookeeper (Go)',
     'codecs, a group of two; watches, multi, a lock',
