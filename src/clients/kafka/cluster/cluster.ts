@@ -187,11 +187,10 @@ export class Cluster {
    */
   private isFromNewcomer(error: unknown): boolean {
     const { brokers, sinceMs } = this.told;
-    return (
-      isKafkaError(error, 'INVALID_REPLICATION_FACTOR') &&
-      brokers < this.mostBrokers &&
-      this.env.clock.monotonicMs() - sinceMs < BROKERS_SETTLED_MS
-    );
+    if (!isKafkaError(error, 'INVALID_REPLICATION_FACTOR')) return false;
+    // One that knows not even itself has heard from no controller, however long that takes, and knows no topic either.
+    if (brokers === 0) return true;
+    return brokers < this.mostBrokers && this.env.clock.monotonicMs() - sinceMs < BROKERS_SETTLED_MS;
   }
 
   /** Sends a request to its target and gives the answer, whatever errors stand in that. Rejects with a {@link KafkaError}. */

@@ -101,6 +101,22 @@ describe('a client of a cluster', () => {
     });
   });
 
+  it('asks again as long as the broker has heard from no controller', async () => {
+    const brokers = new ScriptedBrokers();
+    brokers.on(MetadataRequest, MetadataResponse, () => {
+      const isTold = brokers.sim.nowMs > 15_000;
+      brokers.topicErrorCode = isTold ? ErrorCode.NONE : ErrorCode.INVALID_REPLICATION_FACTOR;
+      return isTold ? brokers.metadata() : { ...brokers.metadata(), brokers: [] };
+    });
+    await brokers.sim.run(async () => {
+      await brokers.listen();
+      const { bootstrapServers } = brokers;
+      const cluster = new Cluster(brokers.sim.host('client').env, { bootstrapServers });
+      assert.equal((await cluster.topic('orders', { allowAutoCreate: true })).name, 'orders');
+      cluster.close();
+    });
+  });
+
   it('is told soon that replicas lack brokers, though it knows the only one by two addresses', async () => {
     const brokers = new ScriptedBrokers();
     brokers.alive = [1];
