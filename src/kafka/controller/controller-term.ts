@@ -364,7 +364,8 @@ export class ControllerTerm {
     const replicas = [...context.replicasOn(ids)];
     await this.#replicas.move(replicas, 'online');
     await this.#partitions.electForOffline();
-    await this.#reassignments.brokersStarted(ids);
+    // Not yet: others that have gone or restarted at the same time are in ISRs still.
+    this.#parts.enqueue('moves go on', () => this.#reassignments.brokersStarted(ids));
     await this.#deletion.resume(new Set(replicas.map(({ partition }) => partition.topic)));
   }
 

@@ -71,7 +71,7 @@ export class Reassignments {
     }
     const resumed = await this.requested(watch);
     for (const partition of [...this.#ongoing]) {
-      if (!resumed.has(partition)) await this.#lookAndResume(partition);
+      if (!resumed.has(partition)) await this.#resume(partition);
     }
   }
 
@@ -86,7 +86,7 @@ export class Reassignments {
   async isrsChanged(partitions: readonly PartitionContext[]): Promise<void> {
     for (const partition of partitions) {
       if (!this.#isOngoing(partition)) continue;
-      if (await this.#isComplete(partition, partition.assignment)) await this.#lookAndResume(partition);
+      if (await this.#isComplete(partition, partition.assignment)) await this.#resume(partition);
     }
   }
 
@@ -224,12 +224,8 @@ export class Reassignments {
   }
 
   /** A target that has restarted unseen may lack what only those have who are deleted next. */
-  async #lookAndResume(partition: PartitionContext): Promise<void> {
-    await this.#lookAtBrokers();
-    await this.#resume(partition);
-  }
-
   async #resume(partition: PartitionContext): Promise<void> {
+    await this.#lookAtBrokers();
     if (this.#isOngoing(partition)) await this.#tryAdvance(partition, partition.assignment);
   }
 
