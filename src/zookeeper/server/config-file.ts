@@ -273,6 +273,7 @@ class ConfigReader {
     const isWithoutAdmin = this.values.get('adminEnabled') === false;
     for (const [key, request] of this.missingGuards) {
       if (isWithoutAdmin && key.startsWith('admin.')) continue;
+      if (key.startsWith('metricsProvider.') && this.values.get('metricsProvider') !== 'prometheus') continue;
       throw new ZooKeeperConfigError(`${request}, which is not supported yet: remove it`);
     }
   }

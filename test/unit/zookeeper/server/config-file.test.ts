@@ -479,7 +479,11 @@ describe('a port that the file keeps to itself', () => {
   });
 
   it('is not served without the TLS that is asked for', () => {
-    assert.throws(() => config(['metricsProvider.httpsPort=7443']), /asks for HTTPS for metrics/);
+    const provider = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider';
+    assert.throws(
+      () => config([`metricsProvider.className=${provider}`, 'metricsProvider.httpsPort=7443']),
+      /asks for HTTPS for metrics/,
+    );
   });
 });
 
