@@ -92,8 +92,9 @@ export class LeavingAnswer {
   private send(piece: Buffer, chunks: readonly Buffer[]): void {
     this.sending = piece;
     if (!this.options.connection.write(chunks, true)) return;
-    // A connection of the user's own may know nothing of `waits`: no `drain` tells when the piece is free, so it is not reused.
+    // A connection of the user's own may know nothing of `waits`: no `drain` tells when the piece is free, so another takes its place.
     if (piece === NOTHING) this.options.hold.release(this.readyBytes);
+    else this.reuse(Buffer.allocUnsafeSlow(piece.length));
     this.sending = undefined;
   }
 
