@@ -146,4 +146,18 @@ export const regressions: readonly Regression[] = [
     story:
       'a loss of power left three bytes of the header of a new log, and the server took it for a foreign file and never started again; such a log counts as not begun now',
   },
+  {
+    system: 'kafka-cluster',
+    seed: 851,
+    steps: 1500,
+    story:
+      'a broker that was stopped without a descriptor failed at the note of its session, which it can do without',
+  },
+  {
+    system: 'kafka-cluster',
+    seed: 1180,
+    steps: 1500,
+    story:
+      'a broker that had heard from no controller for seconds found no replicas for a topic that it did not know, and a producer gave its records up; it asks again now',
+  },
 ];

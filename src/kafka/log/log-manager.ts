@@ -219,11 +219,9 @@ export class LogManager {
    */
   forgetEarlier(topicPartition: TopicPartition): Promise<void> | undefined {
     const key = topicPartitionKey(topicPartition);
-    const remembering = [...this.directories.values()].filter(
-      (directory) => directory.remembers(key) && !this.context.failures.isOffline(directory.path),
-    );
-    if (remembering.length === 0 || this.isShutDown) return undefined;
-    return this.checkpoint((directory) => directory.writeAll(), remembering, 'until written');
+    const remembering = [...this.directories.values()].filter((directory) => directory.remembers(key));
+    if (remembering.length === 0) return undefined;
+    return this.checkpoint((directory) => directory.writeAll(), remembering);
   }
 
   /**

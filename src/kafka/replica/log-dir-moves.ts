@@ -53,7 +53,7 @@ export class LogDirMoves {
   }
 
   /** AlterReplicaLogDirs of one partition. A replica that is not here yet will be made in this directory. */
-  async move(topicPartition: TopicPartition, logDir: string): Promise<ErrorCode> {
+  async move(topicPartition: TopicPartition, logDir: string, isSecondTry = false): Promise<ErrorCode> {
     const { logManager } = this.options;
     if (!canHaveFuture(topicPartition)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
     if (logManager.offlineLogDirs.includes(logDir)) return ErrorCode.KAFKA_STORAGE_ERROR;
@@ -73,10 +73,11 @@ export class LogDirMoves {
     }
     // A copy of it may lie in one of those.
     if (logManager.offlineLogDirs.length > 0) return ErrorCode.KAFKA_STORAGE_ERROR;
-    const earlier = logManager.forgetEarlier(topicPartition);
+    // Where the checkpoints could not be written, the copy is refused below.
+    const earlier = isSecondTry ? undefined : logManager.forgetEarlier(topicPartition);
     if (earlier !== undefined) {
       await earlier;
-      return this.move(topicPartition, logDir);
+      return this.move(topicPartition, logDir, true);
     }
     try {
       this.begin(partition, logManager.createFuture(log, logDir));

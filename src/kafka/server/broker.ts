@@ -571,19 +571,19 @@ class BrokerServer implements Broker {
     );
   }
 
-  /** What the controller is about may wait for a ZooKeeper that does not answer; closing does not. */
+  /** What the controller is about may wait for ZooKeeper, and its last command for a disk; closing does not. */
   private async stopController(): Promise<void> {
     const { controller, channel, env } = this;
     if (controller === undefined) return;
-    const stopped = controller.stop().then(() => channel?.idle());
+    const stopped = controller.stop();
     let timer: Timer | undefined;
     const late = new Promise<'late'>((resolve) => {
       timer = env.timers.after(CONTROLLER_PATIENCE_MS, () => resolve('late'));
     });
-    const first = await Promise.race([stopped, late]);
+    const first = await Promise.race([stopped.then(() => channel?.idle()), late]);
     timer?.cancel();
     if (first !== 'late') return;
-    env.log.warn('ZooKeeper does not answer: leaving it before the logs are closed');
+    env.log.warn('ZooKeeper or a disk does not answer: leaving ZooKeeper before the logs are closed');
     await this.zk?.close();
     await stopped;
   }

@@ -1,5 +1,6 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
+import { describeDiskError, isDiskError } from '../log/log-error.ts';
 import { clientSessions, endSession, ensureChroot } from '../zk/client-session.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { SessionFile } from '../zk/session-file.ts';
@@ -50,14 +51,25 @@ export async function connectZooKeeper(
   }
   const opened = (session: { id: bigint; password: Buffer }) => {
     const identity = lockIdentity();
-    if (identity !== undefined) file.write({ ...session, connectString, lockIdentity: identity });
+    if (identity === undefined) return;
+    ifDiskAllows(env, () => file.write({ ...session, connectString, lockIdentity: identity }));
   };
   const connection = await ZkConnection.open(env, clientSessions(env, { ...options, opened }));
   return {
     connection,
     async close() {
       await connection.close();
-      file.remove();
+      ifDiskAllows(env, () => file.remove());
     },
   };
+}
+
+/** The file of the session only shortens the next start: neither a new session nor a stop is to fail for its sake. */
+function ifDiskAllows({ log }: Env, change: () => void): void {
+  try {
+    change();
+  } catch (error) {
+    if (!isDiskError(error)) throw error;
+    log.warn(`the note of the ZooKeeper session is out of date: ${describeDiskError(error)}`);
+  }
 }

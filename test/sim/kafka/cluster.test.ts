@@ -101,7 +101,7 @@ describe('three brokers', () => {
     const beganMs = cluster.sim.nowMs;
     await cluster.stop(1);
     assert.ok(cluster.sim.nowMs - beganMs < 2000, `stopping took ${cluster.sim.nowMs - beganMs} ms`);
-    const late = cluster.sim.logLines.filter(({ text }) => text.startsWith('ZooKeeper does not answer'));
+    const late = cluster.sim.logLines.filter(({ text }) => text.startsWith('ZooKeeper or a disk'));
     assert.deepEqual(late, []);
   });
 

@@ -8,7 +8,7 @@ import {
   createTopic,
   NumberWriter,
 } from '../../support/kafka/broker-simulation.ts';
-import { CreateTopics, DescribeCluster, Fetch } from '../../support/kafka/pairs.ts';
+import { CreateTopics, DeleteTopics, DescribeCluster, Fetch } from '../../support/kafka/pairs.ts';
 import { ConnectionLostError, RawKafkaClient } from '../../support/kafka/raw-kafka-client.ts';
 
 describe('a broker that is closed', () => {
@@ -40,6 +40,25 @@ describe('a broker that is closed', () => {
         sim.host('zk').kill();
       });
     }
+  });
+
+  it('ends without a file descriptor, while a deletion waits for one', async () => {
+    const cluster = new BrokerSimulation(5);
+    const { sim, host } = cluster;
+    await sim.run(async () => {
+      await cluster.startZooKeeper();
+      const broker = await cluster.startBroker();
+      const client = await cluster.connect();
+      await createTopic(client);
+      await cluster.leaderEpoch(client);
+      host.disk.faults.outOfDescriptors = true;
+      await client.call(DeleteTopics, 3, { topicNames: ['numbers'], timeoutMs: 1000 });
+      const beganMs = sim.nowMs;
+      await broker.close();
+      assert.ok(sim.nowMs - beganMs < 10_000, `closing took ${sim.nowMs - beganMs} ms`);
+      host.kill();
+      sim.host('zk').kill();
+    });
   });
 
   it('lets a fetch that waits go, and refuses further connections', async () => {
