@@ -160,4 +160,11 @@ export const regressions: readonly Regression[] = [
     story:
       'a broker that had heard from no controller for seconds found no replicas for a topic that it did not know, and a producer gave its records up; it asks again now',
   },
+  {
+    system: 'kafka-cluster',
+    seed: 2412,
+    steps: 1500,
+    story:
+      'a log that could not be made for want of descriptors left an empty directory in each log directory, and the broker never started again; it stays with one now, and empty rivals stop nobody',
+  },
 ];

@@ -62,6 +62,9 @@ async function choose(
   const own = rivals.filter((each) => each.topicId !== undefined && each.topicId === today?.topicId);
   if (own.length > 0) return furthestOf(own);
   const online = rivals.filter(isOnline);
+  // Creations that failed half-way leave such logs, and no choice among them loses anything.
+  const unnamed = online.find((each) => each.topicId === undefined);
+  if (unnamed !== undefined && rivals.every((each) => each.logEndOffset === 0)) return unnamed;
   // A topic's id may have changed (KAFKA-14190): another one does not say that a log is of no use.
   if (online.length > 1 && today?.isInSync === true) {
     const directories = rivals.map(({ directory }) => directory).join(' and in ');

@@ -277,6 +277,10 @@ export class LogManager {
       } catch (error) {
         if (!(error instanceof LogError)) throw error;
         failure = error;
+        if (this.context.failures.isOffline(logDir)) continue;
+        // Its directory may be there by now: a second one elsewhere would be its rival at the next start.
+        this.preferredLogDirs.set(key, logDir);
+        break;
       }
     }
     throw failure ?? storageError(`no log directory is online for ${key}`);

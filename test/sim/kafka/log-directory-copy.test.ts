@@ -78,6 +78,7 @@ it('a broker that leads a partition of a topic without an id does not choose bet
     const { disk } = cluster.host(1).restart();
     // From when the log directory failed.
     for (const logDir of ['/a', '/b']) disk.makeDirectory(`${logDir}/t-0`);
+    disk.open('/b/t-0/00000000000000000005.log', 'create').close();
     await assert.rejects(cluster.startBroker(1), /t-0 has a log in .* remove the one in the log directory/);
     cluster.end();
   });

@@ -49,6 +49,13 @@ describe('of several logs of one partition', () => {
     }
   });
 
+  it('one without an id is served where none has ever had a record', async () => {
+    assert.deepEqual(await settled([logOf('/a', 'old', 0), logOf('/b', undefined, 0)], ofToday), [
+      '/b',
+      '/a',
+    ]);
+  });
+
   it('the only one that is left when a log directory fails is served, unless the right one is there', async () => {
     const logs = [logOf('/a', 'old'), logOf('/b', 'new')];
     assert.deepEqual(await settled(logs, ofToday, ['/a']), ['/b', '/a']);

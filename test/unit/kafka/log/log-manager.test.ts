@@ -239,6 +239,7 @@ describe('log manager', () => {
     await manager.shutdown();
     const twice = logEnv();
     for (const path of ['/a/t-0', '/b/t-0']) twice.disk.makeDirectory(path);
+    twice.disk.open('/b/t-0/00000000000000000005.log', 'create').close();
     await assert.rejects(loadedManager(twice, { logDirs: ['/a', '/b'] }), /t-0 has a log in/);
   });
 });
@@ -310,5 +311,21 @@ describe('meta.properties', () => {
     assert.equal(check({ clusterId, brokerId: 4 }), 4);
     assert.throws(() => check({ clusterId, brokerId: 5 }), MetaPropertiesError);
     assert.throws(() => check({ clusterId: 'another', brokerId: 4 }), /belongs to cluster NMjd/);
+  });
+});
+
+describe('a log that cannot be made for want of descriptors', () => {
+  it('leaves a directory in one place alone, and is made there later', async () => {
+    const env = logEnv();
+    const disks = new BreakableDisk(env.disk);
+    const manager = await loadedManager({ ...env, disk: disks.disk }, { logDirs: ['/a', '/b'] });
+    const make = (topic: string) =>
+      manager.getOrCreate({ topic, partition: 0 }, { isNew: true, topicId: undefined });
+    disks.isOutOfDescriptors = true;
+    assert.throws(() => make('t'), /ulimit -n/);
+    disks.isOutOfDescriptors = false;
+    assert.equal(make('other').logDir, '/a');
+    assert.equal(make('t').logDir, '/a');
+    assert.equal(env.disk.stat('/b/t-0'), undefined);
   });
 });
