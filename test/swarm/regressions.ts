@@ -167,4 +167,11 @@ export const regressions: readonly Regression[] = [
     story:
       'a log that could not be made for want of descriptors left an empty directory in each log directory, and the broker never started again; it stays with one now, and empty rivals stop nobody',
   },
+  {
+    system: 'kafka-transactions',
+    seed: 2315,
+    steps: 1500,
+    story:
+      "a leader's directory failed in the turn in which it committed a record, so that the simulation did not see it and blamed the follower; it takes the follower's word up to that leader's high watermark now",
+  },
 ];

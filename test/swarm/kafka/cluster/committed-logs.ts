@@ -2,7 +2,7 @@ import { RecordBatch } from '../../../../src/wire/kafka/records/batch.ts';
 import { contentOf, type SeenRecord } from '../observation.ts';
 import { recordsIn } from '../reader.ts';
 import type { Durability } from './durability.ts';
-import type { BrokerLife, Observation, ReplicaSight, SeenBatch } from './observation.ts';
+import type { BrokerLife, Observation, ReplicaSight, SeenBatch, UnseenCommit } from './observation.ts';
 
 interface CommittedBatch extends SeenBatch {
   /** Epoch of the leader whose high watermark passed it. */
@@ -15,6 +15,8 @@ interface PartitionLog {
   awaitsLeader: boolean;
   /** After a lapse: lives of brokers whose replica is known to have this log again. */
   verified: Set<string> | undefined;
+  /** The followers of that leader are the first to show these records. */
+  unseen?: UnseenCommit;
 }
 
 const lifeOf = ({ broker, life }: BrokerLife): string => `${broker}/${life}`;
@@ -45,6 +47,8 @@ export class CommittedLogs {
       log.awaitsLeader = true;
       log.verified = new Set();
     }
+    if (observation.kind === 'unreadable' && observation.asLeader !== undefined)
+      this.logOf(observation.partition).unseen = observation.asLeader;
     if (observation.kind === 'role') return this.takeRole(observation);
     if (observation.kind === 'high watermark') return this.takeHighWatermark(observation);
     return undefined;
@@ -126,7 +130,7 @@ export class CommittedLogs {
       return undefined;
     }
     const end = endOf(log.batches);
-    if (isLeader) {
+    if (isLeader || (log.unseen?.leaderEpoch === leaderEpoch && to <= log.unseen.highWatermark)) {
       const fresh = batches.filter(({ baseOffset }) => baseOffset >= end);
       for (const batch of fresh) log.batches.push({ ...batch, committedEpoch: leaderEpoch });
     }

@@ -53,9 +53,15 @@ export type ClusterObservation =
   /** The high watermark of a replica moved, past these batches. */
   | ({ kind: 'high watermark'; from: number; to: number; batches: readonly SeenBatch[] } & ReplicaSight)
   /** A replica's directory failed in the very event that moved its high watermark: nobody sees what that has passed. */
-  | ({ kind: 'unreadable' } & BrokerLife & { partition: string })
+  | ({ kind: 'unreadable' } & BrokerLife & { partition: string; asLeader?: UnseenCommit })
   /** A broker's machine lost power, with records in its page cache only. */
   | { kind: 'power lost'; broker: number };
 
 export type Observation = KafkaObservation | ClusterObservation;
 export type ClusterInvariant = Invariant<Observation>;
+
+/** How far a leader has committed what could not be read any more. */
+export interface UnseenCommit {
+  readonly leaderEpoch: number;
+  readonly highWatermark: number;
+}

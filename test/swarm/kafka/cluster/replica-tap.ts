@@ -107,7 +107,8 @@ export class ReplicaTap {
     }
     const batches = read(from, highWatermark);
     if (batches === undefined) {
-      this.tell({ kind: 'unreadable', ...this.life, partition: name });
+      const unseen = isLeader ? { asLeader: { leaderEpoch, highWatermark } } : {};
+      this.tell({ kind: 'unreadable', ...this.life, partition: name, ...unseen });
       return;
     }
     if (from !== highWatermark)
