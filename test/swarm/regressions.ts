@@ -174,4 +174,11 @@ export const regressions: readonly Regression[] = [
     story:
       "a leader's directory failed in the turn in which it committed a record, so that the simulation did not see it and blamed the follower; it takes the follower's word up to that leader's high watermark now",
   },
+  {
+    system: 'kafka-transactions',
+    seed: 3890,
+    steps: 1500,
+    story:
+      'a consumer that was put out of its group with records at hand named nobody to its transaction, which was taken unchecked, and entries were moved twice; it names who it was now',
+  },
 ];

@@ -385,7 +385,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   /** What a producer needs to commit offsets of this group within a transaction. */
   groupMetadata(): GroupMetadata {
-    return this.groupFor('groupMetadata').identity;
+    return this.groupFor('groupMetadata').reader;
   }
 
   metrics(): ConsumerMetrics {

@@ -140,6 +140,17 @@ describe('a group of consumers', () => {
       assert.deepEqual(slow.changes.slice(0, 2), ['+012345', '!012345']);
     });
   });
+
+  it('has a member that lost its place tell transactions who it was, so that they are refused', async () => {
+    await tell(25, { partitionAssignors: ['range'], maxPollIntervalMs: 5000 }, async (group) => {
+      const { consumer } = group.joinIdle('a');
+      await consumer.poll({ timeoutMs: 1000 });
+      const asMember = consumer.groupMetadata();
+      assert.ok(asMember.generationId > 0);
+      await group.servers.sim.advance(15_000);
+      assert.deepEqual(consumer.groupMetadata(), asMember);
+    });
+  });
 });
 
 /** Gives everything to one member: the one that joined last. */

@@ -24,6 +24,8 @@ export class GroupSide implements MembershipHost {
   private readonly context: ConsumerContext;
   private readonly groupId: string;
   private membership: GroupMembership | undefined;
+  /** Who this consumer was when it was last given partitions. */
+  private assignee: GroupMetadata | undefined;
   private autoCommits: Timer | undefined;
 
   constructor(context: ConsumerContext, groupId: string) {
@@ -66,6 +68,15 @@ export class GroupSide implements MembershipHost {
     return (
       this.membership?.identity ?? { groupId: this.groupId, memberId: '', generationId: -1, groupInstanceId }
     );
+  }
+
+  /**
+   * In whose name the records at hand were read. A member that has lost its place meanwhile stays who it was, and is refused:
+   * coordinators take the offsets of a transaction that names nobody unchecked, and the new owner has the same records.
+   */
+  get reader(): GroupMetadata {
+    const { identity, assignee = identity } = this;
+    return identity.generationId >= 0 || this.subscription.kind === 'manual' ? identity : assignee;
   }
 
   /** The subscription is one that the group divides, or has changed. */
@@ -126,6 +137,7 @@ export class GroupSide implements MembershipHost {
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
     const { subscription, context } = this;
     const added = partitions.filter((one) => subscription.find(one) === undefined).map(plain);
+    this.assignee = this.reader;
     subscription.setAssigned(partitions);
     context.metrics.rebalances++;
     context.traces.rebalanced('assigned', added);
