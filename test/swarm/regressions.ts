@@ -181,4 +181,11 @@ export const regressions: readonly Regression[] = [
     story:
       'a consumer that was put out of its group with records at hand named nobody to its transaction, which was taken unchecked, and entries were moved twice; it names who it was now',
   },
+  {
+    system: 'kafka-cluster',
+    seed: 9899,
+    steps: 1500,
+    story:
+      'after a lapse the simulation took a replica for one that agrees again, because its old high watermark lay within the first new batch and nothing was compared; that batch counts now',
+  },
 ];

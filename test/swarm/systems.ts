@@ -21,11 +21,11 @@ export function makeSystems(missingGuards: readonly string[] = []): readonly Sim
   const replication = without(REPLICATION_GUARDS, missingGuards);
   const isWhole = missingGuards.length === 0;
   const ofZooKeeper = [standaloneZooKeeper({}, zab), zooKeeperEnsemble(zab), changingZooKeeper(zab)];
-  // Those with the most parts first: a long run that is going to fail had better do so early.
+  // Those that stand upon ZooKeeper first, for they show its faults too: a long run that is going to fail had better do so early.
   return [
+    ...(isWhole ? [recipes(), standaloneRecipes()] : []),
     ...(isWhole || Object.keys(replication).length > 0 ? [kafkaCluster({ guards: replication })] : []),
     ...(isWhole ? [movers()] : []),
-    ...(isWhole ? [recipes(), standaloneRecipes()] : []),
     ...(isWhole ? [singleBroker()] : []),
     ...(isWhole || Object.keys(zab).length > 0 ? ofZooKeeper : []),
   ];

@@ -152,7 +152,7 @@ export class CommittedLogs {
   /** After a lapse: has this replica come to have the log? */
   private verify(log: PartitionLog, replica: ReplicaSight, highWatermark: number): void {
     if (log.verified === undefined || log.awaitsLeader || highWatermark > endOf(log.batches)) return;
-    const due = log.batches.filter(({ lastOffset }) => lastOffset < highWatermark);
+    const due = log.batches.filter(({ baseOffset }) => baseOffset < highWatermark);
     const own = replica.read(0, highWatermark);
     if (own === undefined || firstDifference(due, own, replica.isCompacted) !== undefined) return;
     log.verified.add(lifeOf(replica));
