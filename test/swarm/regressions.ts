@@ -188,4 +188,11 @@ export const regressions: readonly Regression[] = [
     story:
       'after a lapse the simulation took a replica for one that agrees again, because its old high watermark lay within the first new batch and nothing was compared; that batch counts now',
   },
+  {
+    system: 'kafka-transactions',
+    seed: 5764,
+    steps: 1500,
+    story:
+      'a new controller told a broker that had just started of one partition of three first, and a producer refused records for the others; it begins with all of them now',
+  },
 ];

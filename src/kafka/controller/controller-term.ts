@@ -157,7 +157,9 @@ export class ControllerTerm {
     );
     await this.#readLeaders(topics);
     await this.#queueDeletions(await store.topics.deletions(this.#deletionsWatch.arm()));
-    this.#tellMetadata(this.context.brokers.keys(), []);
+    // The next steps tell of single partitions: a broker that has just started would show clients topics that have no others.
+    const staying = [...this.context.partitions()].filter(({ topic }) => topic.deletion === 'none');
+    this.#tellMetadata(this.context.brokers.keys(), staying);
     await this.#restarts.setAside();
     await this.#replicas.startup();
     await this.#partitions.startup();
