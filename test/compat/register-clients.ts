@@ -60,8 +60,7 @@ export class RegisterClients {
     const kept = await this.assertKept();
     await this.assertSessions();
     await this.close();
-    // Last, for it takes long, and no session lives on meanwhile.
-    history.assertLinearizable();
+    await history.assertLinearizable();
     const { answered, unanswered } = history;
     return (
       `${answered} operations on ${history.calls.size} registers linearizable, ${unanswered} without an answer, ` +

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import type { ZooKeeperClient } from '../../src/clients/zookeeper/zookeeper-client.ts';
 import { ZooKeeperError } from '../../src/clients/zookeeper/zookeeper-error.ts';
 import type { SimRandom } from '../../src/env/sim/sim-random.ts';
 import { ErrorCode } from '../../src/wire/zookeeper/errors.ts';
-import { findNonLinearizable } from '../swarm/linearizability.ts';
-import { type RegisterCall, registerModel } from '../swarm/zookeeper/register-model.ts';
+import type { RegisterCall } from '../swarm/zookeeper/register-model.ts';
 
 /** Refusals that say something about a register; any other failure leaves open what has happened. */
 const REFUSALS: ReadonlySet<number> = new Set([ErrorCode.NONODE, ErrorCode.NODEEXISTS, ErrorCode.BADVERSION]);
@@ -48,12 +49,14 @@ export class RegisterHistory {
     });
   }
 
-  /** Fails unless some order explains all that clients saw. */
-  assertLinearizable(): void {
-    for (const [path, calls] of this.calls) {
-      const stuck = findNonLinearizable(registerModel, calls);
-      assert.equal(stuck, undefined, `${path}: no order explains its ${calls.length} operations`);
-    }
+  /**
+   * Fails unless some order explains all that clients saw. The search may outlast a session, and other scenarios have theirs
+   * in this process: it has a thread of its own.
+   */
+  async assertLinearizable(): Promise<void> {
+    const judge = new Worker(new URL('./register-judge.js', import.meta.url), { workerData: this.calls });
+    const [wrong] = await once(judge, 'message');
+    assert.deepEqual(wrong, [], `no order explains the operations on ${wrong}`);
   }
 }
 
