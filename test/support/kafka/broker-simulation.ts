@@ -59,7 +59,11 @@ export class BrokerSimulation {
         includeTopicAuthorizedOperations: false,
       });
       const partition = topics[0]?.partitions[0];
-      if (partition?.errorCode === ErrorCode.NONE && partition.leaderId === 7) {
+      if (
+        partition?.errorCode === ErrorCode.NONE &&
+        partition.leaderId === 7 &&
+        (await leads(client, partition.leaderEpoch))
+      ) {
         assert.deepEqual(
           brokers.map(({ nodeId, host, port }) => ({ nodeId, host, port })),
           [{ nodeId: 7, host: 'broker', port: PORT }],
@@ -69,6 +73,19 @@ export class BrokerSimulation {
       await this.sim.advance(50);
     }
   }
+}
+
+/** A broker that has just started hears of all partitions before it is given its roles: clients ask again meanwhile. */
+async function leads(client: RawKafkaClient, currentLeaderEpoch: number): Promise<boolean> {
+  const partition = { partition: 0, currentLeaderEpoch, fetchOffset: 0, partitionMaxBytes: 1 };
+  const { responses } = await client.call(Fetch, 11, {
+    maxWaitMs: 0,
+    minBytes: 0,
+    topics: [{ topic: TOPIC, partitions: [partition] }],
+    forgottenTopicsData: [],
+  });
+  const errorCode = responses[0]?.partitions[0]?.errorCode;
+  return errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER && errorCode !== ErrorCode.FENCED_LEADER_EPOCH;
 }
 
 export async function createTopic(client: RawKafkaClient): Promise<void> {
