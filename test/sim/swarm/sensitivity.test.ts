@@ -37,6 +37,7 @@ describe('the simulation of ensembles', () => {
   for (const [without, from] of [
     ['noHoles', 12],
     ['proposalsOutliveNewLeader', 61],
+    ['snapshotsTellTheirEnd', 633],
   ] as const) {
     it(`finds out when the rule ${without} is missing, and only then`, async () => {
       const seed = await firstToTell(without, from);

@@ -116,8 +116,10 @@ const leaderOfFew: Trouble = {
     await stage.pause(50, 600);
     stage.fell(...voters);
     stage.heal();
+    const hasAccepted = whoWrites(ACCEPTED_FILE, [late]);
     stage.raise(leader, quick, late);
-    if (!(await stage.until(() => late.server !== undefined, 3000))) return;
+    // Not before: the leader teaches nobody until a majority has accepted its epoch.
+    if (!(await stage.until(() => hasAccepted(late), 3000))) return;
     stage.slow(late, 3000, 5000);
     const hasLearned = (): boolean =>
       quick.server?.tree.lastProcessedZxid === leader.server?.tree.lastProcessedZxid;
