@@ -6,7 +6,8 @@ import org.apache.zookeeper.*;
  * One session on each of several servers creates, sets, gets and deletes nodes of 100 bytes: one at a time, then
  * pipelined. The servers take turns of a fraction of a second, for the speed of a disk changes by the second; what
  * counts is the median turn.
- * usage: ZooKeeperLoad SINGLE PIPELINED CONNECT...; prints lines "server name operations-per-second".
+ * usage: ZooKeeperLoad SINGLE PIPELINED CONNECT...; prints lines "server name operations-per-second p99-ms"; the
+ * p99 is that of the calls of all turns, and 0 for pipelined ones.
  */
 public final class ZooKeeperLoad {
   static final int SINGLE_TURN = 20;
@@ -20,6 +21,7 @@ public final class ZooKeeperLoad {
     final ZooKeeper zk;
     final String root;
     final List<Long> turnNanos = new ArrayList<>();
+    final List<Long> callNanos = new ArrayList<>();
 
     Session(int index, String connect) throws Exception {
       this.index = index;
@@ -40,7 +42,11 @@ public final class ZooKeeperLoad {
     for (Session session : sessions) {
       Collections.sort(session.turnNanos);
       long median = session.turnNanos.get(session.turnNanos.size() / 2);
-      System.out.printf(Locale.ROOT, "%d %s %.1f%n", session.index, name, size / (median / 1e9));
+      List<Long> calls = session.callNanos;
+      Collections.sort(calls);
+      long p99 = calls.isEmpty() ? 0 : calls.get(calls.size() * 99 / 100);
+      System.out.printf(Locale.ROOT, "%d %s %.1f %.4f%n", session.index, name, size / (median / 1e9), p99 / 1e6);
+      calls.clear();
       session.turnNanos.clear();
     }
   }
@@ -50,7 +56,9 @@ public final class ZooKeeperLoad {
     long start = System.nanoTime();
     for (int i = from; i < from + size; i++) {
       room.acquire();
+      long called = System.nanoTime();
       operation.run(session, i, room::release);
+      if (window == 1) session.callNanos.add(System.nanoTime() - called);
     }
     room.acquire(window);
     return System.nanoTime() - start;

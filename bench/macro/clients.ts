@@ -4,8 +4,9 @@ import { run } from '../../tools/peers/process.ts';
 import { startOurs, type Target } from '../../tools/peers/targets.ts';
 import type { Toolbox } from '../../tools/peers/toolbox.ts';
 import type { Workspace } from '../../tools/workspace.ts';
-import type { Figure } from './figures.ts';
+import { type Figure, inTurn } from './figures.ts';
 import { createTopic, deleteTopic } from './kafka-loads.ts';
+import { brokerConfig } from './sides.ts';
 import { format, median } from './table.ts';
 
 /** Clients for Node, side by side on one broker of ours. */
@@ -105,12 +106,12 @@ export async function measureClients(bench: ClientBench): Promise<ClientSamples>
   const samples: ClientSamples = new Map();
   const target = await startOurs(toolbox, {
     data: join(workspace.dir('clients'), 'data'),
-    overrides: { 'log.segment.delete.delay.ms': '0' },
+    overrides: brokerConfig,
   });
   try {
     for (const load of loads.filter(({ figures }) => figures.some(({ name }) => chosen(name)))) {
       for (let round = 1; round <= rounds; round++) {
-        for (const client of round % 2 === 1 ? CLIENTS : CLIENTS.toReversed()) {
+        for (const client of inTurn(CLIENTS, round)) {
           const result = await runLoad(bench, target, { client, load });
           for (const { name, key } of load.figures) {
             const entry = samples.get(name) ?? { kafkajs: [], platformatic: [], streamkeeper: [] };

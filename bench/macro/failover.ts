@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { BrokerConnection } from '../../src/clients/kafka/network/broker-connection.ts';
 import { createNodeEnv } from '../../src/env/node/create-node-env.ts';
 import { ErrorCode } from '../../src/wire/kafka/errors.ts';
@@ -10,14 +11,15 @@ import { createTopic, deleteTopic } from './kafka-loads.ts';
 
 const PRODUCE_VERSION = 9;
 const TIMEOUT_MS = 5000;
+/** `replica.fetch.backoff.ms` */
+const BACKOFF_MS = 1000;
 
 /**
- * Kills the leader of a partition (not the controller) and waits for its session to end. The time from then to the
- * first write that another broker acknowledges for all in-sync replicas, in ms.
+ * Kills the leader of a partition (not the controller) and removes its registration, as the end of its session would.
+ * The time from then to the first write that another broker acknowledges for all in-sync replicas, in ms.
  */
 export async function measureFailover(cluster: KafkaCluster): Promise<number> {
-  const target = { bootstrap: cluster.bootstrap, zookeeper: cluster.connectString, pids: [] };
-  const topic = await createTopic(target, cluster.brokers.length);
+  const topic = await createTopic(cluster, cluster.brokers.length);
   await cluster.inSync(topic);
   const controller = await cluster.controller();
   const states = await cluster.partitions(topic);
@@ -29,8 +31,9 @@ export async function measureFailover(cluster: KafkaCluster): Promise<number> {
     others.map(({ port }) => Writer.connect(port, { topic, partition: state.partition })),
   );
   await cluster.kill(leader);
-  const isGone = async () => !(await cluster.registered()).includes(leader.id);
-  await until(`the session of broker ${leader.id} has ended`, isGone, { everyMs: 2 });
+  // A session ends when the followers have noticed, at any moment of their pause between two tries.
+  await delay(BACKOFF_MS * (1 + Math.random()));
+  await cluster.zookeeper.delete(`/brokers/ids/${leader.id}`);
   const fromMs = performance.now();
   const isWritten = async () => {
     const answers = await Promise.all(writers.map((writer) => writer.write()));
@@ -41,7 +44,7 @@ export async function measureFailover(cluster: KafkaCluster): Promise<number> {
   for (const writer of writers) writer.close();
   await cluster.boot(leader);
   await cluster.inSync(topic);
-  await deleteTopic(target, topic);
+  await deleteTopic(cluster, topic);
   return tookMs;
 }
 

@@ -36,6 +36,8 @@ export interface LoadApart {
 /** A load that goes to and fro between the servers itself. */
 export interface LoadTogether {
   readonly figures: readonly Figure[];
+  /** Runs once, for it repeats itself after a long warm-up. */
+  readonly hasOwnRounds?: boolean;
   /** The samples of each server, in the order of the beds. */
   measureAll(beds: readonly Bed[]): Promise<Sample[][]>;
 }
@@ -50,6 +52,11 @@ interface Repetition {
   record(bed: number, round: number, samples: readonly Sample[]): void;
 }
 
+/** Whoever comes second finds the disk busier: the sides take turns at that too. */
+export function inTurn<T>(sides: readonly T[], round: number): readonly T[] {
+  return round % 2 === 1 ? sides : sides.toReversed();
+}
+
 /** Repeats a load on all beds, which take turns. */
 export function repeat(load: Load, repetition: Repetition): Promise<void> {
   return 'measureAll' in load ? repeatTogether(load, repetition) : repeatApart(load, repetition);
@@ -59,9 +66,7 @@ async function repeatApart(load: LoadApart, { rounds, beds, record }: Repetition
   const runs: Run[] = [];
   for (const bed of beds) runs.push(await load.prepare(bed));
   for (let round = 1; round <= rounds; round += 1) {
-    const turns = [...runs.entries()];
-    // Whoever comes second finds the disk busier: take turns at that too.
-    for (const [bed, run] of round % 2 === 1 ? turns : turns.toReversed()) {
+    for (const [bed, run] of inTurn([...runs.entries()], round)) {
       record(bed, round, await run.measure());
     }
   }
@@ -69,7 +74,7 @@ async function repeatApart(load: LoadApart, { rounds, beds, record }: Repetition
 }
 
 async function repeatTogether(load: LoadTogether, { rounds, beds, record }: Repetition): Promise<void> {
-  for (let round = 1; round <= rounds; round += 1) {
+  for (let round = 1; round <= (load.hasOwnRounds === true ? 1 : rounds); round += 1) {
     const samples = await load.measureAll(beds);
     for (const [bed, list] of samples.entries()) record(bed, round, list);
   }

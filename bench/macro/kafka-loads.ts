@@ -3,12 +3,11 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import type { Bed, LoadApart, LoadTogether } from './figures.ts';
+import { PARTITIONS_PER_TOPIC, PATIENCE_MS, untilKnown } from './probes.ts';
 import { median } from './table.ts';
 
 type Server = Bed['target'];
-
-/** Topics of thousands of partitions take a while. */
-const PATIENCE_MS = 300_000;
+type Brokers = Pick<Server, 'bootstrap'>;
 
 const tools = 'org.apache.kafka.tools';
 
@@ -20,7 +19,7 @@ export function residentMegabytes({ pids }: Pick<Server, 'pids'>): number {
   }, 0);
 }
 
-async function withAdmin<T>(target: Server, action: (admin: Admin) => Promise<T>): Promise<T> {
+async function withAdmin<T>(target: Brokers, action: (admin: Admin) => Promise<T>): Promise<T> {
   const brokers = target.bootstrap.split(',');
   const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING, requestTimeout: PATIENCE_MS }).admin();
   await admin.connect();
@@ -32,16 +31,27 @@ async function withAdmin<T>(target: Server, action: (admin: Admin) => Promise<T>
 }
 
 /** As many replicas as the servers' default says. */
-export function createTopic(target: Server, partitions: number): Promise<string> {
+export function createTopic(target: Brokers, partitions: number): Promise<string> {
   const topic = `bench-${randomUUID().slice(0, 8)}`;
   return withAdmin(target, async (admin) => {
     const topics = [{ topic, numPartitions: partitions }];
-    await admin.createTopics({ topics, waitForLeaders: true, timeout: PATIENCE_MS });
+    await admin.createTopics({ topics, waitForLeaders: false, timeout: PATIENCE_MS });
+    // The light tool does not try again: every broker must have heard of the topic.
+    for (const address of target.bootstrap.split(','))
+      await untilKnown(Number(address.split(':').at(-1)), topic);
     return topic;
   });
 }
 
-export function deleteTopic(target: Server, topic: string): Promise<void> {
+/** Topics that have so many partitions together. */
+export async function createTopics(target: Brokers, partitions: number): Promise<string[]> {
+  const topics: string[] = [];
+  for (let left = partitions; left > 0; left -= PARTITIONS_PER_TOPIC)
+    topics.push(await createTopic(target, Math.min(left, PARTITIONS_PER_TOPIC)));
+  return topics;
+}
+
+export function deleteTopic(target: Brokers, topic: string): Promise<void> {
   return withAdmin(target, (admin) => admin.deleteTopics({ topics: [topic] }));
 }
 
@@ -120,6 +130,7 @@ const MEASURED_TURNS = 5;
 export function produceWarm(name: string, partitions: number, full: Produce): LoadTogether {
   return {
     figures: [{ name, unit: 'MB/s', better: 'more' }],
+    hasOwnRounds: true,
     async measureAll(beds) {
       const [first] = beds;
       assert.ok(first !== undefined);

@@ -7,7 +7,10 @@ import type { Latencies } from './light/latency.ts';
 import type { Produced, ProduceLoad } from './light/produce.ts';
 import { ServerWatch, type Watched } from './server-watch.ts';
 
-const KILOBYTE = 1000;
+/** So many records of 1 KB, in batches as Java's producer makes them. */
+export function kilobytes(records: number): ProduceLoad {
+  return { recordBytes: 1000, batchBytes: 16_384, compression: 'none', records };
+}
 
 /** A load by the light tool, and what it did to the servers meanwhile. */
 async function light<T>(bed: Bed, kind: string, topic: string, load: object): Promise<T & Watched> {
@@ -78,7 +81,7 @@ export function consumeLightly(name: string, { records, times }: ConsumeOptions)
   return {
     figures: figuresOf(name, false),
     async prepare(bed) {
-      const load = scaled({ recordBytes: KILOBYTE, batchBytes: 16_384, compression: 'none', records }, bed);
+      const load = scaled(kilobytes(records), bed);
       const topic = await createTopic(bed.target, 6);
       await light(bed, 'produce', topic, load);
       const measure = async (): Promise<Sample[]> => {
@@ -92,7 +95,7 @@ export function consumeLightly(name: string, { records, times }: ConsumeOptions)
 }
 
 /** From the sending of a record to its receipt, one after the other. */
-export function latencyLightly(name: string): LoadApart {
+export function latencyLightly(name: string, records: number): LoadApart {
   const [median, p99] = [`${name}, median`, `${name}, p99`];
   return {
     figures: [
@@ -100,17 +103,20 @@ export function latencyLightly(name: string): LoadApart {
       { name: p99, unit: 'ms', better: 'less' },
     ],
     async prepare(bed) {
-      const topic = await createTopic(bed.target, 1);
       const measure = async (): Promise<Sample[]> => {
-        const load = { records: bed.quick ? 500 : 10_000 };
-        const { medianMs, p99Ms } = await light<Latencies>(bed, 'latency', topic, load);
+        // A new one each time: a reader that finds old records would not wait for the one that is sent.
+        const topic = await createTopic(bed.target, 1);
+        const { medianMs, p99Ms } = await light<Latencies>(bed, 'latency', topic, {
+          records: bed.quick ? 500 : records,
+        });
+        await deleteTopic(bed.target, topic);
         return [
           { name: median, value: medianMs },
           { name: p99, value: p99Ms },
         ];
       };
       await measure();
-      return { measure, end: () => deleteTopic(bed.target, topic) };
+      return { measure, end: async () => undefined };
     },
   };
 }

@@ -1,146 +1,99 @@
-import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem, type } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { startApache, startOurs, type Target } from '../../tools/peers/targets.ts';
 import { Missing, Toolbox, versions } from '../../tools/peers/toolbox.ts';
 import { Workspace } from '../../tools/workspace.ts';
-import { type ClientSamples, clientFigures, clientTable, measureClients } from './clients.ts';
+import { clientFigures, clientTable, measureClients } from './clients.ts';
 import { clusterFigures, measureClusters } from './clusters.ts';
-import { Curves } from './curves/measure-curves.ts';
+import { Curves, curves } from './curves/measure-curves.ts';
 import { ensembleFigures, measureEnsembles } from './ensembles.ts';
-import { type Bed, type Figure, repeat, type Sample } from './figures.ts';
-import { produceOnce, residentMegabytes } from './kafka-loads.ts';
-import { kilobyteRecords, loads, startFigures } from './measures.ts';
-import { format, putTable, type Samples, table, type Who } from './table.ts';
+import { measurePairs, pairFigures } from './pairs.ts';
+import { measureProcesses, processFigures } from './processes.ts';
+import { measureRestarts, restartFigure } from './restart.ts';
+import { type Bench, wants } from './sides.ts';
+import { format, putTable, type Samples, table } from './table.ts';
 
 const usage = `usage: npm run bench -- [--curves] [--rounds N] [--quick] [--only TEXT[,TEXT...]] [--write]
   --curves   how both makes grow with partitions, connections, groups, nodes, watches and the size of records
   --rounds   how often each measure runs on each server, alternating (5)
   --quick    small loads, one round: shows that the benchmark works, not how fast anything is
-  --only     the measures whose names contain one of these texts
-  --write    puts the tables into docs/BENCHMARKS.md, and the plots beside it; not with --only or --quick`;
+  --only     the measures whose names contain one of these texts; "servers" and "clients" are the two tables
+  --write    puts each table that is measured whole into docs/BENCHMARKS.md, and the plots beside it; not with --quick`;
 
-const both = ['apache', 'streamkeeper'] as const;
-const pairFigures = [...Object.values(startFigures), ...loads.flatMap(({ figures }) => figures)];
-const allFigures = [...pairFigures, ...ensembleFigures, ...clusterFigures];
-/** So that memory is measured after what a start leaves to do later. */
-const SETTLE_MS = 2000;
+/** The parts of the servers' table; each starts servers of its own. */
+const parts = [
+  { figures: pairFigures, measure: measurePairs },
+  { figures: processFigures, measure: measureProcesses },
+  { figures: ensembleFigures, measure: measureEnsembles },
+  { figures: clusterFigures, measure: measureClusters },
+  { figures: [restartFigure], measure: measureRestarts },
+];
+const serverFigures = parts.flatMap(({ figures }) => figures);
 
-interface Settings {
-  readonly rounds: number;
-  readonly quick: boolean;
-  chosen(name: string): boolean;
+type Settings = Pick<Bench, 'rounds' | 'quick' | 'chosen'>;
+
+interface Job extends Settings {
+  readonly toolbox: Toolbox;
+  readonly workspace: Workspace;
 }
 
-/** Starts servers, runs every load on both of them in turn and collects what comes out. */
-class Bench {
-  readonly samples: Samples = new Map();
-  clients: ClientSamples = new Map();
-  private readonly toolbox: Toolbox;
-  private readonly workspace: Workspace;
-  private readonly settings: Settings;
-  private readonly running = new Map<Who, Target>();
-  private starts = 0;
+/** What stands between a pair of markers in the page. */
+interface Section {
+  readonly marker: string;
+  /** What `--only` chooses from. */
+  readonly rows: readonly { readonly name: string }[];
+  /** Resolves to the text. */
+  measure(job: Job, isWritten: boolean): Promise<string>;
+}
 
-  constructor(toolbox: Toolbox, workspace: Workspace, settings: Settings) {
-    this.toolbox = toolbox;
-    this.workspace = workspace;
-    this.settings = settings;
-  }
+const tables: readonly Section[] = [
+  { marker: 'table', rows: serverFigures, measure: measureServers },
+  { marker: 'clients', rows: clientFigures, measure: async (job) => clientTable(await measureClients(job)) },
+];
+const growth: Section = { marker: 'curves', rows: curves, measure: measureCurves };
 
-  async run(): Promise<void> {
-    const isAnyChosen = (figures: readonly Figure[]) =>
-      figures.some(({ name }) => this.settings.chosen(name));
-    if (isAnyChosen(pairFigures)) await this.measurePairs();
-    if (isAnyChosen(ensembleFigures)) await measureEnsembles(this.part());
-    if (isAnyChosen(clusterFigures)) await measureClusters(this.part());
-    if (isAnyChosen(clientFigures)) {
-      this.clients = await measureClients({ workspace: this.workspace, ...this.part() });
-    }
-  }
-
-  /** What the parts of the benchmark that start servers of their own are given. */
-  private part() {
-    const { toolbox, settings } = this;
-    const record = (who: Who, round: number, list: readonly Sample[]) => this.record(who, round, list);
-    return { toolbox, ...settings, record };
-  }
-
-  /** A ZooKeeper and a broker on each side. */
-  private async measurePairs(): Promise<void> {
-    try {
-      await this.measureStarts();
-      await this.measureLoads();
-    } finally {
-      for (const target of this.running.values()) await target.stop('SIGKILL');
-    }
-  }
-
-  /** Each round starts anew; the servers of the last one stay, for the loads. */
-  private async measureStarts(): Promise<void> {
-    const { chosen } = this.settings;
-    const isWanted = Object.values(startFigures).some(({ name }) => chosen(name));
-    const rounds = isWanted ? this.settings.rounds : 1;
-    for (let round = 1; round <= rounds; round += 1) {
-      for (const who of both) {
-        await this.running.get(who)?.stop('SIGKILL');
-        const from = performance.now();
-        const target = await this.start(who);
-        const readyMs = performance.now() - from;
-        this.running.set(who, target);
-        if (!isWanted) continue;
-        await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
-        this.record(who, round, [
-          { name: startFigures.ready.name, value: readyMs },
-          { name: startFigures.memory.name, value: residentMegabytes(target) },
-        ]);
-        if (!chosen(startFigures.produce.name)) continue;
-        const { mbPerSecond } = await produceOnce(this.bed(who), 1, kilobyteRecords);
-        this.record(who, round, [{ name: startFigures.produce.name, value: mbPerSecond }]);
+async function measureServers(job: Job): Promise<string> {
+  const samples: Samples = new Map();
+  const bench: Bench = {
+    ...job,
+    record(who, round, list) {
+      const wanted = list.filter(({ name }) => job.chosen(name));
+      if (wanted.length === 0) return;
+      for (const { name, value } of wanted) {
+        const entry = samples.get(name) ?? { apache: [], streamkeeper: [], nothing: [] };
+        entry[who].push(value);
+        samples.set(name, entry);
       }
-    }
+      const text = wanted.map(({ name, value }) => `${name} ${format(value)}`).join(', ');
+      console.log(`round ${round}/${job.rounds} ${who}: ${text}`);
+    },
+  };
+  try {
+    for (const { figures, measure } of parts) if (wants(bench, figures)) await measure(bench, job.workspace);
+  } catch (error) {
+    console.log(`\nMeasured before the failure:\n\n${table(samples, serverFigures)}\n`);
+    throw error;
   }
+  const peers = `Apache Kafka ${versions.kafka} and ZooKeeper ${versions.zookeeper} beside Streamkeeper`;
+  const rounds =
+    job.rounds === 1
+      ? `one round${job.quick ? ' of small loads' : ''}`
+      : `medians of ${job.rounds} alternating rounds`;
+  return `${peers}: ${rounds} on ${await machine(job.toolbox)}.\n\n${table(samples, serverFigures)}`;
+}
 
-  private async measureLoads(): Promise<void> {
-    const { chosen, rounds } = this.settings;
-    for (const load of loads.filter(({ figures }) => figures.some(({ name }) => chosen(name)))) {
-      const beds = both.map((who) => this.bed(who));
-      await repeat(load, {
-        rounds,
-        beds,
-        record: (bed, round, list) => this.record(both[bed] ?? 'apache', round, list),
-      });
-    }
-  }
+async function measureCurves(job: Job, isWritten: boolean): Promise<string> {
+  const measured = new Curves();
+  await measured.measure(job);
+  if (isWritten) measured.writePlots(join(job.toolbox.root, 'docs'));
+  return `One run on ${await machine(job.toolbox)}.\n\n${measured.text}`;
+}
 
-  private bed(who: Who): Bed {
-    const target = this.running.get(who);
-    assert.ok(target !== undefined);
-    return { toolbox: this.toolbox, target, quick: this.settings.quick };
-  }
-
-  private start(who: Who): Promise<Target> {
-    this.starts += 1;
-    // Deleted topics free their disk space at once, lest one load's writing back weighs on the next one.
-    const overrides = { 'log.segment.delete.delay.ms': '0' };
-    if (who === 'apache') return startApache(this.toolbox, this.workspace, overrides);
-    const data = join(this.workspace.dir(`start-${this.starts}`), 'data');
-    return startOurs(this.toolbox, { data, overrides });
-  }
-
-  private record(who: Who, round: number, list: readonly Sample[]): void {
-    const wanted = list.filter(({ name }) => this.settings.chosen(name));
-    if (wanted.length === 0) return;
-    for (const { name, value } of wanted) {
-      const entry = this.samples.get(name) ?? { apache: [], streamkeeper: [] };
-      entry[who].push(value);
-      this.samples.set(name, entry);
-    }
-    const text = wanted.map(({ name, value }) => `${name} ${format(value)}`).join(', ');
-    console.log(`round ${round}/${this.settings.rounds} ${who}: ${text}`);
-  }
+function matches(name: string, text: string): boolean {
+  return text === 'servers'
+    ? serverFigures.some((figure) => figure.name === name)
+    : name.toLowerCase().includes(text);
 }
 
 function readSettings(values: { rounds?: string; quick: boolean; only?: string }): Settings {
@@ -151,7 +104,7 @@ function readSettings(values: { rounds?: string; quick: boolean; only?: string }
   return {
     rounds,
     quick: values.quick,
-    chosen: (name) => wanted?.some((text) => name.toLowerCase().includes(text)) ?? true,
+    chosen: (name) => wanted?.some((text) => matches(name, text)) ?? true,
   };
 }
 
@@ -175,9 +128,15 @@ async function main(): Promise<number> {
     console.log(usage);
     return 0;
   }
-  if (values.write && (values.only !== undefined || values.quick))
-    throw new Error('--write puts whole tables of full loads, so it takes neither --only nor --quick');
   const settings = readSettings(values);
+  const isChosen = ({ name }: { readonly name: string }): boolean => settings.chosen(name);
+  const sections = (values.curves ? [growth] : tables).filter(({ rows }) => rows.some(isChosen));
+  if (sections.length === 0) throw new Error(`--only ${values.only} names no measure`);
+  const written = sections.filter(({ rows }) => values.write && !values.quick && rows.every(isChosen));
+  if (values.write && written.length === 0)
+    throw new Error(
+      '--write puts whole tables of full loads: no --quick, and --only with servers or clients',
+    );
   const toolbox = new Toolbox();
   try {
     await toolbox.apache();
@@ -189,34 +148,16 @@ async function main(): Promise<number> {
     return 2;
   }
   const file = join(toolbox.root, 'docs/BENCHMARKS.md');
-  if (values.curves) {
-    const curves = new Curves();
-    await curves.measure({ toolbox, ...settings });
-    console.log(`\n${curves.text}\n`);
-    if (!values.write) return 0;
-    curves.writePlots(join(toolbox.root, 'docs'));
-    const text = `One run on ${await machine(toolbox)}.\n\n${curves.text}`;
-    writeFileSync(file, putTable(readFileSync(file, 'utf8'), 'curves', text));
-    return 0;
-  }
   const workspace = new Workspace();
-  const bench = new Bench(toolbox, workspace, settings);
   try {
-    await bench.run();
+    for (const section of sections) {
+      const isWritten = written.includes(section);
+      const text = await section.measure({ toolbox, workspace, ...settings }, isWritten);
+      console.log(`\n${text}\n`);
+      if (isWritten) writeFileSync(file, putTable(readFileSync(file, 'utf8'), section.marker, text));
+    }
   } finally {
     workspace.remove();
-  }
-  const peers = `Apache Kafka ${versions.kafka} and ZooKeeper ${versions.zookeeper} beside Streamkeeper`;
-  const rounds =
-    settings.rounds === 1
-      ? `one round${settings.quick ? ' of small loads' : ''}`
-      : `medians of ${settings.rounds} alternating rounds`;
-  const text = `${peers}: ${rounds} on ${await machine(toolbox)}.\n\n${table(bench.samples, allFigures)}`;
-  const clientText = clientTable(bench.clients);
-  console.log(`\n${text}\n\n${clientText}\n`);
-  if (values.write) {
-    const page = putTable(readFileSync(file, 'utf8'), 'table', text);
-    writeFileSync(file, putTable(page, 'clients', clientText));
   }
   return 0;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Figure, Load, LoadTogether } from './figures.ts';
 import { consume, endToEnd, memory, produce, produceWarm, residentMegabytes } from './kafka-loads.ts';
-import { consumeLightly, latencyLightly, produceLightly } from './light-loads.ts';
+import { consumeLightly, kilobytes, latencyLightly, produceLightly } from './light-loads.ts';
 import { zookeeperFigures, zookeeperLoad } from './zookeeper-load.ts';
 
 const zookeeper: LoadTogether = {
@@ -28,12 +28,7 @@ export const startFigures = {
 
 /** By a tool that leaves the cores to the server. */
 const lightLoads: readonly Load[] = [
-  produceLightly('light: produce 1 KB, 1 partition', 1, {
-    recordBytes: 1000,
-    batchBytes: 16_384,
-    compression: 'none',
-    records: 1_000_000,
-  }),
+  produceLightly('light: produce 1 KB, 1 partition', 1, kilobytes(1_000_000)),
   produceLightly('light: produce 100 B, 1 partition', 1, {
     recordBytes: 100,
     batchBytes: 16_384,
@@ -48,11 +43,11 @@ const lightLoads: readonly Load[] = [
   }),
   consumeLightly('light: consume 1 KB', { records: 1_000_000, times: 1 }),
   consumeLightly('light: consume 1 KB, just written', { records: 20_000, times: 50 }),
-  latencyLightly('light: end to end'),
+  latencyLightly('light: end to end', 10_000),
 ];
 
-/** In the order in which they run; memory comes last. */
-export const loads: readonly Load[] = [
+/** In the order in which they run; the server that does nothing gets them too. */
+export const brokerLoads: readonly Load[] = [
   ...lightLoads,
   produce('produce 1 KB, 1 partition', 1, kilobyteRecords),
   produceWarm('produce 1 KB, 1 partition, load tool warm', 1, kilobyteRecords),
@@ -64,6 +59,7 @@ export const loads: readonly Load[] = [
   }),
   consume('consume 1 KB'),
   endToEnd('end to end'),
-  zookeeper,
-  memory('memory loaded', residentMegabytes),
 ];
+
+/** Behind those; memory comes last. */
+export const otherLoads: readonly Load[] = [zookeeper, memory('memory loaded', residentMegabytes)];

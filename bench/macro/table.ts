@@ -1,6 +1,6 @@
 import type { Figure } from './figures.ts';
 
-export type Who = 'apache' | 'streamkeeper';
+export type Who = 'apache' | 'streamkeeper' | 'nothing';
 /** What each server gave, by the figure's name. */
 export type Samples = Map<string, Record<Who, number[]>>;
 
@@ -23,10 +23,17 @@ export function table(samples: Samples, figures: readonly Figure[]): string {
     if (values === undefined) return [];
     const [apache, ours] = [median(values.apache), median(values.streamkeeper)];
     const ratio = better === 'less' ? apache / ours : ours / apache;
-    return [`| ${name} | ${unit} | ${format(apache)} | ${format(ours)} | ${ratio.toFixed(2)} |`];
+    const cell = (value: number, show = format): string => (Number.isNaN(value) ? '' : show(value));
+    const cells = [
+      cell(apache),
+      cell(ours),
+      cell(median(values.nothing)),
+      cell(ratio, (times) => times.toFixed(2)),
+    ];
+    return [`| ${[name, unit, ...cells].join(' | ')} |`];
   });
-  const head = '| measure | unit | Apache | Streamkeeper | times better |';
-  return [head, '|---|---|---|---|---|', ...rows].join('\n');
+  const head = '| measure | unit | Apache | Streamkeeper | a server that does nothing | times better |';
+  return [head, '|---|---|---|---|---|---|', ...rows].join('\n');
 }
 
 /** Puts the text between the markers of that name in a page; throws when the page has none. */

@@ -5,10 +5,16 @@ const operations = [
   ...['create', 'set', 'get'].map((operation) => `${operation}-single`),
   ...['create', 'set', 'get', 'delete'].map((operation) => `${operation}-pipelined`),
 ];
+const withP99 = ['create-single', 'set-single'];
 
 /** What the load gives on servers that are called so. */
 export function zookeeperFigures(prefix: string): Figure[] {
-  return operations.map((name) => ({ name: `${prefix} ${name}`, unit: 'op/s', better: 'more' }));
+  return operations.flatMap((operation) => {
+    const name = `${prefix} ${operation}`;
+    const rate: Figure = { name, unit: 'op/s', better: 'more' };
+    const p99: Figure = { name: `${name}, p99`, unit: 'ms', better: 'less' };
+    return withP99.includes(operation) ? [rate, p99] : [rate];
+  });
 }
 
 interface ZooKeeperLoadOptions {
@@ -36,6 +42,9 @@ export async function zookeeperLoad(options: ZooKeeperLoadOptions): Promise<Samp
   return servers.map((_, server) =>
     lines
       .filter(([index]) => Number(index) === server)
-      .map(([, name, value]) => ({ name: `${prefix} ${name}`, value: Number(value) })),
+      .flatMap(([, name = '', rate, p99]) => [
+        { name: `${prefix} ${name}`, value: Number(rate) },
+        ...(withP99.includes(name) ? [{ name: `${prefix} ${name}, p99`, value: Number(p99) }] : []),
+      ]),
   );
 }

@@ -1,6 +1,8 @@
 import type { Kind } from '../../../tools/peers/ensemble.ts';
+import type { Daemon } from '../../../tools/peers/process.ts';
 import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import type { Figure } from '../figures.ts';
+import { residentMegabytes } from '../kafka-loads.ts';
 
 /** How something grows with the number of something else, on both makes. */
 export interface Curve {
@@ -16,8 +18,52 @@ export interface Curve {
   begin(kind: Kind, toolbox: Toolbox): Promise<CurveRun>;
 }
 
-export interface CurveRun {
-  /** A value for each figure. */
-  measure(point: number): Promise<readonly number[]>;
+interface CurveRun {
+  /** A value for each figure; `before` is the last point, 0 at first. */
+  measure(point: number, before: number): Promise<readonly number[]>;
   end(): Promise<void>;
+}
+
+export const memory: Figure = { name: 'memory', unit: 'MB', better: 'less' };
+export const duration = (name: string): Figure => ({ name, unit: 'ms', better: 'less' });
+
+/** Makes curves that run on a kind of bed, each on one of its own. */
+export function curvesOn<Bed extends { stop(): Promise<void> }>(
+  start: (kind: Kind, toolbox: Toolbox) => Promise<Bed>,
+) {
+  return (
+    curve: Omit<Curve, 'begin'>,
+    measure: (bed: Bed, point: number, before: number) => Promise<readonly number[]>,
+  ): Curve => ({
+    ...curve,
+    async begin(kind, toolbox) {
+      const bed = await start(kind, toolbox);
+      return { measure: (point, before) => measure(bed, point, before), end: () => bed.stop() };
+    },
+  });
+}
+
+export function megabytesOf({ daemon }: { readonly daemon: Daemon | undefined }): number {
+  return residentMegabytes({ pids: daemon === undefined ? [] : [daemon.pid] });
+}
+
+/** How long an action takes, in ms. */
+export async function timed(action: () => Promise<unknown>): Promise<number> {
+  const fromMs = performance.now();
+  await action();
+  return performance.now() - fromMs;
+}
+
+/** Runs an action for each number from one on to another, so many at a time. */
+export async function inLanes(
+  lanes: number,
+  from: number,
+  to: number,
+  action: (index: number) => Promise<unknown>,
+): Promise<void> {
+  let next = from;
+  const lane = async (): Promise<void> => {
+    while (next < to) await action(next++);
+  };
+  await Promise.all(Array.from({ length: lanes }, lane));
 }

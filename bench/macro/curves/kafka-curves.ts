@@ -1,89 +1,89 @@
-import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { ApiVersionsRequest } from '../../../src/wire/kafka/messages/18-api-versions.ts';
 import type { Kind } from '../../../tools/peers/ensemble.ts';
-import { KafkaCluster } from '../../../tools/peers/kafka-cluster.ts';
+import { type Broker, KafkaCluster } from '../../../tools/peers/kafka-cluster.ts';
 import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import { until } from '../../../tools/until.ts';
-import { residentMegabytes } from '../kafka-loads.ts';
+import { createTopic, createTopics, deleteTopic } from '../kafka-loads.ts';
 import { openFrames, requestFrame } from '../light/frames.ts';
 import { produce } from '../light/produce.ts';
-import type { Curve, CurveRun } from './curve.ts';
+import { PATIENCE_MS, untilGroups, untilServed } from '../probes.ts';
+import { defaultSessions } from '../restart.ts';
+import { brokerConfig } from '../sides.ts';
+import { type Curve, curvesOn, duration, inLanes, megabytesOf, memory, timed } from './curve.ts';
 
-const PATIENCE_MS = 300_000;
-/** Calls under way at a time, where there are thousands to make. */
-const AT_ONCE = 50;
+/** Calls under way at a time, where there are thousands to make: fewer than `socket.listen.backlog.size`. */
+const AT_ONCE = 40;
+const WARM_UP_COMMITS = 2000;
+const QUESTION = requestFrame(ApiVersionsRequest, 0, 0, {});
 
 /** One broker of a make with what the curves ask of it. */
 class Bed {
   readonly cluster: KafkaCluster;
+  readonly broker: Broker;
   readonly admin: Admin;
+  readonly topics: string[] = [];
+  private readonly sockets: Socket[] = [];
+  private unanswered = 0;
 
   private constructor(cluster: KafkaCluster) {
     this.cluster = cluster;
+    this.broker = cluster.broker(0);
     const env = createNodeEnv({ logLevel: 'silent' });
     this.admin = new Admin(env, { bootstrapServers: cluster.bootstrap, apiTimeoutMs: PATIENCE_MS });
   }
 
   static async start(kind: Kind, toolbox: Toolbox): Promise<Bed> {
-    const options = { brokers: [kind], zookeeper: [kind], config: { 'log.segment.delete.delay.ms': '0' } };
+    const config = { ...defaultSessions.config, ...brokerConfig };
+    const options = { brokers: [kind], zookeeper: [kind], ...defaultSessions, config };
     return new Bed(await KafkaCluster.start({ toolbox }, options));
   }
 
-  get megabytes(): number {
-    const [broker] = this.cluster.brokers;
-    return residentMegabytes({ pids: broker?.daemon === undefined ? [] : [broker.daemon.pid] });
+  /** Opens connections until there are so many. An answer shows that the broker has taken one from its backlog. */
+  async connect(count: number): Promise<void> {
+    const open = () =>
+      openFrames({ host: '127.0.0.1', port: this.broker.port }, () => {
+        this.unanswered -= 1;
+      });
+    while (this.sockets.length < count) {
+      const more = await Promise.all(
+        Array.from({ length: Math.min(AT_ONCE, count - this.sockets.length) }, open),
+      );
+      this.sockets.push(...more);
+      await this.ask(more);
+    }
   }
 
-  async createTopic(partitions: number): Promise<string> {
-    const name = `curve-${randomUUID().slice(0, 8)}`;
-    await this.admin.createTopics([{ name, partitions, replicationFactor: 1 }]);
-    await this.isLed(name, partitions);
-    return name;
+  /** One request on each connection. */
+  async ask(sockets = this.sockets): Promise<void> {
+    this.unanswered += sockets.length;
+    for (const socket of sockets) socket.write(QUESTION);
+    await until('every connection is answered', () => this.unanswered === 0, { everyMs: 1 });
   }
 
-  /** Waits until the broker tells clients of a leader for each partition. */
-  async isLed(topic: string, partitions: number): Promise<void> {
-    const isDone = async (): Promise<boolean> => {
-      const all = await this.admin.describeTopics([topic]).catch(() => undefined);
-      const led = all?.get(topic)?.partitions.filter(({ leader }) => leader >= 0) ?? [];
-      return led.length === partitions;
-    };
-    await until(`${partitions} partitions are led`, isDone, { withinMs: PATIENCE_MS, everyMs: 20 });
+  async served(topics = this.topics): Promise<void> {
+    for (const topic of topics) await untilServed(this.broker.port, topic);
   }
 
   /** Ends the broker in good order and starts it again; `isThere` says when it serves as before. The time of the start. */
   async restart(isThere: () => Promise<void>): Promise<number> {
-    const [broker] = this.cluster.brokers;
-    if (broker === undefined) throw new Error('the cluster has no broker');
-    await this.cluster.kill(broker, 'SIGTERM');
-    const fromMs = performance.now();
-    await this.cluster.boot(broker);
-    await isThere();
-    return performance.now() - fromMs;
+    await this.broker.daemon?.stop('SIGTERM', PATIENCE_MS);
+    return timed(async () => {
+      await this.cluster.boot(this.broker);
+      await isThere();
+    });
   }
 
   async stop(): Promise<void> {
+    for (const socket of this.sockets) socket.destroy();
     await this.admin.close();
     await this.cluster.stop();
   }
 }
 
-/** A curve on one broker of each make. */
-function onBroker(
-  curve: Omit<Curve, 'begin'>,
-  run: (bed: Bed) => (point: number) => Promise<readonly number[]>,
-): Curve {
-  return {
-    ...curve,
-    async begin(kind, toolbox): Promise<CurveRun> {
-      const bed = await Bed.start(kind, toolbox);
-      return { measure: run(bed), end: () => bed.stop() };
-    },
-  };
-}
+const onBroker = curvesOn(Bed.start);
 
 const sizes = onBroker(
   {
@@ -93,13 +93,13 @@ const sizes = onBroker(
     quickPoints: [100, 10_000],
     figures: [{ name: 'produce', unit: 'MB/s', better: 'more' }],
   },
-  (bed) => async (recordBytes) => {
-    const topic = await bed.createTopic(1);
+  async ({ cluster }, recordBytes) => {
+    const topic = await createTopic(cluster, 1);
     const load = { recordBytes, batchBytes: 16_384, compression: 'none' } as const;
     const records = Math.ceil(2e8 / Math.max(recordBytes, 100));
-    await produce(bed.cluster.bootstrap, topic, { ...load, records: Math.ceil(records / 4) });
-    const { mbPerSecond } = await produce(bed.cluster.bootstrap, topic, { ...load, records });
-    await bed.admin.deleteTopics([topic]);
+    await produce(cluster.bootstrap, topic, { ...load, records }); // To warm up.
+    const { mbPerSecond } = await produce(cluster.bootstrap, topic, { ...load, records });
+    await deleteTopic(cluster, topic);
     return [mbPerSecond];
   },
 );
@@ -110,27 +110,17 @@ const partitions = onBroker(
     of: 'partitions',
     points: [100, 1000, 3000, 10_000],
     quickPoints: [50, 100],
-    figures: [
-      { name: 'creation of a partition', unit: 'ms', better: 'less' },
-      { name: 'memory', unit: 'MB', better: 'less' },
-      { name: 'restart', unit: 'ms', better: 'less' },
-    ],
+    figures: [duration('creation of a partition'), memory, duration('restart')],
   },
-  (bed) => {
-    const topics: [string, number][] = [];
-    let total = 0;
-    return async (count) => {
-      const fromMs = performance.now();
-      const more = count - total;
-      topics.push([await bed.createTopic(more), more]);
-      const perPartition = (performance.now() - fromMs) / more;
-      total = count;
-      const { megabytes } = bed;
-      const restart = await bed.restart(async () => {
-        for (const [topic, size] of topics) await bed.isLed(topic, size);
-      });
-      return [perPartition, megabytes, restart];
-    };
+  async (bed, count, before) => {
+    // The first topic after a start loads the code for it.
+    await deleteTopic(bed.cluster, await createTopic(bed.cluster, 1));
+    const tookMs = await timed(async () => {
+      const topics = await createTopics(bed.cluster, count - before);
+      bed.topics.push(...topics);
+      await bed.served(topics);
+    });
+    return [tookMs / (count - before), megabytesOf(bed.broker), await bed.restart(() => bed.served())];
   },
 );
 
@@ -140,35 +130,12 @@ const connections = onBroker(
     of: 'connections',
     points: [100, 1000, 3000, 10_000],
     quickPoints: [100, 200],
-    figures: [
-      { name: 'memory', unit: 'MB', better: 'less' },
-      { name: 'a request on each', unit: 'ms', better: 'less' },
-    ],
+    figures: [memory, duration('a request on each')],
   },
-  (bed) => {
-    const [broker] = bed.cluster.brokers;
-    const address = { host: '127.0.0.1', port: broker?.port ?? 0 };
-    const frame = requestFrame(ApiVersionsRequest, 0, 0, {});
-    const sockets: Socket[] = [];
-    let missing = 0;
-    let complete: () => void = () => undefined;
-    const answered = (): void => {
-      missing -= 1;
-      if (missing === 0) complete();
-    };
-    return async (count) => {
-      while (sockets.length < count) {
-        const more = Array.from({ length: Math.min(AT_ONCE, count - sockets.length) });
-        sockets.push(...(await Promise.all(more.map(() => openFrames(address, answered)))));
-      }
-      const fromMs = performance.now();
-      await new Promise<void>((resolve) => {
-        complete = resolve;
-        missing = sockets.length;
-        for (const socket of sockets) socket.write(frame);
-      });
-      return [bed.megabytes, performance.now() - fromMs];
-    };
+  async (bed, count) => {
+    await bed.connect(count);
+    await bed.ask(); // To warm up.
+    return [megabytesOf(bed.broker), await timed(() => bed.ask())];
   },
 );
 
@@ -180,35 +147,18 @@ const groups = onBroker(
     quickPoints: [20, 50],
     figures: [
       { name: 'commits', unit: 'a second', better: 'more' },
-      { name: 'memory', unit: 'MB', better: 'less' },
-      { name: 'restart, until the last group is there', unit: 'ms', better: 'less' },
+      memory,
+      duration('restart, until the last group is there'),
     ],
   },
-  (bed) => {
-    let topic: string | undefined;
-    let total = 0;
-    return async (count) => {
-      topic ??= await bed.createTopic(1);
-      const at = [{ topic, partition: 0, offset: 1 }];
-      const fromMs = performance.now();
-      const more = count - total;
-      while (total < count) {
-        const names = Array.from(
-          { length: Math.min(AT_ONCE, count - total) },
-          (_, i) => `group-${total + i}`,
-        );
-        await Promise.all(names.map((name) => bed.admin.alterConsumerGroupOffsets(name, at)));
-        total += names.length;
-      }
-      const perSecond = (more * 1000) / (performance.now() - fromMs);
-      const { megabytes } = bed;
-      const restart = await bed.restart(async () => {
-        const isThere = async (): Promise<boolean> =>
-          (await bed.admin.listGroups().catch(() => [])).length >= count;
-        await until(`${count} groups are there`, isThere, { withinMs: PATIENCE_MS, everyMs: 20 });
-      });
-      return [perSecond, megabytes, restart];
-    };
+  async (bed, count, before) => {
+    const at = [{ topic: await createTopic(bed.cluster, 1), partition: 0, offset: 1 }];
+    const commit = async (group: string) => await bed.admin.alterConsumerGroupOffsets(group, at);
+    // Makes the topic of offsets, and warms up a broker that has just started.
+    await inLanes(AT_ONCE, 0, WARM_UP_COMMITS, () => commit('warm-up'));
+    const tookMs = await timed(() => inLanes(AT_ONCE, before, count, (index) => commit(`group-${index}`)));
+    const isThere = () => untilGroups(bed.broker.port, count + 1);
+    return [((count - before) * 1000) / tookMs, megabytesOf(bed.broker), await bed.restart(isThere)];
   },
 );
 

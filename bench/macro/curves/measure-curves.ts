@@ -8,7 +8,7 @@ import { kafkaCurves } from './kafka-curves.ts';
 import { type Line, plot } from './plot.ts';
 import { zookeeperCurves } from './zookeeper-curves.ts';
 
-const curves: readonly Curve[] = [...kafkaCurves, ...zookeeperCurves];
+export const curves: readonly Curve[] = [...kafkaCurves, ...zookeeperCurves];
 const MAKES = [
   { kind: 'apache', name: 'Apache', colour: '#c2410c' },
   { kind: 'ours', name: 'Streamkeeper', colour: '#2563eb' },
@@ -37,8 +37,8 @@ export class Curves {
         const values: number[][] = [];
         makes.push(values);
         try {
-          for (const point of points) {
-            const list = await run.measure(point);
+          for (const [index, point] of points.entries()) {
+            const list = await run.measure(point, points[index - 1] ?? 0);
             values.push([...list]);
             const said = curve.figures.map(
               (figure, at) => `${figure.name} ${format(list[at] ?? 0)} ${figure.unit}`,

@@ -37,15 +37,18 @@ export async function produce(bootstrap: string, topic: string, load: ProduceLoa
   const perBatch = Math.max(1, Math.floor(load.batchBytes / (load.recordBytes + RECORD_OVERHEAD)));
   let left = Math.ceil(load.records / perBatch);
   const latencies: number[] = [];
-  const from = performance.now();
   const takeBatches = (count: number): boolean => {
     if (left <= 0) return false;
     left -= count;
     return true;
   };
-  await Promise.all(
-    leaders.map((leader) => sendTo(leader, topic, { load, perBatch, takeBatches, latencies })),
-  );
+  const sending = { load, perBatch, takeBatches, latencies };
+  const ready = leaders.map((leader) => ({
+    leader,
+    frames: Array.from({ length: IN_FLIGHT }, (_, slot) => frameFor(slot, topic, leader.partitions, sending)),
+  }));
+  const from = performance.now();
+  await Promise.all(ready.map(({ leader, frames }) => sendTo(leader, topic, frames, sending)));
   const tookMs = performance.now() - from;
   latencies.sort((a, b) => a - b);
   return {
@@ -61,10 +64,14 @@ interface Sending {
   readonly latencies: number[];
 }
 
-async function sendTo(leader: Leader, topic: string, sending: Sending): Promise<void> {
+async function sendTo(
+  leader: Leader,
+  topic: string,
+  frames: readonly Buffer[],
+  sending: Sending,
+): Promise<void> {
   const { partitions } = leader;
   const firstError = 4 + 4 + 2 + Buffer.byteLength(topic) + 4 + 4;
-  const frames = Array.from({ length: IN_FLIGHT }, (_, slot) => frameFor(slot, topic, partitions, sending));
   const sentMs = new Float64Array(IN_FLIGHT);
   let underWay = 0;
   const { promise, resolve, reject } = defer();
@@ -90,6 +97,7 @@ async function sendTo(leader: Leader, topic: string, sending: Sending): Promise<
     underWay -= 1;
     send(slot);
   });
+  socket.on('close', () => reject(new Error('the broker has closed the connection')));
   for (let slot = 0; slot < IN_FLIGHT; slot++) send(slot);
   await promise;
   socket.destroy();

@@ -1,0 +1,77 @@
+/**
+ * A server that does nothing: what a load tool gets from it is about all that the tool can show of any broker. It speaks
+ * just enough Kafka for the benchmark's tools, and trusts them.
+ */
+import assert from 'node:assert/strict';
+import { createServer, Socket } from 'node:net';
+import { ByteReader } from '../../../src/base/byte-reader.ts';
+import { ByteWriter } from '../../../src/base/byte-writer.ts';
+import { frame } from '../../../src/wire/kafka/frame.ts';
+import { ResponseHeader, readRequestHeader } from '../../../src/wire/kafka/headers.ts';
+import { answers, self } from './answers.ts';
+
+/** Half of it holds the largest request. */
+const BUFFER_BYTES = 4 * 1024 * 1024;
+
+/** Reads requests into one buffer, and answers them from where they lie. */
+function serve(accepted: Socket): void {
+  const bytes = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  let start = 0;
+  let end = 0;
+  const callback = (count: number): boolean => {
+    end += count;
+    socket.cork();
+    while (start + 4 <= end) {
+      const next = start + 4 + bytes.readInt32BE(start);
+      if (next > end) break;
+      answer(bytes.subarray(start + 4, next), socket);
+      start = next;
+    }
+    socket.uncork();
+    if (start === end || start > BUFFER_BYTES / 2) {
+      end = bytes.copy(bytes, 0, start, end);
+      start = 0;
+    }
+    return true;
+  };
+  // Only a socket that a program makes itself can be told where to read, so the system's handle moves.
+  const handle: unknown = Reflect.get(accepted, '_handle');
+  Reflect.set(accepted, '_handle', null);
+  const options = {
+    handle,
+    onread: { buffer: () => bytes.subarray(end), callback },
+    readable: true,
+    writable: true,
+  };
+  const socket = new Socket(options);
+  socket.on('error', () => socket.destroy()).resume();
+}
+
+/** The fetch that waits on a connection. Answers keep their order, so the next request ends the wait. */
+const waits = new WeakMap<Socket, (() => void) | undefined>();
+
+function answer(request: Buffer, socket: Socket): void {
+  const reader = new ByteReader(request);
+  const { api, header } = readRequestHeader(reader);
+  const { requestApiKey, requestApiVersion: version, correlationId } = header;
+  const known = answers.get(requestApiKey);
+  assert.ok(api !== undefined && known !== undefined, `no answer to requests of key ${requestApiKey}`);
+  const reply = (body: unknown): void => {
+    const writer = new ByteWriter();
+    ResponseHeader.at(api.responseHeaderVersion(version)).write(writer, { correlationId });
+    api.response.at(version).write(writer, body);
+    socket.cork();
+    for (const chunk of frame(writer.chunks())) socket.write(chunk);
+    socket.uncork();
+  };
+  waits.get(socket)?.();
+  waits.set(socket, known.handle(api.request.at(version).read(reader), reply));
+}
+
+const server = createServer({ pauseOnConnect: true, noDelay: true }, serve);
+server.listen(0, self.host, () => {
+  const address = server.address();
+  assert.ok(address !== null && typeof address === 'object');
+  self.port = address.port;
+  console.log(`Kafka ${self.host}:${self.port}`);
+});

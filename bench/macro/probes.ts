@@ -1,0 +1,77 @@
+import { BrokerConnection } from '../../src/clients/kafka/network/broker-connection.ts';
+import { createNodeEnv } from '../../src/env/node/create-node-env.ts';
+import { ListOffsetsRequest, ListOffsetsResponse } from '../../src/wire/kafka/messages/02-list-offsets.ts';
+import { MetadataRequest, MetadataResponse } from '../../src/wire/kafka/messages/03-metadata.ts';
+import { ListGroupsRequest, ListGroupsResponse } from '../../src/wire/kafka/messages/16-list-groups.ts';
+import { until } from '../../tools/until.ts';
+
+/** Thousands of partitions take a while. */
+export const PATIENCE_MS = 300_000;
+/** Where there are thousands, topics have so many: a question about one topic costs next to nothing. */
+export const PARTITIONS_PER_TOPIC = 500;
+
+const env = createNodeEnv({ logLevel: 'silent' });
+
+/** Asks one broker at a steady pace: a client would back off, and its pauses would count as the broker's time. */
+async function poll(
+  port: number,
+  what: string,
+  check: (broker: BrokerConnection) => Promise<boolean>,
+): Promise<void> {
+  const timeouts = { connectTimeoutMs: PATIENCE_MS, requestTimeoutMs: PATIENCE_MS };
+  const broker = await BrokerConnection.connect(env, {
+    host: '127.0.0.1',
+    port,
+    clientId: 'probe',
+    ...timeouts,
+  });
+  try {
+    await until(what, () => check(broker), { withinMs: PATIENCE_MS, everyMs: 50 });
+  } finally {
+    broker.close();
+  }
+}
+
+async function partitionsOf(broker: BrokerConnection, name: string) {
+  const messages = { request: MetadataRequest, response: MetadataResponse };
+  const { topics } = await broker.request(messages, 7, { topics: [{ name }], allowAutoTopicCreation: false });
+  return topics.flatMap(({ partitions }) => partitions);
+}
+
+/** Waits until a broker knows a topic, and of exactly so many replicas in sync for each partition, if that is given. */
+export function untilKnown(port: number, topic: string, inSync?: number): Promise<void> {
+  return poll(port, `${topic} has ${inSync ?? 'some'} replicas in sync`, async (broker) => {
+    const partitions = await partitionsOf(broker, topic);
+    return (
+      partitions.length > 0 &&
+      partitions.every(({ leaderId, isrNodes }) =>
+        inSync === undefined ? leaderId >= 0 : isrNodes.length === inSync,
+      )
+    );
+  });
+}
+
+/** Waits until a broker answers for all partitions of a topic: after a start it is named their leader earlier. */
+export function untilServed(port: number, name: string): Promise<void> {
+  return poll(port, `${name} is served`, async (broker) => {
+    const partitions = (await partitionsOf(broker, name)).map(({ partitionIndex }) => ({
+      partitionIndex,
+      timestamp: -1,
+    }));
+    if (partitions.length === 0) return false;
+    const messages = { request: ListOffsetsRequest, response: ListOffsetsResponse };
+    const { topics } = await broker.request(messages, 1, { replicaId: -1, topics: [{ name, partitions }] });
+    return topics.flatMap((topic) => topic.partitions).every(({ errorCode }) => errorCode === 0);
+  });
+}
+
+export function untilGroups(port: number, count: number): Promise<void> {
+  return poll(port, `${count} groups are there`, async (broker) => {
+    const { groups } = await broker.request(
+      { request: ListGroupsRequest, response: ListGroupsResponse },
+      1,
+      {},
+    );
+    return groups.length >= count;
+  });
+}

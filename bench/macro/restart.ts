@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { KafkaCluster } from '../../tools/peers/kafka-cluster.ts';
+import type { Figure } from './figures.ts';
+import { createTopics } from './kafka-loads.ts';
+import { PATIENCE_MS, untilKnown } from './probes.ts';
+import { type Bench, both, kinds } from './sides.ts';
+
+const PARTITIONS = 10_000;
+
+export const restartFigure: Figure = {
+  name: `Kafka cluster start of a broker with ${PARTITIONS.toLocaleString('en-US')} partitions, until in sync`,
+  unit: 'ms',
+  better: 'less',
+};
+
+/** Apache's defaults: the short sessions of tests may expire while thousands of partitions change hands. */
+export const defaultSessions = {
+  zookeeperConfig: { tickTime: '2000' },
+  config: { 'zookeeper.session.timeout.ms': '18000' },
+};
+
+/** Once for each make, alone on the machine: a cluster of so many partitions is busy even without clients. */
+export async function measureRestarts(bench: Bench): Promise<void> {
+  for (const who of both) {
+    const trio = [kinds[who], kinds[who], kinds[who]];
+    const cluster = await KafkaCluster.start(bench, { brokers: trio, zookeeper: trio, ...defaultSessions });
+    try {
+      const value = await restart(cluster, bench.quick ? PARTITIONS / 100 : PARTITIONS);
+      bench.record(who, 1, [{ name: restartFigure.name, value }]);
+    } finally {
+      await cluster.stop();
+    }
+  }
+}
+
+/** A broker that is not the controller goes in good order; the time from its start until it is in sync everywhere. */
+async function restart(cluster: KafkaCluster, partitions: number): Promise<number> {
+  const topics = await createTopics(cluster, partitions);
+  const controller = await cluster.controller();
+  const [restarted, witness] = cluster.brokers.filter((broker) => broker !== controller);
+  assert.ok(restarted !== undefined && witness !== undefined);
+  const inSync = async (replicas: number): Promise<void> => {
+    for (const topic of topics) await untilKnown(witness.port, topic, replicas);
+  };
+  await inSync(3);
+  // The cluster's own `kill` turns an end that takes over a minute into a crash.
+  await restarted.daemon?.stop('SIGTERM', PATIENCE_MS);
+  await cluster.unregistered(restarted);
+  await inSync(2);
+  const fromMs = performance.now();
+  await cluster.boot(restarted);
+  await inSync(3);
+  return performance.now() - fromMs;
+}
