@@ -48,6 +48,10 @@ class ProducerTurns {
         String topic = "turn-" + topics++;
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", server))) {
             admin.createTopics(List.of(new NewTopic(topic, Optional.of(partitions), Optional.empty()))).all().get();
+            // Not measured: Apache's followers of a new topic often begin with a pause of a second.
+            printed(
+                "--topic", topic, "--num-records", "2000", "--record-size", size, "--throughput", "-1",
+                "--producer-props", "bootstrap.servers=" + server, "acks=all");
             String text = printed(
                 "--topic", topic, "--num-records", records, "--record-size", size, "--throughput", "-1",
                 "--producer-props", "bootstrap.servers=" + server, "acks=all");

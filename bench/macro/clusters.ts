@@ -15,12 +15,13 @@ const failover: Figure = { name: `${PREFIX} failover after the session's end`, u
 
 /** Topics have three replicas, as the clusters' default says, and need two in sync. */
 const loads: readonly Load[] = [
-  produceLightly(`${PREFIX} light: produce 1 KB, 6 partitions`, 6, kilobytes(400_000)),
-  latencyLightly(`${PREFIX} light: end to end`, 3000),
   produce(`${PREFIX} produce 1 KB, 6 partitions`, 6, { records: 300_000, size: 1000 }),
   produceWarm(`${PREFIX} produce 1 KB, 6 partitions, load tool warm`, 6, { records: 200_000, size: 1000 }),
   produce(`${PREFIX} produce 100 B, 6 partitions`, 6, { records: 1_000_000, size: 100 }),
   endToEnd(`${PREFIX} end to end`),
+  // Behind the others, so that Apache's replication is compiled by then.
+  produceLightly(`${PREFIX} light: produce 1 KB, 6 partitions`, 6, kilobytes(400_000)),
+  latencyLightly(`${PREFIX} light: end to end`, 3000),
   memory(`${PREFIX} memory loaded, per broker`, (target) => residentMegabytes(target) / BROKERS),
 ];
 

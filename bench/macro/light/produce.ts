@@ -47,6 +47,17 @@ export async function produce(bootstrap: string, topic: string, load: ProduceLoa
     leader,
     frames: Array.from({ length: IN_FLIGHT }, (_, slot) => frameFor(slot, topic, leader.partitions, sending)),
   }));
+  // One request to each leader is not timed: Apache's followers of a new topic often begin with a pause of a second.
+  await Promise.all(
+    ready.map(({ leader, frames }) => {
+      let requests = 0;
+      return sendTo(leader, topic, frames, {
+        ...sending,
+        takeBatches: () => requests++ === 0,
+        latencies: [],
+      });
+    }),
+  );
   const from = performance.now();
   await Promise.all(ready.map(({ leader, frames }) => sendTo(leader, topic, frames, sending)));
   const tookMs = performance.now() - from;
