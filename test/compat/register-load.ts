@@ -50,8 +50,8 @@ export class RegisterHistory {
   }
 
   /**
-   * Fails unless some order explains all that clients saw. The search may outlast a session, and other scenarios have theirs
-   * in this process: it has a thread of its own.
+   * Fails unless some order explains all that clients saw. The search may outlast a session, and the scenario may have some
+   * open: it has a thread of its own.
    */
   async assertLinearizable(): Promise<void> {
     const judge = new Worker(new URL('./register-judge.js', import.meta.url), { workerData: this.calls });

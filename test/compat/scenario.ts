@@ -6,10 +6,20 @@ export interface Context {
   readonly quick: boolean;
   /** Which servers a scenario starts for itself: ours, or Apache's to check the scenario. */
   readonly which: 'ours' | 'apache';
-  /** The servers that all client scenarios share; started on first use. */
+  /** The servers that the client scenarios of a job share; started on first use. */
   shared(): Promise<Target>;
   /** Progress, shown while the scenario runs. */
   say(text: string): void;
+}
+
+/** What decides when a scenario begins, where there are several jobs. */
+interface Plan {
+  /** About how long it takes at full size. */
+  readonly minutes: number;
+  /** A cluster with Apache's brokers: two of these starve each other. */
+  readonly isHeavy?: boolean;
+  /** Begins before the long ones: it is seldom run otherwise, and its failure is to be known soon. */
+  readonly isEarly?: boolean;
 }
 
 export interface Scenario {
@@ -18,6 +28,10 @@ export interface Scenario {
   readonly shows: string;
   /** Too long for `--quick`, unless it is asked for by name. */
   readonly fullOnly?: boolean;
+  /** Without one it is short, and comes last. */
+  readonly plan?: Plan;
+  /** It lists or sets what holds for a whole broker: `shared` gives it servers that no other scenario sees. */
+  readonly sharesNothing?: boolean;
   /** Resolves to a line for the table; throws when anything is wrong. */
   run(context: Context): Promise<string>;
 }

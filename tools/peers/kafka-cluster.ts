@@ -50,6 +50,9 @@ interface ClusterOptions {
 
 const CHROOT = '/kafka';
 
+/** Of the session by which the cluster is watched; nothing is asserted of it, and a busy machine is not to end it. */
+const OBSERVER_SESSION_MS = 40_000;
+
 /** Both implementations run on these, so that what differs is not their settings. */
 function settingsOf(brokers: number): Record<string, string> {
   const replicas = `${Math.min(3, brokers)}`;
@@ -96,13 +99,15 @@ export class KafkaCluster {
     { toolbox }: { readonly toolbox: Toolbox },
     options: ClusterOptions,
   ): Promise<KafkaCluster> {
-    const { zookeeperConfig: config = {}, stallableDisks = false } = options;
+    const { zookeeperConfig, stallableDisks = false } = options;
+    const config = { maxSessionTimeout: `${OBSERVER_SESSION_MS}`, ...zookeeperConfig };
     const ensemble = await Ensemble.start({ toolbox }, options.zookeeper, { config, stallableDisks });
     let cluster: KafkaCluster | undefined;
     try {
       const zookeeper = await ZooKeeperClient.connect(createNodeEnv({ logLevel: 'silent' }), {
         connectString: ensemble.connectString + CHROOT,
-        sessionTimeoutMs: 10_000,
+        sessionTimeoutMs: OBSERVER_SESSION_MS,
+        connectTimeoutMs: 60_000,
       });
       cluster = new KafkaCluster({ toolbox, options, ensemble, zookeeper });
       await cluster.startBrokers();
@@ -235,7 +240,7 @@ export class KafkaCluster {
         if (!isZooKeeperError(error, 'NONODE')) throw error;
       });
       const isElected = async () => (await this.controller()) === broker;
-      await until(`broker ${broker.id} is controller`, isElected, { withinMs: 5000 });
+      await until(`broker ${broker.id} is controller`, isElected, { withinMs: 30_000 });
     } finally {
       for (const { daemon } of others) daemon?.child.kill('SIGCONT');
     }

@@ -65,6 +65,14 @@ function tail(text: string): string {
   return text.split('\n').slice(-25).join('\n');
 }
 
+/** Whether a silent process runs, is stopped or waits, and for what. */
+function stateOf(pid: number): Promise<string> {
+  return run('ps', ['-o', 'stat=', '-o', 'time=', '-o', 'wchan=', '-p', `${pid}`]).then(
+    ({ stdout }) => `state ${stdout.trim()}`,
+    () => 'state unknown',
+  );
+}
+
 interface DaemonOptions {
   /** Takes what the process prints. */
   logFile: string;
@@ -115,10 +123,12 @@ export class Daemon {
     for (;;) {
       const match = this.output.match(pattern);
       if (match !== null) return match;
-      if (this.child.exitCode !== null)
-        throw new Error(`process ended with ${this.child.exitCode}:\n${tail(this.output)}`);
-      if (performance.now() > deadline)
-        throw new Error(`no ${pattern} within ${withinMs} ms:\n${tail(this.output)}`);
+      const end = this.child.exitCode ?? this.child.signalCode;
+      if (end !== null) throw new Error(`process ended with ${end}:\n${tail(this.output)}`);
+      if (performance.now() > deadline) {
+        const state = await stateOf(this.pid);
+        throw new Error(`no ${pattern} within ${withinMs} ms (${state}):\n${tail(this.output)}`);
+      }
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }

@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { Workspace } from '../workspace.ts';
+import { PortBlock } from './claims.ts';
 import { Daemon } from './process.ts';
 import type { Toolbox } from './toolbox.ts';
 
@@ -19,8 +20,17 @@ export interface Target {
 /** Given away in this process: whoever got one may not have opened it yet. */
 const givenPorts = new Set<number>();
 
+let ownPorts: PortBlock | undefined;
+
+/** From now on `freePorts` gives ports that no neighbour gets, not even while their server is down. */
+export async function useOwnPorts(): Promise<void> {
+  ownPorts = await PortBlock.claim();
+}
+
 /** Ports that were free a moment ago, for servers that cannot tell which one they took. */
 export async function freePorts(count: number): Promise<number[]> {
+  const block = ownPorts;
+  if (block !== undefined) return Promise.all(Array.from({ length: count }, () => block.next()));
   const servers = await Promise.all(
     Array.from({ length: count }, async () => {
       const server = createServer();
@@ -197,7 +207,15 @@ export function javaDaemon(
   options: { flags: string[]; mainClass: string; args: string[]; logFile: string },
 ): Daemon {
   const log4j = `-Dlog4j.configuration=file:${join(toolbox.sources, 'java/server-log4j.properties')}`;
-  const args = [...options.flags, log4j, '-cp', classPath, options.mainClass, ...options.args];
+  const args = [
+    ...toolbox.serverFlags,
+    ...options.flags,
+    log4j,
+    '-cp',
+    classPath,
+    options.mainClass,
+    ...options.args,
+  ];
   return new Daemon('java', args, { logFile: options.logFile });
 }
 

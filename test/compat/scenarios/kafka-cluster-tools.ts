@@ -171,7 +171,8 @@ async function bytesOf(tools: ClusterTools, broker: number, partition: string): 
   );
 }
 
-const HEAVY_BYTES = 16_000_000;
+/** Two minutes under the throttle: six commands have to find the move under way, on a busy machine too. */
+const HEAVY_BYTES = 60_000_000;
 const THROTTLE_BYTES_PER_SECOND = 500_000;
 
 /** A move that a throttle makes slow: shown as under way, cancelled, and done with another throttle. */
@@ -258,7 +259,7 @@ async function elections(tools: ClusterTools, load: (args: string[]) => Promise<
   await cluster.kill(broker);
   await cluster.unregistered(broker);
   await cluster.boot(broker);
-  await cluster.inSync('many');
+  await cluster.inSync();
   const isMoved = ({ leader, replicas }: PartitionState) => leader !== replicas[0];
   assert.ok((await cluster.partitions('many')).some(isMoved), 'no leader has moved');
   const preferred = ['--election-type', 'preferred', '--all-topic-partitions'];
@@ -385,12 +386,14 @@ const shows =
 export const kafkaClusterToolsScenarios: readonly Scenario[] = [
   {
     name: `Java tools ${versions.kafka} on a cluster`,
+    plan: { minutes: 4, isEarly: true },
     shows,
     fullOnly: true,
     run: (context) => story(context, 'reference'),
   },
   {
     name: `Java tools ${versions.newKafka} on a cluster`,
+    plan: { minutes: 4, isEarly: true },
     shows,
     fullOnly: true,
     run: (context) => story(context, 'newest'),

@@ -44,6 +44,8 @@ function kafkaConfigs(
     shows:
       'topics, brokers, broker defaults, users, clients, addresses and their defaults, SCRAM credentials',
     fullOnly: true,
+    plan: { minutes: 2 },
+    sharesNothing: true,
     async run(context) {
       const classPath = await classPathOf(context);
       const { bootstrap, zookeeper } = await context.shared();

@@ -61,18 +61,17 @@ async function killBroker(cluster: KafkaCluster, victim: Broker): Promise<number
   const others = cluster.brokers.filter((broker) => broker !== victim).map(({ port }) => new Enquirer(port));
   try {
     for (const other of others) await other.leaders();
-    const expired = new Promise<number>((resolve, reject) => {
-      const watch = (): void => {
-        cluster.zookeeper
-          .exists(`/brokers/ids/${victim.id}`, () => resolve(performance.now()))
-          .then((stat) => {
-            if (stat === null) reject(new Error(`broker ${victim.id} is not registered`));
-          })
-          .catch((error: unknown) => (isZooKeeperError(error, 'CONNECTIONLOSS') ? watch() : reject(error)));
-      };
-      watch();
+    let watcher = (): void => undefined;
+    const expired = new Promise<number>((resolve) => {
+      watcher = () => resolve(performance.now());
     });
-    expired.catch(() => undefined);
+    // Before the kill, or the session may end first. One that has lost its session in a pause registers again.
+    await until(`broker ${victim.id} is registered`, () =>
+      cluster.zookeeper.getData(`/brokers/ids/${victim.id}`, watcher).catch((error: unknown) => {
+        if (isZooKeeperError(error, 'CONNECTIONLOSS') || isZooKeeperError(error, 'NONODE')) return undefined;
+        throw error;
+      }),
+    );
     await cluster.kill(victim);
     const expiredMs = await expired;
     if (led.length === 0) return undefined;
@@ -202,6 +201,7 @@ async function story(
 export const kafkaKillsScenarios: readonly Scenario[] = [
   {
     name: 'Kafka cluster, 100 kills',
+    plan: { minutes: 17 },
     shows:
       'kill -9 of a random broker or ZooKeeper server under load, pauses, cut connections and slow disks beside it: exactly once, in order',
     fullOnly: true,
@@ -212,6 +212,7 @@ export const kafkaKillsScenarios: readonly Scenario[] = [
   },
   {
     name: 'Kafka cluster with Apache, 100 kills',
+    plan: { minutes: 23, isHeavy: true },
     shows: "the same with one of Apache's brokers and one of its ZooKeeper servers",
     fullOnly: true,
     run: (context) => {

@@ -66,6 +66,7 @@ export const kafkaLastReplicaScenarios: readonly Scenario[] = [
     shows:
       'two of three brokers die, the third serves on; it dies too and leads again; nothing lost, same segments',
     fullOnly: true,
+    plan: { minutes: 2 },
     run: story,
   },
 ];

@@ -125,9 +125,13 @@ function mixed(name: string, mixture: Mixture): Scenario {
 }
 
 export const kafkaMixedScenarios: readonly Scenario[] = [
-  mixed('cluster of 2 Apache + 1 ours', { brokers: ['apache', 'ours', 'apache'], zookeeper: 'apache' }),
+  {
+    ...mixed('cluster of 2 Apache + 1 ours', { brokers: ['apache', 'ours', 'apache'], zookeeper: 'apache' }),
+    plan: { minutes: 9, isHeavy: true, isEarly: true },
+  },
   {
     ...mixed('cluster of 1 Apache + 2 ours', { brokers: ['ours', 'apache', 'ours'], zookeeper: 'ours' }),
     fullOnly: true,
+    plan: { minutes: 8, isHeavy: true },
   },
 ];

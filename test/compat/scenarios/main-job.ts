@@ -36,7 +36,7 @@ async function consumeByGroup(kafka: Kafka, lines: number): Promise<{ tally: Tal
   for (const name of ['a', 'b', 'c']) {
     const consumer = kafka.consumer({
       groupId: group,
-      sessionTimeout: 10_000,
+      sessionTimeout: 30_000,
       heartbeatInterval: 500,
       maxWaitTimeInMs: 200,
     });
@@ -67,7 +67,7 @@ async function consumeByGroup(kafka: Kafka, lines: number): Promise<{ tally: Tal
   }
   try {
     const shared = () => owners.size === 3 && [...owners.values()].every((count) => count === 2);
-    await until('three members share six partitions', alive(shared));
+    await until('three members share six partitions', alive(shared), { withinMs: 180_000 });
     const read = () => tally.count >= lines;
     await until('the group has read every line', alive(read), { withinMs: 300_000 });
   } finally {
@@ -121,6 +121,7 @@ async function produce(
 export const mainJobScenario: Scenario = {
   name: 'main job',
   fullOnly: true,
+  plan: { minutes: 3, isEarly: true },
   shows:
     'real text through kcat and the Java console producer, kill -9 mid-way, read by a kafkajs group and kcat',
   async run(context) {

@@ -187,6 +187,7 @@ export const ourAdminCommandsScenarios: readonly Scenario[] = [
     shows:
       'kafka-cluster, -features, -acls, -delegation-tokens, -transactions, -reassign-partitions print what Apache prints',
     fullOnly: true,
+    plan: { minutes: 2 },
     async run(context) {
       const workspace = new Workspace('admin-commands');
       const apache = await startApache(context.toolbox, workspace, {

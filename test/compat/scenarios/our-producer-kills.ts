@@ -124,6 +124,7 @@ export const ourProducerKillsScenario: Scenario = {
   name: `our producer through kills of Kafka ${versions.newKafka}`,
   shows: 'records and transactions exactly once and in order while brokers and coordinators die',
   fullOnly: true,
+  plan: { minutes: 3, isHeavy: true },
   async run(context) {
     const workspace = new Workspace();
     const config = { 'min.insync.replicas': '2', 'broker.session.timeout.ms': '6000' };

@@ -131,6 +131,8 @@ class Comparison {
 export const ourToolsScenario: Scenario = {
   name: `our commands beside those of Apache ${versions.kafka}`,
   shows: 'same output, errors and exit code for the same arguments on the same broker',
+  plan: { minutes: 10 },
+  sharesNothing: true,
   run: (context) =>
     new Comparison(context).run([
       ...topicCases,

@@ -108,6 +108,7 @@ const shows =
 export const zookeeperKillsScenarios: readonly Scenario[] = [
   {
     name: 'ZooKeeper ensemble, 100 kills',
+    plan: { minutes: 11 },
     shows,
     run: (context) => {
       const kind = context.which;
@@ -116,6 +117,7 @@ export const zookeeperKillsScenarios: readonly Scenario[] = [
   },
   {
     name: 'ZooKeeper ensemble with Apache, 100 kills',
+    plan: { minutes: 12 },
     shows: `${shows}, with one of Apache's servers`,
     fullOnly: true,
     run: (context) =>
@@ -123,6 +125,7 @@ export const zookeeperKillsScenarios: readonly Scenario[] = [
   },
   {
     name: 'ZooKeeper ensemble with Apache 3.8, 100 kills',
+    plan: { minutes: 12 },
     shows: `${shows}, with one of Apache's servers of the release before`,
     fullOnly: true,
     run: (context) => {

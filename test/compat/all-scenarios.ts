@@ -1,0 +1,67 @@
+import type { Scenario } from './scenario.ts';
+import { brokerAloneScenario } from './scenarios/broker-alone.ts';
+import { clientScenarios } from './scenarios/clients.ts';
+import { compactionScenarios } from './scenarios/compaction.ts';
+import { diskScenarios } from './scenarios/disk.ts';
+import { documentationScenarios } from './scenarios/documentation.ts';
+import { javaToolsScenarios } from './scenarios/java-tools.ts';
+import { kafkaAdminScenarios } from './scenarios/kafka-admin.ts';
+import { kafkaClusterToolsScenarios } from './scenarios/kafka-cluster-tools.ts';
+import { kafkaConfigsScenarios } from './scenarios/kafka-configs.ts';
+import { kafkaKillsScenarios } from './scenarios/kafka-kills.ts';
+import { kafkaLastReplicaScenarios } from './scenarios/kafka-last-replica.ts';
+import { kafkaMixedScenarios } from './scenarios/kafka-mixed.ts';
+import { kafkaRollingScenarios } from './scenarios/kafka-rolling.ts';
+import { kafkajsFacadeScenarios } from './scenarios/kafkajs-facade.ts';
+import { kcatScenario } from './scenarios/kcat.ts';
+import { mainJobScenario } from './scenarios/main-job.ts';
+import { newGroupsScenarios } from './scenarios/new-groups.ts';
+import { ourAdminCommandsScenarios } from './scenarios/our-admin-commands.ts';
+import { ourConsumerScenarios } from './scenarios/our-consumer.ts';
+import { ourProducerScenarios } from './scenarios/our-producer.ts';
+import { ourShellScenario } from './scenarios/our-shell.ts';
+import { ourToolsScenario } from './scenarios/our-tools.ts';
+import { programScenarios } from './scenarios/programs.ts';
+import { shareConsoleScenario } from './scenarios/share-console.ts';
+import { zookeeperEnsembleScenarios } from './scenarios/zookeeper-ensemble.ts';
+import { zookeeperFailoverScenarios } from './scenarios/zookeeper-failover.ts';
+import { zookeeperKillsScenarios } from './scenarios/zookeeper-kills.ts';
+import { zookeeperReconfigScenarios } from './scenarios/zookeeper-reconfig.ts';
+import { zookeeperRegisteredScenarios } from './scenarios/zookeeper-registered.ts';
+import { zookeeperRollingScenarios } from './scenarios/zookeeper-rolling.ts';
+import { zookeeperShellScenario } from './scenarios/zookeeper-shell.ts';
+
+/** In the order of the table. */
+export const allScenarios: readonly Scenario[] = [
+  ...clientScenarios,
+  ...programScenarios,
+  ...kafkajsFacadeScenarios,
+  kcatScenario,
+  ...ourProducerScenarios,
+  ...ourConsumerScenarios,
+  ...zookeeperRegisteredScenarios,
+  ...javaToolsScenarios,
+  ...kafkaConfigsScenarios,
+  ...kafkaAdminScenarios,
+  ...ourAdminCommandsScenarios,
+  zookeeperShellScenario,
+  ourShellScenario,
+  ourToolsScenario,
+  brokerAloneScenario,
+  ...compactionScenarios,
+  ...diskScenarios,
+  ...zookeeperEnsembleScenarios,
+  ...zookeeperKillsScenarios,
+  ...zookeeperRollingScenarios,
+  ...zookeeperFailoverScenarios,
+  ...zookeeperReconfigScenarios,
+  ...kafkaMixedScenarios,
+  ...kafkaKillsScenarios,
+  ...kafkaLastReplicaScenarios,
+  ...kafkaRollingScenarios,
+  ...kafkaClusterToolsScenarios,
+  ...newGroupsScenarios,
+  shareConsoleScenario,
+  mainJobScenario,
+  ...documentationScenarios,
+];

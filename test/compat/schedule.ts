@@ -1,0 +1,37 @@
+import type { Scenario } from './scenario.ts';
+
+/** Early ones, then long ones: the short ones are left to fill the end evenly. */
+function byUrgency({ plan: a }: Scenario, { plan: b }: Scenario): number {
+  return Number(b?.isEarly ?? false) - Number(a?.isEarly ?? false) || (b?.minutes ?? 0) - (a?.minutes ?? 0);
+}
+
+const isHeavy = ({ plan }: Scenario): boolean => plan?.isHeavy === true;
+
+/** Deals scenarios out to jobs. One job gets them as they are listed. */
+export class Schedule {
+  private readonly waiting: Scenario[];
+  private readonly running = new Set<Scenario>();
+  private readonly isAsListed: boolean;
+
+  constructor(scenarios: readonly Scenario[], jobs: number) {
+    this.isAsListed = jobs === 1;
+    this.waiting = this.isAsListed ? [...scenarios] : scenarios.toSorted(byUrgency);
+  }
+
+  /** The scenarios of one job; each counts as running until the next is asked for. */
+  *turns(): Generator<Scenario> {
+    for (let next = this.take(); next !== undefined; next = this.take()) {
+      this.running.add(next);
+      yield next;
+      this.running.delete(next);
+    }
+  }
+
+  /** The heavy ones in a row take as long as the whole run: always one of them, and two only when nothing else is left. */
+  private take(): Scenario | undefined {
+    if (this.isAsListed) return this.waiting.shift();
+    const wantsHeavy = ![...this.running].some(isHeavy);
+    const index = this.waiting.findIndex((scenario) => isHeavy(scenario) === wantsHeavy);
+    return this.waiting.splice(Math.max(0, index), 1)[0];
+  }
+}

@@ -1,0 +1,66 @@
+import { createHash } from 'node:crypto';
+import { createServer, type ListenOptions, type Server } from 'node:net';
+import { until } from '../until.ts';
+
+const host = '127.0.0.1';
+
+/** Below the ports that systems give to outgoing connections and for port 0. */
+const PORTS = { first: 12_000, end: 32_000, perBlock: 250, forLocks: 700 };
+
+/** A listening socket is a claim that ends with its process, however that ends. Undefined when another has it. */
+function claim(address: ListenOptions): Promise<Server | undefined> {
+  return new Promise((resolve, reject) => {
+    const server = createServer((socket) => socket.destroy()).unref();
+    server.on('error', (error: NodeJS.ErrnoException) =>
+      error.code === 'EADDRINUSE' ? resolve(undefined) : reject(error),
+    );
+    server.listen(address, () => resolve(server));
+  });
+}
+
+/** Does something while nobody else on this machine does anything under that name. */
+export async function exclusively<T>(name: string, work: () => Promise<T>): Promise<T> {
+  const hash = createHash('sha1').update(name).digest();
+  // Only Linux has names for sockets that leave no file behind.
+  const address =
+    process.platform === 'linux'
+      ? { path: `\0streamkeeper-${hash.toString('hex')}` }
+      : { host, port: PORTS.end + (hash.readUInt32BE() % PORTS.forLocks) };
+  const lock = await until(`nobody else works on ${name}`, () => claim(address), {
+    withinMs: 1_800_000,
+    everyMs: 200,
+  });
+  try {
+    return await work();
+  } finally {
+    lock.close();
+  }
+}
+
+/** Ports that are this process's for as long as it listens on the one before them. */
+export class PortBlock {
+  private readonly base: number;
+  private tried = 0;
+
+  private constructor(base: number) {
+    this.base = base;
+  }
+
+  static async claim(): Promise<PortBlock> {
+    for (let port = PORTS.first; port < PORTS.end; port += PORTS.perBlock) {
+      if ((await claim({ host, port })) !== undefined) return new PortBlock(port);
+    }
+    throw new Error('all blocks of ports are taken: run fewer jobs');
+  }
+
+  /** The next on which nobody listens, round and round. */
+  next(): Promise<number> {
+    return until(`a port behind ${this.base} is free`, async () => {
+      const port = this.base + 1 + (this.tried++ % (PORTS.perBlock - 1));
+      const server = await claim({ host, port });
+      if (server === undefined) return undefined;
+      await new Promise((resolve) => server.close(resolve));
+      return port;
+    });
+  }
+}
