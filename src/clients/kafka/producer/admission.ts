@@ -20,6 +20,8 @@ interface AdmissionOptions {
   readonly accumulator: Accumulator;
   /** A record was written into a batch of this queue. */
   readonly onAppended: (queue: PartitionQueue) => void;
+  /** A record will reach no batch, though its sender has not withdrawn it. */
+  readonly onRefused: (error: Error) => void;
 }
 
 /**
@@ -90,7 +92,7 @@ export class Admission {
     const { accumulator, onAppended } = this.options;
     const count = accumulator.partitionCount(record.topic);
     if (record.partition >= count || count === 0) {
-      record.receipt.failed(record.slot, noSuchPartition(record, count));
+      this.refuse(record, noSuchPartition(record, count));
       return true;
     }
     try {
@@ -98,7 +100,7 @@ export class Admission {
       if (queue === undefined) return false;
       onAppended(queue);
     } catch (error) {
-      record.receipt.failed(record.slot, error instanceof Error ? error : new Error(String(error)));
+      this.refuse(record, error instanceof Error ? error : new Error(String(error)));
     }
     return true;
   }
@@ -152,8 +154,17 @@ export class Admission {
   private failTopic(topic: string, error: Error): void {
     const list = this.forTopic.get(topic) ?? [];
     this.forTopic.delete(topic);
-    for (const waiting of list) failOne(waiting, error);
+    for (const waiting of list) this.giveUp(waiting, error);
     this.tellIdle();
+  }
+
+  private giveUp(waiting: Waiting, error: Error): void {
+    if (!this.isWithdrawn(waiting)) this.refuse(waiting.record, error);
+  }
+
+  private refuse(record: PreparedRecord, error: Error): void {
+    this.options.onRefused(error);
+    record.receipt.failed(record.slot, error);
   }
 
   /** Aborted records are not sent; their senders have been told. */
@@ -173,7 +184,7 @@ export class Admission {
       // All wait equally long: the first is the first to be late.
       let late = 0;
       while (late < list.length && (list[late]?.deadlineMs ?? 0) <= nowMs) late++;
-      for (const waiting of list.splice(0, late)) failOne(waiting, tooLate(waiting.record, settings));
+      for (const waiting of list.splice(0, late)) this.giveUp(waiting, tooLate(waiting.record, settings));
       next = Math.min(next, list[0]?.deadlineMs ?? Number.POSITIVE_INFINITY);
     }
     if (next < Number.POSITIVE_INFINITY) {

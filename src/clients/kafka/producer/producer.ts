@@ -106,6 +106,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       settings,
       accumulator,
       onAppended: (queue) => this.transactions?.join(queue),
+      onRefused: (error) => this.recordRefused(error),
     });
     this.sender = new Sender({
       env,
@@ -284,6 +285,14 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     await this.close();
   }
 
+  /**
+   * A record has failed before it reached a batch: its transaction is not whole. `KafkaProducer.doSend` (3.9) excepts what
+   * it throws at its caller, as errors of serializers; here those are promises too, which nobody may wait for.
+   */
+  protected recordRefused(error: Error): void {
+    this.transactions?.fail(error);
+  }
+
   private async shutDown({ timeoutMs }: CloseOptions): Promise<void> {
     const flushed = this.finish();
     if (timeoutMs === undefined) await flushed;
@@ -362,13 +371,18 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   ): void {
     const record = this.interceptors.isEmpty ? given : this.interceptors.onSend(given);
     const told = this.interceptors.isEmpty ? receipt : this.intercepted(record, receipt);
+    // A record that comes when no transaction is open belongs to none, and spoils no commit under way.
+    let isTaken = false;
     try {
       this.throwIfClosed();
       this.transactions?.throwUnlessOpen('send');
+      isTaken = true;
       const prepared = this.prepare(record, told, slot);
       this.admission.admit(prepared, signal);
-    } catch (error) {
-      told.failed(slot, error instanceof Error ? error : new Error(String(error)));
+    } catch (thrown) {
+      const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+      if (isTaken) this.recordRefused(error);
+      told.failed(slot, error);
     }
   }
 

@@ -104,6 +104,16 @@ export class Transactions {
     if (!this.isAdding && this.state.partitionsToAdd.length > 0) this.addPartitions();
   }
 
+  /** The transaction lacks a record, and can only be aborted. The first reason stays. */
+  fail(cause: Error): void {
+    const { state } = this;
+    if (state.phase !== 'open' && state.phase !== 'committing') return;
+    state.failAbortable(
+      cause instanceof KafkaError ? cause : new KafkaError('TRANSACTION_ABORTABLE', cause.message, { cause }),
+    );
+    this.options.wake();
+  }
+
   /** Throws what keeps a record from being sent. */
   throwUnlessOpen(operation: string): void {
     this.throwIfPending(operation);

@@ -18,6 +18,12 @@ export interface TransactionsParts {
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 
+class LenientProducer extends Producer {
+  protected override recordRefused(): void {
+    // In kafkajs a send that has failed leaves it to the program whether to commit.
+  }
+}
+
 /**
  * The transactions of one producer, one after another, upon one transactional producer of ours.
  *
@@ -91,7 +97,7 @@ export class Transactions {
       if (this.producer === undefined) {
         const mode = sender.optionsFor({ acks: -1, timeoutMs: DEFAULT_TIMEOUT_MS, compression: codec });
         const { env } = parts;
-        const producer = new Producer(env, {
+        const producer = new LenientProducer(env, {
           ...mode,
           idempotence: true,
           transactionalId,

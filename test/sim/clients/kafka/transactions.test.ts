@@ -427,8 +427,58 @@ it('a program for kafkajs begins the next transaction when the abort of one was 
     coordinator.script('end');
     const second = await producer.transaction();
     await second.send({ topic: 'orders', messages });
+    // As in kafkajs, a record that goes nowhere does not stand in the way of the commit.
+    await Promise.allSettled([second.send({ topic: 'orders', messages: [{ value: 'v', partition: 9 }] })]);
     await second.commit();
     assert.match(coordinator.seen.at(-1) ?? '', /^commit/);
     await producer.disconnect();
+  });
+});
+
+describe('a record that reaches no batch', () => {
+  const limits = { maxRequestBytes: 1000, maxBlockMs: 1000 };
+  for (const [why, record] of [
+    ['it is too large', { topic: 'orders', value: 'v'.repeat(2000) }],
+    ['it cannot be serialized', { topic: 'orders', value: 5 as unknown as string }],
+    ['there is no such topic', { topic: 'missing' }],
+    ['there is no such partition', { topic: 'orders', partition: 9 }],
+  ] as const) {
+    it(`fails its transaction when ${why}`, async () => {
+      const story = async ({ coordinator, producer, send }: Story): Promise<void> => {
+        const work = async (): Promise<void> => {
+          await send();
+          producer.send(record).catch(() => undefined);
+          await coordinator.brokers.sim.advance(100);
+        };
+        await assert.rejects(producer.transaction(work), withCode('TRANSACTION_ABORTABLE'));
+        assert.equal(coordinator.seen.at(-1), 'abort 0');
+        await producer.transaction(send);
+      };
+      await tell(false, story, limits);
+    });
+  }
+
+  it('fails its transaction when there is no room', async () => {
+    const story = async ({ coordinator, producer }: Story): Promise<void> => {
+      coordinator.script('produce', ...Array<number>(6).fill(ErrorCode.NOT_ENOUGH_REPLICAS));
+      const record = { topic: 'orders', value: Buffer.alloc(15_000) };
+      producer.beginTransaction();
+      await assert.rejects(producer.sendMany([record, record]), /no room/);
+      await assert.rejects(producer.commitTransaction(), withCode('TRANSACTION_ABORTABLE'));
+    };
+    await tell(false, story, { bufferBytes: 20_000, maxBlockMs: 300 });
+  });
+
+  it('spoils nothing when it was withdrawn, or comes behind the commit', async () => {
+    const story = async ({ coordinator, producer, send }: Story): Promise<void> => {
+      producer.beginTransaction();
+      const controller = new AbortController();
+      const sent = producer.send({ topic: 'missing' }, { signal: controller.signal });
+      controller.abort();
+      await assert.rejects(sent);
+      await coordinator.brokers.sim.advance(2000);
+      await Promise.all([producer.commitTransaction(), assert.rejects(send(), withCode('INVALID_STATE'))]);
+    };
+    await tell(false, story, limits);
   });
 });
