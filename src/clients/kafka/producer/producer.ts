@@ -252,6 +252,9 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
    * A transaction around what `work` does, aborted when that throws. Rejects with what it threw, or with what
    * {@link commitTransaction} rejects with, aborted by then where it could be. What a former one could not end for want
    * of a broker is ended first.
+   *
+   * The commit may take `maxBlockMs` and `transactionTimeoutMs` together. Then comes a TIMED_OUT that is not `retriable`:
+   * the work may be committed yet, and {@link commitTransaction} tells.
    */
   async transaction<T>(work: (producer: this) => Promise<T>): Promise<T> {
     this.throwIfClosed();
@@ -261,7 +264,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.isInTransaction = true;
     try {
       const result = await work(this);
-      await this.commitTransaction();
+      this.throwIfClosed();
+      await transactions.commitWork();
       return result;
     } catch (error) {
       await this.abortFailed(transactions);

@@ -1,13 +1,13 @@
 import type { Env } from '../../../env/env.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { isKafkaError, KafkaError } from '../kafka-error.ts';
 import type { Accumulator } from './accumulator.ts';
 import type { PartitionQueue } from './partition-queue.ts';
 import type { ProducerSettings } from './producer-options.ts';
 import { ProducerState } from './producer-state.ts';
 import { TransactionCoordinator } from './transaction-coordinator.ts';
 import type { GroupMembership, TransactionOffset } from './transaction-offsets.ts';
-import { TransactionState } from './transaction-state.ts';
+import { type TransactionPhase, TransactionState } from './transaction-state.ts';
 
 interface TransactionsOptions {
   readonly env: Env;
@@ -21,12 +21,19 @@ interface TransactionsOptions {
   readonly wake: () => void;
 }
 
+interface Call {
+  readonly operation: string;
+  readonly done: Promise<void>;
+}
+
 /** The version of the feature from which on brokers take part (KIP-890). */
 const NEW_TRANSACTIONS = 2;
+const LONGEST_TIMER_MS = 0x7fff_ffff;
+const ASK_FOR_OUTCOME = 'do not repeat its work, call commitTransaction() for the outcome';
 
 /**
  * The transactions of one producer: the calls, in the order in which they are made, upon {@link TransactionState}.
- * What a call has begun goes on when its time is over; the same call again waits for it.
+ * What a call has begun goes on when its time is over; the same call again waits for it, or is told how it has ended.
  */
 export class Transactions {
   readonly state: TransactionState;
@@ -35,7 +42,11 @@ export class Transactions {
   private readonly coordinator: TransactionCoordinator;
   /** Requests to coordinators, one at a time. */
   private last: Promise<unknown> = Promise.resolve();
-  private pending: { readonly operation: string; readonly done: Promise<void> } | undefined;
+  private pending: Call | undefined;
+  /** The last call, until a caller has heard its outcome or has gone on to something else. */
+  private unheard: Call | undefined;
+  /** The commit that {@link commitWork} has stopped waiting for. */
+  private abandoned: Call | undefined;
   private isAdding = false;
 
   constructor(options: TransactionsOptions) {
@@ -51,31 +62,47 @@ export class Transactions {
   }
 
   init(): Promise<void> {
-    return this.run('initTransactions', async () => {
-      this.state.to('initializing', 'initTransactions');
-      await this.initialize();
-    });
+    return this.run('initTransactions', 'initializing', () => this.initialize());
   }
 
   begin(): void {
     this.throwIfPending('beginTransaction');
     this.state.to('open', 'beginTransaction');
+    this.unheard = undefined;
   }
 
-  commit(): Promise<void> {
-    return this.run('commitTransaction', async () => {
-      this.state.to('committing', 'commitTransaction');
+  commit(timeoutMs?: number): Promise<void> {
+    const action = async (): Promise<void> => {
       this.options.wake();
       await this.options.drained();
       await this.last;
       this.state.throwIfFailed();
       await this.end(true);
-    });
+    };
+    return this.run('commitTransaction', 'committing', action, timeoutMs);
+  }
+
+  /**
+   * The commit for a caller who, trying again, would do all its work again: it waits as long as the transaction may
+   * live, and an outcome that is open even then is not retriable.
+   */
+  async commitWork(): Promise<void> {
+    const { maxBlockMs, transactionTimeoutMs } = this.options.settings;
+    const timeoutMs = Math.min(maxBlockMs + transactionTimeoutMs, LONGEST_TIMER_MS);
+    try {
+      await this.commit(timeoutMs);
+    } catch (error) {
+      if (!isKafkaError(error, 'TIMED_OUT') || this.unheard === undefined) throw error;
+      this.abandoned = this.unheard;
+      throw new KafkaError(
+        'TIMED_OUT',
+        `the commit is not done within ${timeoutMs} ms and may still succeed: ${ASK_FOR_OUTCOME}`,
+      );
+    }
   }
 
   abort(): Promise<void> {
-    return this.run('abortTransaction', async () => {
-      this.state.to('aborting', 'abortTransaction');
+    return this.run('abortTransaction', 'aborting', async () => {
       this.state.dropPartitionsToAdd();
       this.options.wake();
       await this.options.drained();
@@ -122,13 +149,25 @@ export class Transactions {
 
   /** Whether a transaction has failed, or a call that has run out of time is under way still: none can begin. */
   get isUnsettled(): boolean {
-    return this.pending !== undefined || this.state.phase === 'abortable';
+    return this.pending !== undefined || this.state.phase === 'abortable' || this.isInDoubt;
+  }
+
+  /** Whether the caller of {@link commitWork} does not know yet what has become of its work. */
+  private get isInDoubt(): boolean {
+    return this.unheard !== undefined && this.unheard === this.abandoned;
   }
 
   /** Ends what {@link isUnsettled} tells of, so that the next transaction can begin. Rejects when that takes too long. */
   async settle(): Promise<void> {
     await this.pendingOver();
     if (this.state.phase === 'abortable') await this.abort();
+    // Whether the work that comes now is the same again, only the caller knows.
+    if (this.isInDoubt && this.state.phase === 'ready') {
+      throw new KafkaError(
+        'INVALID_STATE',
+        `the transaction that timed out has been committed since: ${ASK_FOR_OUTCOME}`,
+      );
+    }
   }
 
   /** Waits for what is under way, and aborts a transaction that is open. */
@@ -208,22 +247,32 @@ export class Transactions {
     this.state.isNew = this.options.cluster.finalizedFeature('transaction.version') >= NEW_TRANSACTIONS;
   }
 
-  /** Runs an operation, or waits for the same one that is under way. */
-  private run(operation: string, action: () => Promise<void>): Promise<void> {
-    const { pending } = this;
-    if (pending !== undefined && pending.operation !== operation) {
-      return Promise.reject(stillPending(operation, pending.operation));
+  /** Runs an operation, or gives the outcome of the same one that is under way or has run out of time. */
+  private async run(
+    operation: string,
+    phase: TransactionPhase,
+    action: () => Promise<void>,
+    timeoutMs?: number,
+  ): Promise<void> {
+    const call = this.unheard?.operation === operation ? this.unheard : this.start(operation, phase, action);
+    try {
+      await this.inTime(operation, call.done, timeoutMs);
+    } finally {
+      if (this.pending !== call && this.unheard === call) this.unheard = undefined;
     }
-    let done = pending?.done;
-    if (done === undefined) {
-      done = action();
-      this.pending = { operation, done };
-      const forget = (): void => {
-        this.pending = undefined;
-      };
-      done.then(forget, forget);
-    }
-    return this.inTime(operation, done);
+  }
+
+  private start(operation: string, phase: TransactionPhase, action: () => Promise<void>): Call {
+    this.throwIfPending(operation);
+    this.state.to(phase, operation);
+    const call = { operation, done: action() };
+    this.pending = call;
+    this.unheard = call;
+    const over = (): void => {
+      this.pending = undefined;
+    };
+    call.done.then(over, over);
+    return call;
   }
 
   private throwIfPending(operation: string): void {
@@ -243,11 +292,15 @@ export class Transactions {
     return done;
   }
 
-  private inTime(operation: string, done: Promise<void>): Promise<void> {
-    const { env, settings } = this.options;
+  private inTime(
+    operation: string,
+    done: Promise<void>,
+    timeoutMs = this.options.settings.maxBlockMs,
+  ): Promise<void> {
+    const { env } = this.options;
     return new Promise((resolve, reject) => {
-      const timer = env.timers.after(settings.maxBlockMs, () => {
-        const message = `${operation} is not done within ${settings.maxBlockMs} ms: call it again to wait for it`;
+      const timer = env.timers.after(timeoutMs, () => {
+        const message = `${operation} is not done within ${timeoutMs} ms: call it again to wait for it`;
         reject(new KafkaError('TIMED_OUT', message, { retriable: true }));
       });
       done.then(resolve, reject).finally(() => timer.cancel());

@@ -482,3 +482,55 @@ describe('a record that reaches no batch', () => {
     await tell(false, story, limits);
   });
 });
+
+describe('a call that takes too long', () => {
+  const limits = { maxBlockMs: 1000, transactionTimeoutMs: 20_000 };
+  const busy = (times: number) => Array<number>(times).fill(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+
+  for (const call of ['initTransactions', 'commitTransaction', 'abortTransaction'] as const) {
+    it(`keeps its outcome for the next ${call}`, async () => {
+      await tell(false, async ({ coordinator }) => {
+        const { sim, bootstrapServers } = coordinator.brokers;
+        const options = { bootstrapServers, transactionalId: 'id', ...limits };
+        await using producer = new Producer(sim.host('client').env, options);
+        if (call !== 'initTransactions') {
+          await producer.initTransactions();
+          producer.beginTransaction();
+          await producer.send({ topic: 'orders' });
+        }
+        coordinator.script(call === 'initTransactions' ? 'init' : 'end', ...busy(6));
+        await assert.rejects(producer[call](), withCode('TIMED_OUT'));
+        await sim.advance(10_000);
+        await producer[call]();
+        await assert.rejects(producer[call](), withCode('INVALID_STATE'));
+      });
+    });
+  }
+
+  it('is waited for beyond maxBlockMs when it commits work', async () => {
+    const story = async ({ coordinator, producer, send }: Story): Promise<void> => {
+      coordinator.script('end', ...busy(6));
+      await producer.transaction(send);
+    };
+    await tell(false, story, limits);
+  });
+
+  for (const isCommitted of [true, false]) {
+    it(`has work ${isCommitted ? 'refused when it has committed' : 'done again when it has failed'}`, async () => {
+      const story = async ({ coordinator, producer, send }: Story): Promise<void> => {
+        coordinator.script('end', ...busy(500));
+        await assert.rejects(producer.transaction(send), { code: 'TIMED_OUT', retriable: false });
+        await assert.rejects(producer.transaction(send), withCode('TIMED_OUT'));
+        coordinator.script('end', isCommitted ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE);
+        await coordinator.brokers.sim.advance(5000);
+        if (isCommitted) {
+          await assert.rejects(producer.transaction(send), /has been committed since/);
+          await producer.commitTransaction();
+        }
+        assert.equal(coordinator.seen.filter((line) => line.startsWith('produce')).length, 1);
+        await producer.transaction(send);
+      };
+      await tell(false, story, limits);
+    });
+  }
+});
