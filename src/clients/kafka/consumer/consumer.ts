@@ -383,9 +383,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.groupFor('enforceRebalance').member?.enforceRebalance(reason);
   }
 
-  /** What a producer needs to commit offsets of this group within a transaction. */
+  /** What a producer needs to commit offsets of this group within a transaction. Fences nothing that {@link stream} reads. */
   groupMetadata(): GroupMetadata {
-    return this.groupFor('groupMetadata').reader;
+    return this.groupFor('groupMetadata').forTransaction();
   }
 
   metrics(): ConsumerMetrics {
@@ -446,7 +446,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
     const endMs = this.env.clock.monotonicMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY);
     this.reading = true;
-    if (this.group !== undefined) this.group.isWaiting = true;
+    if (this.group !== undefined) {
+      this.group.isWaiting = true;
+      this.group.isStreamed = options.keep === true;
+    }
     try {
       if (this.recordsInTurn >= RECORDS_PER_TURN) await this.breathe();
       if (options.keep === true) this.source.goBack();

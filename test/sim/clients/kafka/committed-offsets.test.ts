@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Cluster } from '../../../../src/clients/kafka/cluster/cluster.ts';
+import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import { CommittedOffsets } from '../../../../src/clients/kafka/consumer/group/committed-offsets.ts';
 import {
   OffsetCommitRequest,
   OffsetCommitResponse,
 } from '../../../../src/wire/kafka/messages/08-offset-commit.ts';
+import { BrokerSimulation } from '../../../support/kafka/broker-simulation.ts';
 import { ScriptedBrokers } from '../../../support/kafka/scripted-brokers.ts';
 
 const MEMBER = { groupId: 'g', memberId: 'm', generationId: 4, groupInstanceId: null };
@@ -43,5 +45,30 @@ describe('offsets that a consumer commits', () => {
       cluster.close();
     });
     assert.deepEqual(committers, [['m', 4]]);
+  });
+});
+
+it('a member that reads by a stream is warned once that its transactions are not fenced', async () => {
+  const servers = new BrokerSimulation(5, {
+    'offsets.topic.replication.factor': '1',
+    'offsets.topic.num.partitions': '1',
+  });
+  const { sim } = servers;
+  await sim.run(async () => {
+    await servers.startZooKeeper();
+    await servers.startBroker();
+    await using consumer = new Consumer(sim.host('client').env, {
+      bootstrapServers: 'broker:9092',
+      groupId: 'g',
+    });
+    const warnings = (): number => {
+      consumer.groupMetadata();
+      return sim.logLines.filter(({ text }) => text.includes('with stream()')).length;
+    };
+    consumer.subscribe('orders');
+    await consumer.poll({ timeoutMs: 5000 });
+    assert.equal(warnings(), 0);
+    consumer.stream().read();
+    assert.deepEqual([warnings(), warnings()], [1, 1]);
   });
 });

@@ -21,6 +21,9 @@ export class GroupSide implements MembershipHost {
   readonly offsets: CommittedOffsets;
   /** Whether somebody waits for records; set by the consumer. */
   isWaiting = false;
+  /** Whether records were last read by a stream; set by the consumer. */
+  isStreamed = false;
+  private hasWarnedOfStream = false;
   private readonly context: ConsumerContext;
   private readonly groupId: string;
   private membership: GroupMembership | undefined;
@@ -74,9 +77,21 @@ export class GroupSide implements MembershipHost {
    * In whose name the records at hand were read. A member that has lost its place meanwhile stays who it was, and is refused:
    * coordinators take the offsets of a transaction that names nobody unchecked, and the new owner has the same records.
    */
-  get reader(): GroupMetadata {
+  private get reader(): GroupMetadata {
     const { identity, assignee = identity } = this;
     return identity.generationId >= 0 || this.subscription.kind === 'manual' ? identity : assignee;
+  }
+
+  /** The {@link reader}. A stream reads ahead, and so joins again while a record of the former generation is worked on. */
+  forTransaction(): GroupMetadata {
+    if (this.isStreamed && this.subscription.usesGroup && !this.hasWarnedOfStream) {
+      this.hasWarnedOfStream = true;
+      this.context.cluster.env.log.warn(
+        'groupMetadata() with stream(): partitions may change hands while a record is worked on, and transactions ' +
+          'then write it twice: read by records(), batches() or poll()',
+      );
+    }
+    return this.reader;
   }
 
   /** The subscription is one that the group divides, or has changed. */
