@@ -3,10 +3,15 @@ import { describe, it } from 'node:test';
 import { Cluster } from '../../../../src/clients/kafka/cluster/cluster.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import { CommittedOffsets } from '../../../../src/clients/kafka/consumer/group/committed-offsets.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import {
   OffsetCommitRequest,
   OffsetCommitResponse,
 } from '../../../../src/wire/kafka/messages/08-offset-commit.ts';
+import {
+  OffsetFetchRequest,
+  OffsetFetchResponse,
+} from '../../../../src/wire/kafka/messages/09-offset-fetch.ts';
 import { BrokerSimulation } from '../../../support/kafka/broker-simulation.ts';
 import { ScriptedBrokers } from '../../../support/kafka/scripted-brokers.ts';
 
@@ -30,7 +35,6 @@ describe('offsets that a consumer commits', () => {
       const offsets = new CommittedOffsets({
         cluster,
         groupId: 'g',
-        requireStable: false,
         hasEpochs: false,
         identity: () => identity,
         settled: async () => {
@@ -70,5 +74,23 @@ it('a member that reads by a stream is warned once that its transactions are not
     assert.equal(warnings(), 0);
     consumer.stream().read();
     assert.deepEqual([warnings(), warnings()], [1, 1]);
+  });
+});
+
+it('offsets of an open transaction are waited for, also with read_uncommitted', async () => {
+  const brokers = new ScriptedBrokers();
+  let asked = 0;
+  brokers.on(OffsetFetchRequest, OffsetFetchResponse, ({ requireStable }) => {
+    const isOpen = ++asked < 3;
+    const errorCode = isOpen && requireStable ? ErrorCode.UNSTABLE_OFFSET_COMMIT : ErrorCode.NONE;
+    const partitions = [{ partitionIndex: 0, committedOffset: isOpen ? 3 : 7, metadata: '', errorCode }];
+    return { groups: [{ groupId: 'g', topics: [{ name: 'orders', partitions }] }] };
+  });
+  await brokers.sim.run(async () => {
+    await brokers.listen();
+    const { sim, bootstrapServers } = brokers;
+    await using consumer = new Consumer(sim.host('client').env, { bootstrapServers, groupId: 'g' });
+    const [found] = await consumer.committed([{ topic: 'orders', partition: 0 }]);
+    assert.equal(found?.offset, 7);
   });
 });

@@ -31,8 +31,6 @@ export type OffsetsToCommit = ReadonlyMap<string, Commit>;
 export interface CommitPorts {
   readonly cluster: Cluster;
   readonly groupId: string;
-  /** Whether offsets of open transactions are waited for. */
-  readonly requireStable: boolean;
   /** Whether identities are those of the new protocol (KIP-848): reading offsets shows them then, too. */
   readonly hasEpochs: boolean;
   identity(): GroupMetadata;
@@ -100,7 +98,9 @@ export class CommittedOffsets {
 
   /** Asks once for the offsets that are committed, by `topic-partition`; those without are left out. */
   async fetchOnce(partitions: readonly TopicPartition[]): Promise<ReadonlyMap<string, CommittedPosition>> {
-    const { cluster, groupId, requireStable } = this.ports;
+    const { cluster, groupId } = this.ports;
+    // At any isolation level: who begins before the offsets of an open transaction does its work again (KIP-447).
+    const requireStable = true;
     const topics = [...byTopic(partitions)].map(([name, group]) => ({
       name,
       partitionIndexes: group.map(({ partition }) => partition),

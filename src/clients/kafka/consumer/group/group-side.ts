@@ -38,7 +38,6 @@ export class GroupSide implements MembershipHost {
     this.offsets = new CommittedOffsets({
       cluster,
       groupId,
-      requireStable: settings.isolationLevel === 'read_committed',
       hasEpochs: settings.groupProtocol === 'consumer',
       identity: () => this.identity,
       settled: async () => this.membership?.settled() ?? this.identity,
