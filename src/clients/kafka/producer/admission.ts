@@ -1,11 +1,15 @@
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
+import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BufferFullError, isKafkaError, KafkaError } from '../kafka-error.ts';
 import type { Accumulator } from './accumulator.ts';
 import type { PartitionQueue } from './partition-queue.ts';
 import type { PreparedRecord } from './prepared-record.ts';
 import type { ProducerSettings } from './producer-options.ts';
+
+/** How long brokers get to tell of a partition that has just been added. */
+const NEW_PARTITION_MS = 2000;
 
 interface Waiting {
   readonly record: PreparedRecord;
@@ -28,7 +32,7 @@ interface AdmissionOptions {
  * The way of records into the accumulator: at once when their topic is known and there is room, else they wait, no
  * longer than `maxBlockMs`. Records that wait for the same thing stay in order, and nothing overtakes them.
  *
- *     new --topic unknown--> waits for metadata --topic known--> (room?)
+ *     new --topic or partition unknown--> waits for metadata --known--> (room?)
  *     new, topic known --room--> appended
  *                      --no room--> waits for room --batches done--> appended
  *     waiting --maxBlockMs over, aborted, no such topic or partition--> failed
@@ -54,8 +58,7 @@ export class Admission {
   }
 
   admit(record: PreparedRecord, signal?: AbortSignal): void {
-    const { accumulator } = this.options;
-    if (!accumulator.hasTopic(record.topic) || this.forTopic.has(record.topic)) {
+    if (!this.isKnown(record) || this.forTopic.has(record.topic)) {
       this.waitForTopic(this.waiting(record, signal));
     } else if (this.forRoom.length > 0 || !this.append(record)) {
       this.forRoom.push(this.waiting(record, signal));
@@ -85,6 +88,16 @@ export class Admission {
     this.timer?.cancel();
     this.timer = undefined;
     this.tellIdle();
+  }
+
+  private isKnown({ topic, partition }: PreparedRecord): boolean {
+    const { accumulator } = this.options;
+    return partition < 0 ? accumulator.hasTopic(topic) : partition < accumulator.partitionCount(topic);
+  }
+
+  /** How long a record waits for its partition: those behind it keep most of their time. */
+  private get patienceMs(): number {
+    return Math.min(NEW_PARTITION_MS, this.options.settings.maxBlockMs / 4);
   }
 
   /** Returns false when there is no room. A record that cannot be written has its outcome then. */
@@ -118,10 +131,16 @@ export class Admission {
       list.push(waiting);
       return;
     }
-    this.forTopic.set(topic, [waiting]);
+    const begun = [waiting];
+    this.forTopic.set(topic, begun);
+    if (this.options.accumulator.hasTopic(topic)) {
+      this.releaseOrAsk(topic, begun);
+      return;
+    }
     this.askFor(topic).then(
-      () => this.release(topic),
-      (error: unknown) => this.failTopic(topic, error instanceof Error ? error : new Error(String(error))),
+      () => this.releaseOrAsk(topic, begun),
+      (error: unknown) =>
+        this.failTopic(topic, begun, error instanceof Error ? error : new Error(String(error))),
     );
   }
 
@@ -141,18 +160,47 @@ export class Admission {
     }
   }
 
-  private release(topic: string): void {
-    const list = this.forTopic.get(topic) ?? [];
-    this.forTopic.delete(topic);
-    for (const waiting of list) {
+  /** Asks for metadata while a record waits for its partition. By the clock, for an answer may never come. */
+  private releaseOrAsk(topic: string, list: Waiting[], attempt = 1): void {
+    const { env, cluster } = this.options;
+    this.release(topic, list);
+    if (this.forTopic.get(topic) !== list) return;
+    cluster.refresh().then(
+      () => this.release(topic, list),
+      (error: unknown) => env.log.debug('metadata could not be had', { error }),
+    );
+    const waitMs = backoffMs(
+      env.random,
+      Math.max(1, cluster.settings.retryBackoffMs),
+      this.patienceMs / 4,
+      attempt,
+    );
+    env.timers.after(Math.ceil(waitMs), () => this.releaseOrAsk(topic, list, attempt + 1), {
+      inBackground: true,
+    });
+  }
+
+  private awaitsPartition({ record, deadlineMs, signal }: Waiting): boolean {
+    if (this.isKnown(record) || signal?.aborted === true) return false;
+    const { env, settings } = this.options;
+    const sentMs = deadlineMs - settings.maxBlockMs;
+    return env.clock.monotonicMs() < sentMs + this.patienceMs;
+  }
+
+  /** Lets records go on, up to the first whose partition may still come. */
+  private release(topic: string, list: Waiting[]): void {
+    if (this.forTopic.get(topic) !== list) return;
+    const held = list.findIndex((waiting) => this.awaitsPartition(waiting));
+    if (held < 0) this.forTopic.delete(topic);
+    for (const waiting of list.splice(0, held < 0 ? list.length : held)) {
       if (this.isWithdrawn(waiting)) continue;
       if (this.forRoom.length > 0 || !this.append(waiting.record)) this.forRoom.push(waiting);
     }
     this.tellIdle();
   }
 
-  private failTopic(topic: string, error: Error): void {
-    const list = this.forTopic.get(topic) ?? [];
+  private failTopic(topic: string, list: Waiting[], error: Error): void {
+    if (this.forTopic.get(topic) !== list) return;
     this.forTopic.delete(topic);
     for (const waiting of list) this.giveUp(waiting, error);
     this.tellIdle();

@@ -436,3 +436,34 @@ describe('a producer', () => {
     });
   });
 });
+
+it('a producer finds a partition that has just been added, and holds nobody up long for those that never come', async () => {
+  const brokers = new ScriptedBrokers();
+  brokers.on(ProduceRequest, ProduceResponse, ({ topicData }) => ({
+    responses: topicData.map(({ name, topicId, partitionData }) => ({
+      name,
+      topicId,
+      partitionResponses: partitionData.map(({ index }) => ({ index, errorCode: 0, baseOffset: 0 })),
+    })),
+  }));
+  const { sim, bootstrapServers } = brokers;
+  await sim.run(async () => {
+    await brokers.listen();
+    const options = { bootstrapServers, idempotence: false, maxBlockMs: 2000 };
+    await using producer = new Producer(sim.host('client').env, options);
+    const send = (partition: number) =>
+      producer.send({ topic: 'orders', partition }).then(
+        ({ offset }) => offset,
+        ({ code }) => code,
+      );
+    await send(0);
+    const early = send(1);
+    await sim.advance(200);
+    brokers.leaders = [1, 1];
+    assert.deepEqual(await Promise.all([early, send(1)]), [0, 1]);
+    const startedMs = sim.nowMs;
+    const outcomes = await Promise.all([5, 6, 7, 8, 9, 0].map(send));
+    assert.deepEqual(outcomes, [...Array(5).fill('INVALID_ARGUMENT'), 0]);
+    assert.ok(sim.nowMs - startedMs < 1000);
+  });
+});
