@@ -100,10 +100,10 @@ class ConfigReader {
   }
 
   read(): ServerConfigFile {
-    for (const [name, value] of this.properties) this.readProperty(name, value);
     const lines = this.settings === undefined ? this.readLines(this.path) : this.linesOf(this.settings);
     const dynamicPath = lines.findLast(({ key }) => key === 'dynamicConfigFile')?.value;
     const keys = new Set(lines.map(({ key }) => key));
+    for (const [name, value] of this.properties) this.readProperty(name, value, keys);
     for (const line of lines) this.readLine(line, keys);
     if (dynamicPath !== undefined) this.readDynamicFile(dynamicPath);
     this.refuseMissingGuards();
@@ -147,8 +147,7 @@ class ConfigReader {
         value: value.trim(),
         line,
       }));
-      this.warnOfRepeated(path, lines);
-      return lines;
+      return this.lastOfEachKey(path, lines);
     } catch (cause) {
       if (cause instanceof PropertiesError) throw new ZooKeeperConfigError(cause.message, { cause });
       throw cause;
@@ -169,7 +168,8 @@ class ConfigReader {
     }
   }
 
-  private warnOfRepeated(path: string, lines: readonly Property[]): void {
+  /** java.util.Properties keeps no others, so what they say need not be valid. */
+  private lastOfEachKey(path: string, lines: readonly Property[]): Property[] {
     const seen = new Map<string, number>();
     for (const { key, line } of lines) {
       const earlier = seen.get(key);
@@ -177,12 +177,14 @@ class ConfigReader {
         this.warnings.push(`${path}, line ${line}: ${key} replaces that of line ${earlier}`);
       seen.set(key, line);
     }
+    return lines.filter(({ key, line }) => seen.get(key) === line);
   }
 
-  private readProperty(name: string, value: string): void {
+  private readProperty(name: string, value: string, keysOfFile: ReadonlySet<string>): void {
     const setting = BY_PROPERTY.get(name);
     const key = name.replace(/^zookeeper\./, '');
     if (setting !== undefined) {
+      if (keysOfFile.has(setting.name)) return;
       this.set(setting, setting.isGuard ? value : value.trim(), `-D${name}`);
     } else if (GUARDS_OF_THE_FILE.has(key)) {
       this.warnings.push(`-D${name} changes nothing: write ${key}=${value} into ${this.path}`);

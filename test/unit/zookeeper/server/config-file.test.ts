@@ -507,3 +507,14 @@ describe("odd numbers that Apache's server takes", () => {
     assert.equal(options.syncWarningThresholdMs, -1);
   });
 });
+
+it('a value that a later line of zoo.cfg replaces need not be valid', () => {
+  const lines = ['dataDir=', 'clientPort=', 'dataDir=/zk', 'clientPort=2182', 'snapCount=50'];
+  const { options } = load(
+    [...lines, 'dynamicConfigFile=servers'],
+    { 'zookeeper.snapCount': 'many' },
+    { servers: 'server.1=\nserver.1=localhost:2888:3888' },
+  );
+  assert.deepEqual([options.dataDir, options.clientPort, options.snapCount], ['/zk', 2182, 50]);
+  assert.throws(() => load([...lines, 'clientPort=']), /line 6: clientPort/);
+});
