@@ -1,4 +1,4 @@
-import { textOfFile } from './text-file.ts';
+import { hasUtf8Mark, textOfFile } from './text-file.ts';
 
 /** A properties file that cannot be parsed. Names the file and the line. */
 export class PropertiesError extends Error {
@@ -65,9 +65,21 @@ export function parseProperties(text: string, name: string): Property[] {
 }
 
 /**
- * Parses the content of a file, which is ISO 8859-1 as java.util.Properties reads it from a stream, unless a mark in
- * front says otherwise: Java takes that for a part of the first key.
+ * Parses the content of a file, which is ISO 8859-1 as java.util.Properties reads it from a stream, also behind the
+ * mark of UTF-8 (see {@link encodingWarnings}); behind that of UTF-16 it is UTF-16. The mark is dropped: Java takes it for
+ * a part of the first key.
  */
 export function parsePropertiesFile(content: Buffer, name: string): Property[] {
   return parseProperties(textOfFile(content, 'latin1'), name);
+}
+
+/** One for each setting that is not read as its editor has shown it. Without the value, which may be a secret. */
+export function encodingWarnings(content: Buffer, name: string): string[] {
+  if (!hasUtf8Mark(content)) return [];
+  return logicalLines(textOfFile(content, 'latin1'))
+    .filter(({ text }) => /[\x80-\xff]/.test(text))
+    .map(
+      ({ line }) =>
+        `${name}, line ${line}: saved as UTF-8, but read as ISO 8859-1, as Java does: write what is not ASCII as \\uXXXX`,
+    );
 }

@@ -3,7 +3,12 @@ import { closestWord } from '../../base/closest-word.ts';
 import { isQuoted } from '../../base/is-quoted.ts';
 import { shortened } from '../../base/shortened.ts';
 import type { Disk } from '../../env/disk.ts';
-import { PropertiesError, type Property, parsePropertiesFile } from '../../storage/properties.ts';
+import {
+  encodingWarnings,
+  PropertiesError,
+  type Property,
+  parsePropertiesFile,
+} from '../../storage/properties.ts';
 import { textOfFile } from '../../storage/text-file.ts';
 import { isServerId, type PeerSpec } from '../election/peer-spec.ts';
 import { parseQuorumConfig, QuorumLines } from '../election/quorum-config.ts';
@@ -141,6 +146,7 @@ class ConfigReader {
   private readLines(path: string): Property[] {
     const content = this.readFile(path);
     if (path === this.path) this.content = content;
+    for (const warning of encodingWarnings(content, path)) this.warnings.push(warning);
     try {
       const lines = parsePropertiesFile(content, path).map(({ key, value, line }) => ({
         key: key.trim(),
