@@ -295,7 +295,7 @@ export function treeLines(tree: DataTree): string[] {
       typeof value === 'bigint' ? value.toString() : value,
     );
     lines.push(`${path} ${node.data?.toString('base64')} ${JSON.stringify(tree.aclOf(node))} ${stat}`);
-    for (const child of [...(node.children ?? [])].sort()) {
+    for (const child of node.childNames().sort()) {
       if (path !== '/' || child !== 'zookeeper') visit(path === '/' ? `/${child}` : `${path}/${child}`);
     }
   };

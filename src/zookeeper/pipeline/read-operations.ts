@@ -159,16 +159,12 @@ function exists(context: ReadContext, request: Request, body: protocol.ExistsReq
   return reply(protocol.ExistsResponse, { stat: context.tree.statOf(node) });
 }
 
-function childNames(node: DataNode): string[] {
-  return node.children === undefined ? [] : [...node.children];
-}
-
 function getChildren(context: ReadContext, request: Request, body: protocol.GetChildrenRequest): Reply {
   const path = required(body.path);
   const node = readable(context, request, path);
   if (isReply(node)) return node;
   if (body.watch && request.client !== undefined) context.watches.addChildren(path, request.client);
-  return reply(protocol.GetChildrenResponse, { children: childNames(node) });
+  return reply(protocol.GetChildrenResponse, { children: node.childNames() });
 }
 
 function getChildren2(context: ReadContext, request: Request, body: protocol.GetChildren2Request): Reply {
@@ -177,7 +173,7 @@ function getChildren2(context: ReadContext, request: Request, body: protocol.Get
   if (isReply(node)) return node;
   if (body.watch && request.client !== undefined) context.watches.addChildren(path, request.client);
   const stat = context.tree.statOf(node);
-  return reply(protocol.GetChildren2Response, { children: childNames(node), stat });
+  return reply(protocol.GetChildren2Response, { children: node.childNames(), stat });
 }
 
 /** For READ or ADMIN; the hashes in digest entries only for ADMIN. */

@@ -109,5 +109,6 @@ function withPath(type: TxnBody['type'], error: number, path: string | null): Tx
 function withStat(tree: DataTree, result: TxnResult): TxnResult {
   if (result.error !== ErrorCode.OK || result.path === undefined) return result;
   const node = tree.get(result.path);
-  return node === undefined ? result : { ...result, stat: tree.statOf(node) };
+  if (node !== undefined) result.stat = tree.statOf(node);
+  return result;
 }

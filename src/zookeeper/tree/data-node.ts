@@ -6,10 +6,10 @@ export class DataNode {
   /** The number of the ACL in the tree's {@link AclCache}. */
   acl: number;
   readonly stat: StatPersisted;
-  /** Absent until the first child: most nodes are leaves. */
-  children: Set<string> | undefined;
-  /** The node's share of the tree digest; -1 when it has to be computed again. */
-  digest = -1;
+  /** By name, as `Nodes` keeps them. Absent until the first child: most nodes are leaves. */
+  children: Map<string, DataNode | string> | undefined;
+  /** The node's share of the tree digest; 0 when digests are off. */
+  digest = 0;
 
   constructor(data: Buffer | null, acl: number, stat: StatPersisted) {
     this.data = data;
@@ -21,13 +21,8 @@ export class DataNode {
     return this.children === undefined ? 0 : this.children.size;
   }
 
-  addChild(name: string): void {
-    this.children ??= new Set();
-    this.children.add(name);
-  }
-
-  removeChild(name: string): void {
-    this.children?.delete(name);
+  childNames(): string[] {
+    return this.children === undefined ? [] : [...this.children.keys()];
   }
 }
 

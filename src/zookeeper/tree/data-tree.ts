@@ -14,6 +14,7 @@ import type { TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { AclCache, READ_ACL } from './acl-cache.ts';
 import { DataNode, newStat, wireStat } from './data-node.ts';
 import { type EphemeralKind, ephemeralKind } from './ephemeral-type.ts';
+import { Nodes } from './nodes.ts';
 import { CONFIG_PATH, childName, parentPath, SYSTEM_PATH } from './path.ts';
 import { QuotaPaths } from './quota-paths.ts';
 import { nodeDigest, TreeDigest } from './tree-digest.ts';
@@ -68,12 +69,12 @@ const NO_PATHS: ReadonlySet<string> = new Set();
 /**
  * The tree of znodes in memory, and the rules by which transactions change it (DataTree of ZooKeeper 3.9).
  * Changes are idempotent, so that the log may be replayed over a snapshot that already has some of them:
- * they give an error code instead of failing. Nobody else may change a node that the tree hands out.
+ * they give an error code instead of failing. A node that the tree hands out holds until its next change, and nobody else may alter it.
  */
 export class DataTree {
   /** Zxid of the last transaction applied. */
   lastProcessedZxid = 0;
-  private readonly nodes = new Map<string, DataNode>();
+  private readonly nodes = new Nodes();
   private readonly acls = new AclCache();
   private readonly ephemerals = new Map<bigint, Set<string>>();
   private readonly containerPaths = new Set<string>();
@@ -104,10 +105,9 @@ export class DataTree {
 
   private addSystemNode(path: string, acl: number, aversion: number): void {
     const node = new DataNode(Buffer.alloc(0), acl, { ...newStat(0, 0, 0n), aversion });
-    this.nodes.set(path, node);
     this.countDigest(path, node);
+    this.nodes.add(path, node);
     this.dataBytes += path.length;
-    if (path !== '/') this.nodes.get(parentPath(path) ?? '/')?.addChild(childName(path));
   }
 
   /** At most one listener; set after loading, for nobody watches a replay. */
@@ -163,13 +163,6 @@ export class DataTree {
     return this.keepsDigest;
   }
 
-  /** The node's share of the tree digest. */
-  digestOf(path: string, node: DataNode): number {
-    if (!this.keepsDigest) return 0;
-    if (node.digest === -1) node.digest = nodeDigest(path, node.data, node.stat);
-    return node.digest;
-  }
-
   ephemeralsOf(sessionId: bigint): ReadonlySet<string> {
     return this.ephemerals.get(sessionId) ?? NO_PATHS;
   }
@@ -198,11 +191,7 @@ export class DataTree {
 
   /** Every node below `path`, at any depth. */
   descendantCount(path: string): number {
-    if (path === '/') return this.nodes.size - 1;
-    const prefix = `${path}/`;
-    let count = 0;
-    for (const key of this.nodes.keys()) if (key.startsWith(prefix)) count++;
-    return count;
+    return path === '/' ? this.nodes.size - 1 : this.nodes.countBelow(path);
   }
 
   // Changing
@@ -211,21 +200,21 @@ export class DataTree {
   createNode(create: CreateNode): DataNode | ErrorCode {
     const { path, zxid } = create;
     const parentKey = parentPath(path);
-    const parent = parentKey === undefined ? undefined : this.nodes.get(parentKey);
+    const parent = this.nodes.parentOf(path);
     if (parent === undefined || parentKey === undefined) return ErrorCode.NONODE;
     const existing = this.nodes.get(path);
     if (existing !== undefined) {
       this.replaceAcl(existing, create.acl);
+      this.nodes.put(path, existing);
       this.raiseCversion(parentKey, parent, create.parentCVersion, zxid);
       return ErrorCode.NODEEXISTS;
     }
     this.raiseCversion(parentKey, parent, create.parentCVersion, zxid);
     const name = childName(path);
-    parent.addChild(name);
     const stat = newStat(zxid, create.timeMs, create.ephemeralOwner);
     const node = new DataNode(create.data, this.acls.take(create.acl), stat);
-    this.nodes.set(path, node);
     this.countDigest(path, node);
+    this.nodes.add(path, node);
     this.dataBytes += sizeOf(path, node.data);
     this.trackKind(path, stat);
     this.countCreatedForQuota(path, parentKey, name, node);
@@ -243,19 +232,18 @@ export class DataTree {
    */
   deleteNode(path: string, zxid: number): ErrorCode {
     const parentKey = parentPath(path);
-    const parent = parentKey === undefined ? undefined : this.nodes.get(parentKey);
+    const parent = this.nodes.parentOf(path);
     if (parent === undefined || parentKey === undefined) return ErrorCode.NONODE;
     const name = childName(path);
-    parent.removeChild(name);
     if (zxid > parent.stat.pzxid) {
-      this.uncountDigest(parentKey, parent);
+      this.treeDigest.remove(parent.digest);
       parent.stat.pzxid = zxid;
       this.countDigest(parentKey, parent);
     }
     const node = this.nodes.get(path);
     if (node === undefined) return ErrorCode.NONODE;
     if (this.deletesSubtrees && node.childCount > 0) this.deleteBelow(path);
-    this.uncountDigest(path, node);
+    this.treeDigest.remove(node.digest);
     this.nodes.delete(path);
     const acl = this.aclOf(node);
     this.acls.release(node.acl);
@@ -270,7 +258,7 @@ export class DataTree {
   }
 
   private deleteBelow(path: string): void {
-    const [, ...below] = [...this.walk(path)].map(([each]) => each);
+    const [, ...below] = [...this.nodes.walk(path)].map(([each]) => each);
     for (const each of below.reverse()) this.deleteNode(each, 0);
   }
 
@@ -282,12 +270,13 @@ export class DataTree {
     const node = this.nodes.get(path);
     if (node === undefined) return ErrorCode.NONODE;
     const growth = (data === null ? 0 : data.length) - (node.data === null ? 0 : node.data.length);
-    this.uncountDigest(path, node);
+    this.treeDigest.remove(node.digest);
     node.data = data;
     node.stat.mtime = change.timeMs;
     node.stat.mzxid = change.zxid;
     node.stat.version = change.version;
     this.countDigest(path, node);
+    this.nodes.put(path, node);
     this.dataBytes += growth;
     this.countUsage(path, 0, growth);
     this.listener?.dataChanged(path, this.aclOf(node), change.zxid);
@@ -298,9 +287,10 @@ export class DataTree {
     const node = this.nodes.get(path);
     if (node === undefined) return ErrorCode.NONODE;
     this.replaceAcl(node, acl);
-    this.uncountDigest(path, node);
+    this.treeDigest.remove(node.digest);
     node.stat.aversion = version;
     this.countDigest(path, node);
+    this.nodes.put(path, node);
     return ErrorCode.OK;
   }
 
@@ -321,7 +311,7 @@ export class DataTree {
   private raiseCversion(path: string, node: DataNode, cversion: number, zxid: number): void {
     const wanted = cversion === -1 ? (node.stat.cversion + 1) | 0 : cversion;
     if (((wanted - node.stat.cversion) | 0) <= 0) return;
-    this.uncountDigest(path, node);
+    this.treeDigest.remove(node.digest);
     node.stat.cversion = wanted;
     node.stat.pzxid = zxid;
     this.countDigest(path, node);
@@ -361,10 +351,6 @@ export class DataTree {
     this.treeDigest.add(node.digest);
   }
 
-  private uncountDigest(path: string, node: DataNode): void {
-    if (this.keepsDigest) this.treeDigest.remove(this.digestOf(path, node));
-  }
-
   // Quotas
 
   private countCreatedForQuota(path: string, parentKey: string, name: string, node: DataNode): void {
@@ -383,13 +369,14 @@ export class DataTree {
     const usageNode = this.nodes.get(usagePath(limited));
     if (usageNode === undefined) return;
     const usage = parseStatsTrack(usageNode.data);
-    this.setUsage(usageNode, usage.count + nodes, usage.bytes + bytes);
+    this.setUsage(limited, usageNode, usage.count + nodes, usage.bytes + bytes);
   }
 
-  private setUsage(usageNode: DataNode, count: number, bytes: number): void {
+  private setUsage(limited: string, usageNode: DataNode, count: number, bytes: number): void {
     const data = formatUsage(count, bytes);
     this.dataBytes += data.length - (usageNode.data?.length ?? 0);
     usageNode.data = data;
+    this.nodes.put(usagePath(limited), usageNode);
   }
 
   private recountUsage(limited: string): void {
@@ -397,11 +384,11 @@ export class DataTree {
     if (usageNode === undefined) return;
     let count = 0;
     let bytes = 0;
-    for (const [, node] of this.walk(limited)) {
+    for (const [, node] of this.nodes.walk(limited)) {
       count++;
       bytes += node.data === null ? 0 : node.data.length;
     }
-    this.setUsage(usageNode, count, bytes);
+    this.setUsage(limited, usageNode, count, bytes);
   }
 
   // Snapshots
@@ -417,20 +404,7 @@ export class DataTree {
    * node before taking the next step.
    */
   snapshotNodes(): Iterable<[path: string, node: DataNode]> {
-    return this.walk('/');
-  }
-
-  private *walk(top: string): Iterable<[path: string, node: DataNode]> {
-    const open: { readonly prefix: string; readonly children: readonly string[]; next: number }[] = [];
-    for (let path: string | undefined = top; path !== undefined; path = nextPath(open)) {
-      const node = this.nodes.get(path);
-      if (node === undefined) continue;
-      const prefix = path === '/' ? '' : path;
-      // As they are now: one that goes and comes again meanwhile must not come twice.
-      const children = node.children === undefined ? [] : [...node.children];
-      yield [prefix, node];
-      if (children.length > 0) open.push({ prefix, children, next: 0 });
-    }
+    return this.nodes.walk('/');
   }
 
   /** Makes the tree what it is in a new database. */
@@ -457,18 +431,13 @@ export class DataTree {
     this.acls.restore(id, acl);
   }
 
-  /** Adds a node; parents come first, the root as the empty path. False when its parent is missing. */
+  /** Adds a node; parents come first, the root as the empty path. False when its parent is missing: the tree is of no use then. */
   restoreNode(path: string, data: Buffer | null, aclId: number, stat: StatPersisted): boolean {
     const key = path === '' ? '/' : path;
-    if (key !== '/') {
-      const parent = this.nodes.get(parentPath(key) ?? '');
-      if (parent === undefined) return false;
-      parent.addChild(childName(key));
-      this.trackKind(key, stat);
-    }
     const node = new DataNode(data, this.acls.takeRestored(aclId), stat);
-    this.nodes.set(key, node);
     this.countDigest(key, node);
+    if (!this.nodes.add(key, node)) return false;
+    if (key !== '/') this.trackKind(key, stat);
     this.dataBytes += sizeOf(key, data);
     if (key.startsWith(`${QUOTA_PATH}/`) && childName(key) === LIMIT_NODE) {
       this.restoredQuotas.push(key.slice(QUOTA_PATH.length, -LIMIT_NODE.length - 1));
@@ -478,25 +447,13 @@ export class DataTree {
 
   /** Finds the quotas again, counts their usage, and forgets ACLs that no node uses. */
   endRestore(): void {
-    assert(this.nodes.has('/'), 'a restored tree has a root');
+    assert(this.nodes.get('/') !== undefined, 'a restored tree has a root');
     for (const limited of this.restoredQuotas.splice(0)) {
       this.quotas.add(limited);
       this.recountUsage(limited);
     }
     this.acls.purgeUnused();
   }
-}
-
-/** The next child of the deepest node that has one left. */
-function nextPath(
-  open: { readonly prefix: string; readonly children: readonly string[]; next: number }[],
-): string | undefined {
-  for (let last = open.at(-1); last !== undefined; last = open.at(-1)) {
-    const name = last.children[last.next++];
-    if (name !== undefined) return `${last.prefix}/${name}`;
-    open.pop();
-  }
-  return undefined;
 }
 
 function sizeOf(path: string, data: Buffer | null): number {

@@ -9,6 +9,11 @@ const UNCOUNTED_PREFIX = '/zookeeper/';
 const STAT_BYTES = 60;
 const TWO_POW_32 = 0x1_0000_0000;
 
+/** What counts of a node is put together here, if it fits: each call of the checksum costs more than its bytes. */
+const scratch = Buffer.alloc(8192);
+const statBytes = Buffer.alloc(STAT_BYTES);
+const statView = new DataView(statBytes.buffer, statBytes.byteOffset);
+
 /**
  * A node's share of the tree digest: CRC-32 over path, data and stat (DigestCalculator). Nodes below
  * /zookeeper count nothing, for servers change them on their own.
@@ -16,37 +21,33 @@ const TWO_POW_32 = 0x1_0000_0000;
 export function nodeDigest(path: string, data: Buffer | null, stat: StatPersisted): number {
   if (path.startsWith(UNCOUNTED_PREFIX)) return 0;
   const name = path === '/' ? '' : path;
-  const nameBytes = Buffer.byteLength(name);
-  const bytes = Buffer.allocUnsafe(nameBytes + STAT_BYTES);
-  bytes.write(name);
-  let crc = 0;
-  if (data === null || data.length === 0) {
-    writeStat(bytes, nameBytes, stat);
-    crc = crc32(bytes);
-  } else {
-    crc = crc32(bytes.subarray(0, nameBytes));
-    crc = crc32(data, crc);
-    writeStat(bytes, nameBytes, stat);
-    crc = crc32(bytes.subarray(nameBytes), crc);
+  const dataBytes = data?.length ?? 0;
+  writeStat(stat);
+  if (3 * name.length + dataBytes + STAT_BYTES > scratch.length) {
+    const ofName = crc32(name);
+    return crc32(statBytes, data === null || dataBytes === 0 ? ofName : crc32(data, ofName));
   }
-  return crc;
+  const nameBytes = scratch.write(name);
+  if (data !== null) scratch.set(data, nameBytes);
+  scratch.set(statBytes, nameBytes + dataBytes);
+  return crc32(scratch.subarray(0, nameBytes + dataBytes + STAT_BYTES));
 }
 
-function writeStat(bytes: Buffer, at: number, stat: StatPersisted): void {
-  writeLong(bytes, at, stat.czxid);
-  writeLong(bytes, at + 8, stat.mzxid);
-  writeLong(bytes, at + 16, stat.pzxid);
-  writeLong(bytes, at + 24, stat.ctime);
-  writeLong(bytes, at + 32, stat.mtime);
-  bytes.writeInt32BE(stat.version, at + 40);
-  bytes.writeInt32BE(stat.cversion, at + 44);
-  bytes.writeInt32BE(stat.aversion, at + 48);
-  bytes.writeBigInt64BE(stat.ephemeralOwner, at + 52);
+function writeStat(stat: StatPersisted): void {
+  writeLong(0, stat.czxid);
+  writeLong(8, stat.mzxid);
+  writeLong(16, stat.pzxid);
+  writeLong(24, stat.ctime);
+  writeLong(32, stat.mtime);
+  statView.setInt32(40, stat.version);
+  statView.setInt32(44, stat.cversion);
+  statView.setInt32(48, stat.aversion);
+  statView.setBigInt64(52, stat.ephemeralOwner);
 }
 
-function writeLong(bytes: Buffer, at: number, value: number): void {
-  bytes.writeInt32BE(Math.floor(value / TWO_POW_32), at);
-  bytes.writeUInt32BE(value >>> 0, at + 4);
+function writeLong(at: number, value: number): void {
+  statView.setInt32(at, Math.floor(value / TWO_POW_32));
+  statView.setUint32(at + 4, value >>> 0);
 }
 
 /**

@@ -13,15 +13,13 @@ describe('the number of children that a node has had', () => {
       assert.notEqual(typeof tree.createNode(created), 'number');
     };
     create('/queue', 1, 1);
-    const queue = tree.get('/queue');
-    assert.ok(queue !== undefined);
-    queue.stat.cversion = LARGEST - 1;
-    const seen: number[] = [];
+    create('/queue/first', LARGEST - 1, 1);
+    const seen: (number | undefined)[] = [];
     for (const [index, cversion] of [LARGEST, SMALLEST, SMALLEST + 1].entries()) {
       create(`/queue/n${index}`, cversion, 2 + index);
-      seen.push(queue.stat.cversion);
+      seen.push(tree.get('/queue')?.stat.cversion);
     }
     assert.deepEqual(seen, [LARGEST, SMALLEST, SMALLEST + 1]);
-    assert.equal(queue.stat.pzxid, 4);
+    assert.equal(tree.get('/queue')?.stat.pzxid, 4);
   });
 });
