@@ -375,17 +375,13 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   ): void {
     const record = this.interceptors.isEmpty ? given : this.interceptors.onSend(given);
     const told = this.interceptors.isEmpty ? receipt : this.intercepted(record, receipt);
-    // A record that comes when no transaction is open belongs to none, and spoils no commit under way.
-    let isTaken = false;
     try {
       this.throwIfClosed();
       this.transactions?.throwUnlessOpen('send');
-      isTaken = true;
       const prepared = this.prepare(record, told, slot);
       this.admission.admit(prepared, signal);
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
-      if (isTaken) this.recordRefused(error);
       told.failed(slot, error);
     }
   }
@@ -425,9 +421,12 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     );
     const size = BATCH_OVERHEAD + prepared.maxBytes;
     const { maxRequestBytes, bufferBytes } = this.settings;
-    if (size > maxRequestBytes) throw tooLarge(size, 'maxRequestBytes', maxRequestBytes);
-    if (size > bufferBytes) throw tooLarge(size, 'bufferBytes', bufferBytes);
-    return prepared;
+    if (size <= maxRequestBytes && size <= bufferBytes) return prepared;
+    const limit = size > maxRequestBytes ? 'maxRequestBytes' : 'bufferBytes';
+    const error = tooLarge(size, limit, this.settings[limit]);
+    // What is malformed or cannot be serialized never was a record: its transaction goes on, as with Apache's producer.
+    this.recordRefused(error);
+    throw error;
   }
 
   private refresh(): void {

@@ -439,7 +439,6 @@ describe('a record that reaches no batch', () => {
   const limits = { maxRequestBytes: 1000, maxBlockMs: 1000 };
   for (const [why, record] of [
     ['it is too large', { topic: 'orders', value: 'v'.repeat(2000) }],
-    ['it cannot be serialized', { topic: 'orders', value: 5 as unknown as string }],
     ['there is no such topic', { topic: 'missing' }],
     ['there is no such partition', { topic: 'orders', partition: 9 }],
   ] as const) {
@@ -469,9 +468,13 @@ describe('a record that reaches no batch', () => {
     await tell(false, story, { bufferBytes: 20_000, maxBlockMs: 300 });
   });
 
-  it('spoils nothing when it was withdrawn, or comes behind the commit', async () => {
+  it('spoils nothing when it cannot be serialized, was withdrawn, or comes behind the commit', async () => {
     const story = async ({ coordinator, producer, send }: Story): Promise<void> => {
       producer.beginTransaction();
+      await assert.rejects(
+        producer.send({ topic: 'orders', value: 5 as unknown as string }),
+        withCode('SERIALIZATION'),
+      );
       const controller = new AbortController();
       const sent = producer.send({ topic: 'missing' }, { signal: controller.signal });
       controller.abort();
