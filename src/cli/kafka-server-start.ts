@@ -6,6 +6,7 @@ import {
   keepYoungGenerationSmall,
   tuneCollectorForServer,
 } from '../env/node/processes.ts';
+import { encodingWarnings } from '../storage/properties.ts';
 import { startDaemon } from './daemon.ts';
 import { CliError, runCommand } from './failure.ts';
 import { KAFKA_VERSION } from './kafka-version.ts';
@@ -51,7 +52,9 @@ await runCommand(async () => {
   // Only now: a wrong command line is answered without them.
   const { startBroker } = await import('../kafka/server/broker.ts');
   const { loadBrokerConfig, readServerProperties } = await import('../kafka/server/config/broker-config.ts');
-  const file = readServerProperties(env.disk.readFile(path), resolve(path));
+  const content = env.disk.readFile(path);
+  for (const warning of encodingWarnings(content, resolve(path))) env.log.warn(warning);
+  const file = readServerProperties(content, resolve(path));
   const given = Object.entries(overrides).map(([key, value]) => ({ key, value, where: '--override' }));
   const { config, warnings } = loadBrokerConfig([...file.filter(({ key }) => !(key in overrides)), ...given]);
   for (const warning of warnings) env.log.warn(warning);
