@@ -64,6 +64,30 @@ export class IndexFile {
     return { buffer: this.readPage(position), at: position - this.pageStart };
   }
 
+  /**
+   * The last entry whose key is at most `target`; -1 when all are larger. Keys ascend. What is in memory is asked first: readers
+   * are at the end, or go on where they were, and halving from the middle would read a page at each step.
+   */
+  floor(target: Int64, keyAt: (slot: number) => Int64): number {
+    let low = -1;
+    let high = this.count - 1;
+    const narrow = (slot: number): void => {
+      if (slot <= low || slot > high) return;
+      if (keyAt(slot) <= target) low = slot;
+      else high = slot - 1;
+    };
+    narrow(this.persisted);
+    if (this.page !== undefined) {
+      const first = this.pageStart / this.entryBytes;
+      const entries = this.page.length / this.entryBytes;
+      narrow(first);
+      narrow(first + entries - 1);
+      narrow(first + 2 * entries - 1);
+    }
+    while (low < high) narrow((low + high + 1) >>> 1);
+    return low;
+  }
+
   private readPage(position: number): Buffer {
     const start = position - (position % this.usableBytes);
     const length = Math.min(this.usableBytes, this.persisted * this.entryBytes - start);
@@ -152,16 +176,4 @@ export class IndexFile {
       file.close();
     }
   }
-}
-
-/** The last of `count` ascending keys that is at most `target`; -1 when all are larger. */
-export function floorSlot(count: number, target: Int64, keyAt: (slot: number) => Int64): number {
-  let low = -1;
-  let high = count - 1;
-  while (low < high) {
-    const middle = (low + high + 1) >>> 1;
-    if (keyAt(middle) <= target) low = middle;
-    else high = middle - 1;
-  }
-  return low;
 }

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Disk } from '../../env/disk.ts';
-import { floorSlot, IndexFile } from './index-file.ts';
+import { IndexFile } from './index-file.ts';
 import { OffsetOrderError } from './segment-errors.ts';
 
 const ENTRY_BYTES = 8;
@@ -61,19 +61,20 @@ export class OffsetIndex {
 
   /** The entry with the largest offset at or below the target; the segment's start when there is none. */
   lookup(target: number): OffsetPosition {
-    const slot = floorSlot(this.index.entries, target, (at) => this.offsetAt(at));
+    const slot = this.index.floor(target, (at) => this.offsetAt(at));
     return slot < 0 ? { offset: this.baseOffset, position: 0 } : this.entry(slot);
   }
 
   /** The position of the last entry that is no further than this, in the file and by its offset; 0 when there is none. */
   lastPosition(position: number, offset: number): number {
-    const slot = floorSlot(this.index.entries, position, (at) => this.positionAt(at));
-    return slot < 0 ? 0 : Math.min(this.positionAt(slot), this.lookup(offset).position);
+    const slot = this.index.floor(position, (at) => this.positionAt(at));
+    if (slot < 0) return 0;
+    return this.offsetAt(slot) <= offset ? this.positionAt(slot) : this.lookup(offset).position;
   }
 
   /** The first entry at or after a byte position. */
   firstFrom(position: number): OffsetPosition | undefined {
-    const slot = floorSlot(this.index.entries, position - 1, (at) => this.positionAt(at)) + 1;
+    const slot = this.index.floor(position - 1, (at) => this.positionAt(at)) + 1;
     return slot < this.index.entries ? this.entry(slot) : undefined;
   }
 
@@ -91,7 +92,7 @@ export class OffsetIndex {
 
   /** Drops the entries for `offset` and later. */
   truncateTo(offset: number): void {
-    this.index.truncate(floorSlot(this.index.entries, offset - 1, (at) => this.offsetAt(at)) + 1);
+    this.index.truncate(this.index.floor(offset - 1, (at) => this.offsetAt(at)) + 1);
   }
 
   reset(): void {

@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { type Int64, readInt64, writeInt64 } from '../../base/int64.ts';
 import type { Disk } from '../../env/disk.ts';
-import { floorSlot, IndexFile } from './index-file.ts';
+import { IndexFile } from './index-file.ts';
 import { OffsetOrderError } from './segment-errors.ts';
 
 const ENTRY_BYTES = 12;
@@ -55,7 +55,7 @@ export class TimeIndex {
 
   /** The last entry that is not later than the target; (-1, base offset) when there is none. */
   lookup(timestamp: Int64): TimestampOffset {
-    const slot = floorSlot(this.index.entries, timestamp, (at) => this.entry(at).timestamp);
+    const slot = this.index.floor(timestamp, (at) => this.entry(at).timestamp);
     return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(slot);
   }
 
@@ -76,7 +76,7 @@ export class TimeIndex {
 
   /** Drops the entries for `offset` and later. */
   truncateTo(offset: number): void {
-    this.index.truncate(floorSlot(this.index.entries, offset - 1, (at) => this.entry(at).offset) + 1);
+    this.index.truncate(this.index.floor(offset - 1, (at) => this.entry(at).offset) + 1);
   }
 
   reset(): void {

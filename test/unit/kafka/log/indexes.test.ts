@@ -22,6 +22,7 @@ function offsetIndex(entries: readonly (readonly [number, number])[], maxBytes =
 /** Gaps between entries, from which ascending offsets and positions are made. */
 const gaps = fc.array(fc.tuple(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 5000 })), {
   maxLength: 1500,
+  size: 'max',
 });
 
 function ascending(steps: readonly (readonly [number, number])[]): [number, number][] {
@@ -62,6 +63,18 @@ describe('offset index', () => {
       ),
       { numRuns: 60 },
     );
+  });
+
+  it('reads each page once for a reader that goes through the segment', (t) => {
+    const pages = 20;
+    const entries = ascending(Array.from({ length: pages * 512 }, () => [10, 5000]));
+    const { disk, index } = offsetIndex(entries);
+    const open = t.mock.method(disk, 'open');
+    for (const [, position] of entries.filter((_, at) => at % 64 === 0)) {
+      assert.equal(index.lastPosition(position + 1, Number.MAX_SAFE_INTEGER), position);
+    }
+    assert.ok(open.mock.callCount() <= pages + 5, `${open.mock.callCount()} reads`);
+    assert.equal(index.lastPosition(1e9, BASE + 25), 10_000);
   });
 
   it('writes int32 relative offset and int32 position', () => {
