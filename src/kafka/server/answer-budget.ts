@@ -2,6 +2,8 @@ import type { FileSlice } from '../log/file-slices.ts';
 import type { ReadRoom } from '../log/read-room.ts';
 
 const KIB = 1024;
+/** Pieces that are kept for the next answers: new memory for each has the collector run all the time. */
+const MAX_SPARE_PIECES = 8;
 
 /** Memory for the answers of all connections that their clients have not taken yet. */
 export class AnswerBudget {
@@ -16,6 +18,7 @@ export class AnswerBudget {
   readonly leastBytes: number;
   private readonly limitBytes: number;
   private takenBytes = 0;
+  private readonly spare: Buffer[] = [];
 
   constructor(limitBytes: number) {
     this.limitBytes = limitBytes;
@@ -36,6 +39,17 @@ export class AnswerBudget {
 
   release(bytes: number): void {
     this.takenBytes -= bytes;
+  }
+
+  /** Memory for a piece, counted until it is released; undefined when there is no room. */
+  takePiece(): Buffer | undefined {
+    if (!this.take(this.pieceBytes)) return undefined;
+    return this.spare.pop() ?? Buffer.allocUnsafeSlow(this.pieceBytes);
+  }
+
+  /** Neither a socket nor a read has the piece any more. */
+  sparePiece(piece: Buffer): void {
+    if (this.spare.length < MAX_SPARE_PIECES) this.spare.push(piece);
   }
 }
 

@@ -72,6 +72,7 @@ export class LeavingAnswer {
     this.isStopped = true;
     this.options.budget.release(this.takenBytes);
     this.takenBytes = 0;
+    for (const piece of this.spare.splice(0)) this.options.budget.sparePiece(piece);
   }
 
   private goOn(): void {
@@ -118,16 +119,17 @@ export class LeavingAnswer {
   /** Undefined where memory is short and the client has something to take already. */
   private newBuffer(): Buffer | undefined {
     const { budget } = this.options;
-    if (budget.take(budget.pieceBytes)) {
+    const piece = budget.takePiece();
+    if (piece !== undefined) {
       this.takenBytes += budget.pieceBytes;
-      return Buffer.allocUnsafeSlow(budget.pieceBytes);
+      return piece;
     }
     return this.sending === undefined ? Buffer.allocUnsafeSlow(budget.leastBytes) : undefined;
   }
 
-  private reuse(piece: Buffer): void {
+  private reuse({ buffer }: Buffer): void {
     // A small one only bridges the time in which there is no room for another.
-    if (piece.length === this.options.budget.pieceBytes) this.spare.push(piece);
+    if (buffer.byteLength === this.options.budget.pieceBytes) this.spare.push(Buffer.from(buffer));
   }
 
   /** Fills a piece with what comes next. */

@@ -91,6 +91,24 @@ describe('an answer that is not in memory', () => {
     assert.equal(stage.budget.usedBytes, 0);
   });
 
+  it('leaves its pieces to the next answer, but not those that a socket or a read may still have', async (t) => {
+    const stage = new Stage();
+    const taken = t.mock.method(stage.budget, 'takePiece');
+    const made = () => new Set(taken.mock.calls.map(({ result }) => result?.buffer)).size;
+    const gone = stage.client();
+    gone.connection.send(request('late'));
+    await settle();
+    await gone.connection.drain();
+    gone.client.destroy();
+    assert.equal(made(), 2);
+    for (const { connection } of [stage.client(), stage.client()]) {
+      connection.send(request('late'));
+      await settle();
+      assert.equal(await takeAll(connection), WHOLE);
+      assert.equal(made(), 4);
+    }
+  });
+
   it('holds nothing any more when its client goes away, whatever is under way', async () => {
     for (const drains of [0, 1, 2, 5]) {
       const stage = new Stage();
