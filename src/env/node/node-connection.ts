@@ -8,10 +8,13 @@ const FULL_BYTES = 256 * 1024;
 /** A turn's chunks up to this much are cheaper to copy together than to hand over one by one. */
 const JOIN_BYTES = 16 * 1024;
 
+/** Its reactions cost a fraction of `queueMicrotask`, which makes an asynchronous resource for each call. */
+const settled = Promise.resolve();
+
 /** Runs `action` after the callback under way and all promise reactions that it sets off, before any other event. */
 function atEndOfTurn(action: () => void): void {
   // Ticks run before promise reactions, a tick set by a reaction after all of them.
-  queueMicrotask(() => process.nextTick(action));
+  void settled.then(() => process.nextTick(action));
 }
 
 /** A TCP socket that sends the chunks of one turn in one system call. */

@@ -91,9 +91,9 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
         logStartOffset: asked.logStartOffset,
       }));
       const params = {
-        ...fetchParams(request, { version, replicaId, listenerName }),
         // What may have to be rewritten is needed at once.
         room: magicOf(version) === 2 ? room : undefined,
+        ...fetchParams(request, { version, replicaId, listenerName }),
       };
       const finish = (results: readonly PartitionFetched[]): Response => {
         const hints = new LeaderHints(metadata, listenerName, version >= LEADER_HINT_VERSION);

@@ -39,9 +39,9 @@ export class LogReader {
     const limit = this.offsets.limitOf(isolation);
     if (startOffset >= limit.messageOffset) {
       const fetchOffset = startOffset === limit.messageOffset ? limit : offsetOnly(startOffset);
-      return this.result(options, { ...EMPTY_READ, fetchOffset });
+      return this.result(options, { fetchOffset, ...EMPTY_READ });
     }
-    const read = this.hotTail.read({ ...options, limitOffset: limit.messageOffset });
+    const read = this.hotTail.read({ limitOffset: limit.messageOffset, ...options });
     if (read === undefined || (read.bytes > 0 && options.room?.take(read.bytes) === false)) return undefined;
     return this.complete(options, read);
   }
@@ -68,10 +68,10 @@ export class LogReader {
     result: Omit<LogReadResult, 'abortedTransactions'>,
     lastOffset?: number,
   ): LogReadResult {
-    if (options.isolation !== 'last-stable-offset') return { ...result, abortedTransactions: undefined };
+    if (options.isolation !== 'last-stable-offset') return { abortedTransactions: undefined, ...result };
     const { segments } = this.local;
     const abortedTransactions =
       lastOffset === undefined ? [] : collectAborted(segments, options.startOffset, lastOffset + 1);
-    return { ...result, abortedTransactions };
+    return { abortedTransactions, ...result };
   }
 }

@@ -8,7 +8,7 @@ const NOTHING = Buffer.alloc(0);
 /**
  * Cuts a byte stream into frames: an int32 length, then as many bytes. Each frame is a copy of its own: keeping one
  * keeps nothing else, and the memory of the stream may be used anew. Memory grows with the bytes that have arrived,
- * never with an announced length beyond `firstBytes`.
+ * never with an announced length beyond `firstBytes` and twice the frame before.
  */
 export class FrameSplitter {
   private readonly maxFrameBytes: number;
@@ -21,6 +21,8 @@ export class FrameSplitter {
   /** Room for the frame under way, perhaps not yet for all of it; `bodyBytes` are there. */
   private body = NOTHING;
   private bodyBytes = 0;
+  /** Of the frame before: a producer's requests are of one size, and each would be copied as it grows. */
+  private lastBytes = 0;
 
   /**
    * `firstBytes` is how much is taken for a frame of which only the length is known: more where its sender is trusted, for
@@ -48,6 +50,7 @@ export class FrameSplitter {
       at += this.takeBody(chunk, at, this.frameBytes);
       if (this.bodyBytes < this.frameBytes) return frames;
       frames.push(this.body);
+      this.lastBytes = this.bodyBytes;
       this.frameBytes = undefined;
       this.body = NOTHING;
       this.bodyBytes = 0;
@@ -90,7 +93,9 @@ export class FrameSplitter {
   }
 
   private grow(needed: number, frameBytes: number): void {
-    const larger = Buffer.allocUnsafe(Math.min(frameBytes, Math.max(2 * needed, this.firstBytes)));
+    const larger = Buffer.allocUnsafe(
+      Math.min(frameBytes, Math.max(2 * needed, 2 * this.lastBytes, this.firstBytes)),
+    );
     this.body.copy(larger, 0, 0, this.bodyBytes);
     this.body = larger;
   }

@@ -437,7 +437,7 @@ export class ReplicaFetcher {
         ? { replicaState: { replicaId: settings.brokerId, replicaEpoch: settings.brokerEpoch() } }
         : { replicaId: settings.brokerId };
     const { waitMaxMs: maxWaitMs, minBytes, responseMaxBytes: maxBytes } = settings;
-    const body = { ...replica, maxWaitMs, minBytes, maxBytes, ...session };
+    const body = { maxWaitMs, minBytes, maxBytes, ...replica, ...session };
     this.ask(Fetch, version, body, (answer) => this.fetched(answer));
     return true;
   }

@@ -67,6 +67,18 @@ export function* lz4Pieces(bytes: Buffer, historicHeaderChecksum: boolean): Gene
   }
 }
 
+/** Whether packing has won nothing, as with what is encrypted or packed already, and there is no checksum to be looked at. */
+export function isStoredLz4(bytes: Buffer): boolean {
+  const header = readHeader(bytes);
+  if (
+    (header.flags & (BLOCK_CHECKSUM | CONTENT_CHECKSUM | CONTENT_SIZE | INDEPENDENT_BLOCKS)) !==
+    INDEPENDENT_BLOCKS
+  )
+    return false;
+  for (const { compressed } of blocksIn(bytes, header)) if (compressed) return false;
+  return true;
+}
+
 /** The blocks, packed. */
 export function lz4Blocks(bytes: Buffer): Iterable<unknown> {
   return blocksIn(bytes, readHeader(bytes));

@@ -1,6 +1,7 @@
 import type { RecordBatch } from './batch.ts';
 import { decompressInPieces, hasManyBlocks } from './compression.ts';
 import { DecompressionLimitError } from './errors.ts';
+import { isStoredLz4 } from './lz4-frame.ts';
 import { RecordScanner, type ScannedRecord } from './record-scanner.ts';
 import { RecordWalk } from './record-walk.ts';
 import { batchBody, packedBody } from './records.ts';
@@ -29,7 +30,11 @@ export function* scanRecords(
   visit: (record: ScannedRecord) => void,
 ): Generator<number, number> {
   const count = batch.count ?? 0;
-  const small = smallBody(batch, limitBytes);
+  const smallBytes = batch.compression === 'lz4' ? SMALL_LZ4_BYTES : SMALL_BODY_BYTES;
+  const isSmall = batch.sizeInBytes <= smallBytes && !hasManyBlocks(batch.compression, packedBody(batch));
+  // Its pieces are the batch's own bytes, which unpacking at once would copy twice.
+  const isStored = isSmall && batch.compression === 'lz4' && isStoredLz4(packedBody(batch));
+  const small = isSmall && !isStored ? bodyWithin(batch, Math.min(limitBytes, smallBytes)) : undefined;
   if (small !== undefined) {
     const scanner = new RecordScanner(small, count);
     while (scanner.next()) visit(scanner);
@@ -39,17 +44,15 @@ export function* scanRecords(
   for (const piece of decompressInPieces(batch.compression, packedBody(batch), batch.magic, limitBytes)) {
     walk.give(piece);
     while (walk.next()) visit(walk);
-    yield PIECE_US + piece.length / BYTES_PER_US;
+    if (!isStored) yield PIECE_US + piece.length / BYTES_PER_US;
   }
   walk.finish();
-  return 0;
+  return isStored ? count / RECORDS_PER_US : 0;
 }
 
-function smallBody(batch: RecordBatch, limitBytes: number): Buffer | undefined {
-  const smallBytes = batch.compression === 'lz4' ? SMALL_LZ4_BYTES : SMALL_BODY_BYTES;
-  if (batch.sizeInBytes > smallBytes || hasManyBlocks(batch.compression, packedBody(batch))) return undefined;
+function bodyWithin(batch: RecordBatch, limitBytes: number): Buffer | undefined {
   try {
-    return batchBody(batch, Math.min(limitBytes, smallBytes));
+    return batchBody(batch, limitBytes);
   } catch (error) {
     if (error instanceof DecompressionLimitError) return undefined;
     throw error;

@@ -23,6 +23,7 @@ import {
   DecompressionLimitError,
   InvalidRecordError,
 } from '../../../../../src/wire/kafka/records/errors.ts';
+import { isStoredLz4 } from '../../../../../src/wire/kafka/records/lz4-frame.ts';
 import { writeRecord } from '../../../../../src/wire/kafka/records/record.ts';
 import { RecordScanner, type ScannedRecord } from '../../../../../src/wire/kafka/records/record-scanner.ts';
 import { RecordWalk } from '../../../../../src/wire/kafka/records/record-walk.ts';
@@ -251,6 +252,27 @@ describe('walking over records in pieces', () => {
       assert.ok(steps.length > 14_000, `${codec}: ${steps.length}`);
       assert.ok(Math.min(...steps) > 0, codec);
     }
+  });
+
+  it('judges a small batch that LZ4 could not pack as any other, in one step', () => {
+    const drafts = [0, 1, 2].map((at) => ({
+      timestamp: 0,
+      key: null,
+      value: noise.subarray(at * 1e5, (at + 1) * 1e5),
+    }));
+    const bytes = buildBatch(drafts, { compression: 'lz4' });
+    assert.ok(isStoredLz4(bytes.subarray(BATCH_OVERHEAD)));
+    const scan = (limitBytes: number): number[] => {
+      const batch = batchAt(bytes, 0);
+      assert.ok(batch !== undefined);
+      const seen: number[] = [];
+      assert.ok(scanRecords(batch, limitBytes, ({ offsetDelta }) => seen.push(offsetDelta)).next().done);
+      return seen;
+    };
+    assert.deepEqual(scan(1e6), [0, 1, 2]);
+    assert.throws(() => scan(1000), DecompressionLimitError);
+    bytes.writeInt32BE(4, BATCH_OVERHEAD - 4);
+    assert.throws(() => scan(1e6), InvalidRecordError);
   });
 
   it('takes one step for a small batch, and many for one that is large or unpacks to much', () => {
