@@ -52,8 +52,15 @@ export class OutstandingChanges {
     // Only '/' names the root: the empty path passes no check of a write.
     const node = path === '' ? undefined : this.tree.get(path);
     if (node === undefined) return undefined;
-    const { stat, childCount, data, digest } = node;
-    return { path, stat, childCount, acl: this.tree.aclOf(node), data, digest };
+    const { stat, childCount, data } = node;
+    return {
+      path,
+      stat,
+      childCount,
+      acl: this.tree.aclOf(node),
+      data,
+      digest: this.tree.digestOf(path, node),
+    };
   }
 
   /** The digest that the tree will have. */

@@ -10,6 +10,8 @@ const BLOCK_CHECKSUM = 0x10;
 const CONTENT_SIZE = 0x08;
 const CONTENT_CHECKSUM = 0x04;
 const DICTIONARY_ID = 0x01;
+const RESERVED_FLAGS = 0x02;
+const RESERVED_IN_DESCRIPTOR = 0x8f;
 const UNCOMPRESSED_BLOCK = 0x8000_0000;
 const MAX_BLOCK_BYTES = [64 * 1024, 256 * 1024, 1024 * 1024, 4 * 1024 * 1024];
 /** One compressed byte stands for at most 255: a length byte of a long match. */
@@ -58,6 +60,8 @@ export function* lz4Pieces(bytes: Buffer, historicHeaderChecksum: boolean): Gene
   const isLinked = (header.flags & INDEPENDENT_BLOCKS) === 0;
   let window = Buffer.alloc(0);
   for (const { start, end, compressed } of blocksIn(bytes, header)) {
+    // Java's consumers take an empty block for the end mark: what follows it would be accepted, and never read.
+    if (start === end) return;
     const block = bytes.subarray(start, end);
     // As much memory is taken for the block as it may unpack to.
     const mostBytes = Math.min(header.maxBlockBytes, block.length * MAX_RATIO);
@@ -113,7 +117,8 @@ function readHeader(bytes: Buffer): FrameHeader {
   const flags = bytes.readUInt8(4);
   const descriptor = bytes.readUInt8(5);
   const maxBlockBytes = MAX_BLOCK_BYTES[((descriptor >> 4) & 0x07) - 4];
-  if (flags >> 6 !== 1 || (flags & DICTIONARY_ID) !== 0 || maxBlockBytes === undefined) {
+  const unknown = (flags & (DICTIONARY_ID | RESERVED_FLAGS)) | (descriptor & RESERVED_IN_DESCRIPTOR);
+  if (flags >> 6 !== 1 || unknown !== 0 || maxBlockBytes === undefined) {
     throw new DecompressionError(`LZ4 frame with flags ${flags} and block descriptor ${descriptor}`);
   }
   const checksumAt = 6 + ((flags & CONTENT_SIZE) === 0 ? 0 : 8);

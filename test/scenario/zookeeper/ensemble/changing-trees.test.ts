@@ -39,7 +39,7 @@ async function childrenAtLearner(guards: Guards): Promise<string[]> {
     await write(client, '/parent/child');
     await zk.serving();
     await zk.sim.advance(2000);
-    children = zk.tree(1).get('/parent')?.childNames() ?? [];
+    children = [...(zk.tree(1).get('/parent')?.children ?? [])];
     zk.kill(1, 2, 3);
   });
   return children;

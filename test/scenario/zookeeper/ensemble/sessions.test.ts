@@ -19,7 +19,8 @@ describe('A session with more ephemerals than a transaction may name', () => {
       const since = zk.sim.nowMs;
       await client.call(OpCode.closeSession);
       await zk.settled();
-      for (const id of zk.ids) assert.deepEqual(zk.tree(id).get('/')?.childNames(), ['zookeeper', 'stays']);
+      for (const id of zk.ids)
+        assert.deepEqual([...(zk.tree(id).get('/')?.children ?? [])], ['zookeeper', 'stays']);
       assert.equal(await zk.reattach(2, client.session), undefined);
       assert.ok(
         !zk.sim.logLines.some(({ atMs, text }) => atMs > since && text === 'looking for a leader again'),
@@ -51,7 +52,7 @@ describe('A transaction that is longer than servers take from each other', () =>
       await write(client, '/after');
       await zk.settled();
       zk.assertSameTrees();
-      assert.deepEqual(zk.tree(2).get('/')?.childNames(), ['zookeeper', '1', '2', 'after']);
+      assert.deepEqual([...(zk.tree(2).get('/')?.children ?? [])], ['zookeeper', '1', '2', 'after']);
     });
     zk.assertNoFailures();
   });

@@ -275,6 +275,24 @@ describe('walking over records in pieces', () => {
     assert.throws(() => scan(1e6), InvalidRecordError);
   });
 
+  it('takes no more of an LZ4 frame than consumers can read', () => {
+    const frame = compress('lz4', noise.subarray(0, 100), 2);
+    // Magic 0 does not look at the checksum of the header.
+    const read = (bytes: Buffer) => joined(decompressInPieces('lz4', bytes, 0, 1000));
+    assert.equal(read(frame).length, 100);
+    for (const [at, reserved] of [
+      [4, 0x02],
+      [5, 0x01],
+      [5, 0x80],
+    ] as const) {
+      const marked = Buffer.from(frame);
+      marked.writeUInt8(frame.readUInt8(at) | reserved, at);
+      assert.throws(() => read(marked), DecompressionError);
+    }
+    const emptyBlock = Buffer.from('00000080', 'hex');
+    assert.equal(read(Buffer.concat([frame.subarray(0, 7), emptyBlock, frame.subarray(7)])).length, 0);
+  });
+
   it('takes one step for a small batch, and many for one that is large or unpacks to much', () => {
     const steps = (value: Buffer, compression: (typeof COMPRESSION_NAMES)[number]) => {
       const batch = batchAt(buildBatch([{ timestamp: 0, key: null, value }], { compression }), 0);
