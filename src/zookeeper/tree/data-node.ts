@@ -6,8 +6,8 @@ export class DataNode {
   /** The number of the ACL in the tree's {@link AclCache}. */
   acl: number;
   readonly stat: StatPersisted;
-  /** By name, as `Nodes` keeps them. Absent until the first child: most nodes are leaves. */
-  children: Map<string, DataNode | string> | undefined;
+  /** The children by name, as `Nodes` keeps them. Absent until the first child: most nodes are leaves. */
+  below: Map<string, DataNode | string> | undefined;
   /** The node's share of the tree digest; 0 when digests are off. */
   digest = 0;
 
@@ -18,11 +18,16 @@ export class DataNode {
   }
 
   get childCount(): number {
-    return this.children === undefined ? 0 : this.children.size;
+    return this.below === undefined ? 0 : this.below.size;
+  }
+
+  /** Their names, for programs that read the `tree` of a running server. */
+  get children(): Set<string> | undefined {
+    return this.below === undefined ? undefined : new Set(this.below.keys());
   }
 
   childNames(): string[] {
-    return this.children === undefined ? [] : [...this.children.keys()];
+    return this.below === undefined ? [] : [...this.below.keys()];
   }
 }
 

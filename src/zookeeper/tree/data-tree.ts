@@ -163,6 +163,11 @@ export class DataTree {
     return this.keepsDigest;
   }
 
+  /** The node's share of the tree digest. */
+  digestOf(_path: string, node: DataNode): number {
+    return node.digest;
+  }
+
   ephemeralsOf(sessionId: bigint): ReadonlySet<string> {
     return this.ephemerals.get(sessionId) ?? NO_PATHS;
   }

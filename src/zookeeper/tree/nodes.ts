@@ -21,7 +21,7 @@ export class Nodes {
   get(path: string): DataNode | undefined {
     const slash = path.lastIndexOf('/');
     if (slash === -1) return undefined;
-    const siblings = this.parents.get(path.slice(0, slash))?.children;
+    const siblings = this.parents.get(path.slice(0, slash))?.below;
     const kept = siblings?.get(path.slice(slash + 1)) ?? this.loose.get(path);
     return kept === undefined ? undefined : opened(kept);
   }
@@ -35,7 +35,7 @@ export class Nodes {
     if (known !== undefined) return known;
     const parent = this.get(prefix || '/');
     if (parent === undefined) return undefined;
-    parent.children = new Map();
+    parent.below = new Map();
     this.parents.set(prefix, parent);
     this.put(prefix || '/', parent);
     return parent;
@@ -44,7 +44,7 @@ export class Nodes {
   /** A node without children, in the place of any that is there. False when its parent is missing. */
   add(path: string, node: DataNode): boolean {
     const isRoot = path === '/';
-    const siblings = isRoot ? this.loose : this.parentOf(path)?.children;
+    const siblings = isRoot ? this.loose : this.parentOf(path)?.below;
     if (siblings === undefined) return false;
     const name = isRoot ? path : path.slice(path.lastIndexOf('/') + 1);
     if (this.loose.size > 1 || siblings.has(name)) this.delete(path);
@@ -64,7 +64,7 @@ export class Nodes {
     if (!holder.delete(key)) return;
     this.count--;
     const prefix = prefixOf(path);
-    for (const [name, child] of this.parents.get(prefix)?.children ?? [])
+    for (const [name, child] of this.parents.get(prefix)?.below ?? [])
       this.loose.set(`${prefix}/${name}`, child);
     this.parents.delete(prefix);
   }
@@ -100,7 +100,7 @@ export class Nodes {
         continue;
       }
       const path = `${last.prefix}/${name}`;
-      const kept = this.parents.get(last.prefix)?.children?.get(name);
+      const kept = this.parents.get(last.prefix)?.below?.get(name);
       if (kept === undefined) continue;
       const node = opened(kept);
       if (node.childCount > 0) open.push({ prefix: path, names: node.childNames(), next: 0 });
@@ -111,7 +111,7 @@ export class Nodes {
   private placeOf(path: string): { readonly holder: Map<string, Kept>; readonly key: string } {
     const slash = path.lastIndexOf('/');
     const name = path.slice(slash + 1);
-    const siblings = this.parents.get(path.slice(0, slash))?.children;
+    const siblings = this.parents.get(path.slice(0, slash))?.below;
     return siblings?.has(name) ? { holder: siblings, key: name } : { holder: this.loose, key: path };
   }
 }

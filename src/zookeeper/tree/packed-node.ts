@@ -30,9 +30,9 @@ const view = new DataView(scratch.buffer, scratch.byteOffset);
 const NO_BYTES = Buffer.alloc(0);
 
 /** Undefined for a node that stays an object. */
-export function pack({ data, acl, stat, digest, children }: DataNode): PackedNode | undefined {
+export function pack({ data, acl, stat, digest, below }: DataNode): PackedNode | undefined {
   const dataBytes = data?.length ?? 0;
-  if (children !== undefined || dataBytes > MAX_DATA_BYTES) return undefined;
+  if (below !== undefined || dataBytes > MAX_DATA_BYTES) return undefined;
   view.setFloat64(At.czxid, stat.czxid);
   view.setFloat64(At.mzxid, stat.mzxid);
   view.setFloat64(At.pzxid, stat.pzxid);

@@ -289,10 +289,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     await this.close();
   }
 
-  /**
-   * A record has failed before it reached a batch: its transaction is not whole. `KafkaProducer.doSend` (3.9) excepts what
-   * it throws at its caller, as errors of serializers; here those are promises too, which nobody may wait for.
-   */
+  /** A record has failed before it reached a batch: its transaction is not whole (`KafkaProducer.doSend` of 3.9). */
   protected recordRefused(error: Error): void {
     this.transactions?.fail(error);
   }
