@@ -57,6 +57,8 @@ interface EnsembleOptions {
   readonly config?: Readonly<Record<string, string>>;
   /** Whether the disks of our servers can be slowed down. */
   readonly stallableDisks?: boolean;
+  /** For the processes of our servers. */
+  readonly env?: Readonly<Record<string, string>>;
   /** Apache's servers are of 3.8 instead of 3.9. */
   readonly isOldApache?: boolean;
   /** The largest heap of Apache's servers (`-Xmx`). */
@@ -126,7 +128,7 @@ export class Ensemble {
     const servers = isAlone ? [] : known.map((other) => [`server.${other.id}`, this.line(other)]);
     const isReconfigurable = this.options.reconfigEnabled === true;
     const options: ZooKeeperOptions = {
-      env: member.disk?.env,
+      env: { ...this.options.env, ...member.disk?.env },
       classPath: this.options.isOldApache === true ? await this.toolbox.oldZooKeeper() : undefined,
       javaHeap: this.options.javaHeap,
       dataDir: member.dataDir,

@@ -46,6 +46,8 @@ interface ClusterOptions {
   readonly logDirs?: number;
   /** Whether the disks of our servers, ZooKeeper's included, can be slowed down. */
   readonly stallableDisks?: boolean;
+  /** For the processes of our brokers. */
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 const CHROOT = '/kafka';
@@ -172,7 +174,7 @@ export class KafkaCluster {
       port: broker.port,
       zookeeper: this.connectString,
       workspace: this.workspace,
-      env: broker.disk?.env,
+      env: { ...this.options.env, ...broker.disk?.env },
       config: {
         'broker.id': `${broker.id}`,
         ...settingsOf(this.brokers.length),

@@ -1,0 +1,42 @@
+/*
+ * Preloaded into a server (Linux, glibc): calls on the files of a directory hold the thread that makes them, as those to a
+ * stalled device do. They wait while the link $HELD_DISK/syncs, or $HELD_DISK/data, names that directory, and leave
+ * $HELD_DISK/met as a sign of it.
+ */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+static void hold(const char *calls, int fd) {
+  char link[PATH_MAX], directory[PATH_MAX], descriptor[32], file[PATH_MAX];
+  snprintf(link, sizeof link, "%s/%s", getenv("HELD_DISK"), calls);
+  ssize_t length = readlink(link, directory, sizeof directory);
+  if (length < 0) return;
+  snprintf(descriptor, sizeof descriptor, "/proc/self/fd/%d", fd);
+  if (readlink(descriptor, file, sizeof file) < length || memcmp(file, directory, length) != 0) return;
+  snprintf(file, sizeof file, "%s/met", getenv("HELD_DISK"));
+  mkdir(file, 0700);
+  while (access(link, F_OK) == 0) usleep(10000);
+}
+
+#define HELD(calls, result, name, parameters, arguments) \
+  result name parameters {                               \
+    static result(*real) parameters;                     \
+    if (real == NULL) real = dlsym(RTLD_NEXT, #name);    \
+    hold(calls, fd);                                     \
+    return real arguments;                               \
+  }
+
+HELD("syncs", int, fsync, (int fd), (fd))
+HELD("syncs", int, fdatasync, (int fd), (fd))
+HELD("data", ssize_t, pread64, (int fd, void *to, size_t bytes, off64_t at), (fd, to, bytes, at))
+HELD("data", ssize_t, pwrite64, (int fd, const void *from, size_t bytes, off64_t at), (fd, from, bytes, at))
+HELD("data", ssize_t, pwritev64, (int fd, const struct iovec *from, int count, off64_t at), (fd, from, count, at))
+HELD("data", int, ftruncate64, (int fd, off64_t bytes), (fd, bytes))
+HELD("data", int, futimens, (int fd, const struct timespec times[2]), (fd, times))

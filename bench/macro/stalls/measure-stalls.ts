@@ -1,0 +1,50 @@
+import { Missing } from '../../../tools/peers/toolbox.ts';
+import { groupLoad, packedBatches, stoppedConsumers } from './client-trials.ts';
+import { stalledLeader, stalledLogDirectory, stalledServer } from './disk-trials.ts';
+import { followerCut, largeTopic, manyPartitions } from './log-trials.ts';
+import { largeSnapshot } from './snapshot-trial.ts';
+import type { Row, TrialSettings } from './trial.ts';
+
+const trials = [
+  manyPartitions,
+  largeTopic,
+  followerCut,
+  largeSnapshot,
+  groupLoad,
+  packedBatches,
+  stalledLogDirectory,
+  stalledServer,
+  stalledLeader,
+  stoppedConsumers,
+];
+
+/** How long servers of ours keep others waiting while they do something large, as a Markdown table. */
+export async function measureStalls(
+  settings: TrialSettings & { chosen(name: string): boolean },
+): Promise<string> {
+  const lines = ['| while | measure | result | limit |', '|---|---|---:|---:|'];
+  for (const trial of trials.filter(({ name }) => settings.chosen(name))) {
+    const fromMs = performance.now();
+    try {
+      const rows = await trial.run(settings);
+      const seconds = Math.round((performance.now() - fromMs) / 1000);
+      console.log(`${trial.name} (${seconds} s): ${rows.map(resultOf).join(', ')}`);
+      lines.push(...rows.map((row, index) => lineOf(row, rows[index - 1])));
+    } catch (error) {
+      if (!(error instanceof Missing)) throw error;
+      console.log(`${trial.name}: skipped, needs ${error.message}`);
+      lines.push(`| ${trial.name} | not measured: needs ${error.message} | | |`);
+    }
+  }
+  return lines.join('\n');
+}
+
+function resultOf({ value, unit, limit }: Row): string {
+  return `${Math.ceil(value)} ${unit}${limit !== undefined && value > limit ? ' (over)' : ''}`;
+}
+
+function lineOf(row: Row, before: Row | undefined): string {
+  const during = row.during === before?.during ? 'the same' : row.during;
+  const limit = row.limit === undefined ? '' : `${row.limit} ${row.unit}`;
+  return `| ${during} | ${row.measured} | ${resultOf(row)} | ${limit} |`;
+}
