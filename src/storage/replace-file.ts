@@ -1,22 +1,26 @@
 import { dirname } from 'node:path';
 import type { Disk, DiskFile } from '../env/disk.ts';
-import { syncDirectoryAsync } from '../env/off-thread.ts';
+import { syncDirectoryAsync, writeAsync } from '../env/off-thread.ts';
 
 /** Where the new content waits until it takes the old one's place. */
 function draftPath(path: string): string {
   return `${path}.tmp`;
 }
 
-function writeDraft(disk: Disk, path: string, content: Uint8Array): DiskFile {
+function openDraft(disk: Disk, path: string): DiskFile {
   const draft = draftPath(path);
   // What an interrupted replacement left behind.
   disk.remove(draft);
-  const file = disk.open(draft, 'create');
+  return disk.open(draft, 'create');
+}
+
+function writeDraft(disk: Disk, path: string, content: Uint8Array): DiskFile {
+  const file = openDraft(disk, path);
   try {
     file.write([content], 0);
   } catch (error) {
     file.close();
-    disk.remove(draft);
+    disk.remove(draftPath(path));
     throw error;
   }
   return file;
@@ -48,8 +52,15 @@ export async function replaceFileAsync(
   content: Uint8Array,
   isWanted: () => boolean = () => true,
 ): Promise<void> {
-  const file = writeDraft(disk, path, content);
+  const file = openDraft(disk, path);
   try {
+    try {
+      const written = writeAsync(file, [content], 0);
+      if (written !== undefined) await written;
+    } catch (error) {
+      if (isWanted()) disk.remove(draftPath(path));
+      throw error;
+    }
     await file.sync();
   } finally {
     file.close();

@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { assert } from '../../base/assert.ts';
+import type { Lanes } from '../../base/lanes.ts';
 import type { DiskFile } from '../disk.ts';
 import type { DiskPace } from './disk-pace.ts';
 
@@ -12,8 +13,10 @@ export class NodeDiskFile implements DiskFile {
   private closed = false;
 
   private readonly pace: DiskPace;
+  private readonly threads: Lanes;
 
-  constructor(path: string, descriptor: number, paceOf: (device: number) => DiskPace) {
+  constructor(path: string, descriptor: number, paceOf: (device: number) => DiskPace, threads: Lanes) {
+    this.threads = threads;
     this.path = path;
     this.descriptor = descriptor;
     const { size, dev } = fs.fstatSync(descriptor);
@@ -127,15 +130,18 @@ export class NodeDiskFile implements DiskFile {
     this.checkOpen();
     this.underWay += 1;
     const end = this.pace.begin();
-    return new Promise((resolve, reject) => {
-      start((error, value) => {
-        end();
-        this.underWay -= 1;
-        if (this.closed && this.underWay === 0) fs.closeSync(this.descriptor);
-        if (error === null) resolve(value);
-        else reject(nameFile(error, this.path));
-      });
-    });
+    return this.threads.run(
+      () =>
+        new Promise((resolve, reject) => {
+          start((error, value) => {
+            end();
+            this.underWay -= 1;
+            if (this.closed && this.underWay === 0) fs.closeSync(this.descriptor);
+            if (error === null) resolve(value);
+            else reject(nameFile(error, this.path));
+          });
+        }),
+    );
   }
 }
 

@@ -26,6 +26,8 @@ const LOCK_RULES: LockRules = { kernelLock: tryKernelLock, renewalMs: 1000, look
 
 /** A holder that was late by so many renewals looks who has the lock before it does anything else. */
 const LATE_RENEWALS = 5;
+/** Likewise while a renewal waits for a disk of this machine: still well before anybody may take the lock over. */
+const STALLED_RENEWALS = 10;
 const RENEWALS_LENGTH = 11;
 
 /**
@@ -84,7 +86,15 @@ function take(path: string, descriptor: number, onLost: () => void, rules: LockR
     if (holder.scope === '' || !standsStill(path, found, rules)) return undefined;
   }
   const signature = formatHolder(thisProcess(isKept));
-  const lock = new HeldLock({ identity, path, descriptor, signature, renewalMs: rules.renewalMs, onLost });
+  const lock = new HeldLock({
+    identity,
+    path,
+    descriptor,
+    signature,
+    isLocal,
+    renewalMs: rules.renewalMs,
+    onLost,
+  });
   // Of two that came at the same time, the later one has overwritten the other's name.
   if (!isKept || !isLocal) pause(rules.lookMs);
   if (!lock.isOurs()) return undefined;
@@ -122,6 +132,7 @@ interface HeldFile {
   readonly descriptor: number;
   /** The lines of the file that name this process. */
   readonly signature: string;
+  readonly isLocal: boolean;
   readonly renewalMs: number;
   readonly onLost: () => void;
 }
@@ -175,7 +186,8 @@ class HeldLock implements DiskLock {
 
   private tick(): void {
     const lateMs = performance.now() - this.renewedMs;
-    if (lateMs > LATE_RENEWALS * this.file.renewalMs) this.renewNow();
+    const renewals = this.isUnderWay && this.file.isLocal ? STALLED_RENEWALS : LATE_RENEWALS;
+    if (lateMs > renewals * this.file.renewalMs) this.renewNow();
     else if (!this.isUnderWay) void this.renew();
   }
 
@@ -185,6 +197,9 @@ class HeldLock implements DiskLock {
     let file: fs.promises.FileHandle | undefined;
     try {
       file = await fs.promises.open(this.file.path, 'r+');
+      // The write has to be in the turn that finds the lock still ours. A stalled disk is met by this change before it, in another
+      // thread; only the file's owner may make it.
+      if (this.file.isLocal) await file.utimes(new Date(), new Date()).catch(() => undefined);
       const text = await file.readFile('latin1');
       if (held.get(this.identity) === this) this.judge(text, file.fd);
     } catch {

@@ -1,10 +1,11 @@
 import * as fs from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Disk, DiskFile, DiskLock, DiskStat, OpenMode } from '../disk.ts';
 import { DiskPace } from './disk-pace.ts';
 import { NodeDiskFile } from './node-disk-file.ts';
 import { lockDirectory } from './node-disk-lock.ts';
+import { ThreadShares } from './thread-shares.ts';
 
 const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   read: fs.constants.O_RDONLY,
@@ -15,11 +16,12 @@ const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
 /** The file system of the machine. */
 export class NodeDisk implements Disk {
   private readonly paces = new Map<number, DiskPace>();
+  private readonly threads = new ThreadShares();
 
   open(path: string, mode: OpenMode, permissions = 0o644): DiskFile {
     const descriptor = fs.openSync(path, OPEN_FLAGS[mode], permissions);
     try {
-      return new NodeDiskFile(path, descriptor, (device) => this.paceOf(device));
+      return new NodeDiskFile(path, descriptor, (device) => this.paceOf(device), this.threads.of(path));
     } catch (error) {
       fs.closeSync(descriptor);
       throw error;
@@ -81,7 +83,7 @@ export class NodeDisk implements Disk {
 
   async removeAsync(path: string): Promise<void> {
     try {
-      await fs.promises.unlink(path);
+      await this.threads.of(path).run(() => fs.promises.unlink(path));
     } catch (error) {
       if (!isCode(error, 'ENOENT')) throw error;
     }
@@ -92,7 +94,7 @@ export class NodeDisk implements Disk {
   }
 
   async removeDirectoryAsync(path: string): Promise<void> {
-    await fs.promises.rm(path, { recursive: true, force: true });
+    await this.threads.of(path).run(() => removeTree(path));
   }
 
   syncDirectory(path: string): void {
@@ -111,19 +113,37 @@ export class NodeDisk implements Disk {
     // Not by a `FileHandle`: the calls on descriptors are those that every other wait for the disk goes through.
     const descriptor = fs.openSync(path, fs.constants.O_RDONLY);
     try {
-      await promisify(fs.fsync)(descriptor);
+      const end = this.paceOf(fs.fstatSync(descriptor).dev).begin();
+      await this.threads
+        .of(path)
+        .run(() => promisify(fs.fsync)(descriptor))
+        .finally(end);
     } finally {
       fs.closeSync(descriptor);
     }
   }
 
   lock(path: string, onLost: () => void = () => {}): DiskLock | undefined {
+    // What a server locks is a data directory, which may have a disk of its own.
+    this.threads.add(path);
     return lockDirectory(path, onLost);
   }
 
   volume(path: string): { totalBytes: number; usableBytes: number } {
     const volume = fs.statfsSync(path);
     return { totalBytes: volume.blocks * volume.bsize, usableBytes: volume.bavail * volume.bsize };
+  }
+}
+
+/** One call at a time: `fs.rm` would ask for a thread for every file at once. */
+async function removeTree(path: string, known?: fs.Dirent): Promise<void> {
+  try {
+    if (!(known ?? (await fs.promises.lstat(path))).isDirectory()) return await fs.promises.unlink(path);
+    for (const entry of await fs.promises.readdir(path, { withFileTypes: true }))
+      await removeTree(join(path, entry.name), entry);
+    await fs.promises.rmdir(path);
+  } catch (error) {
+    if (!isCode(error, 'ENOENT')) throw error;
   }
 }
 

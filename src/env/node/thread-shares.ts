@@ -1,0 +1,34 @@
+import { resolve, sep } from 'node:path';
+import { getOrPut } from '../../base/get-or-put.ts';
+import { Lanes } from '../../base/lanes.ts';
+
+/** Of libuv's pool, unless `UV_THREADPOOL_SIZE` says otherwise, as the launchers of the servers have it do. */
+const USUAL_THREADS = 4;
+
+/**
+ * One pool of threads makes the calls of a process to all disks, and a call to one that has stalled keeps its thread. So each
+ * data directory has a share of them: what it asks for beyond that waits here, and not in front of the calls of the others.
+ */
+export class ThreadShares {
+  private readonly share: number;
+  private readonly directories = new Map<string, Lanes>();
+  private readonly elsewhere: Lanes;
+
+  constructor(threads = Number(process.env.UV_THREADPOOL_SIZE) || USUAL_THREADS) {
+    this.share = Math.max(1, Math.min(USUAL_THREADS, threads - 1));
+    this.elsewhere = new Lanes(this.share);
+  }
+
+  add(directory: string): void {
+    getOrPut(this.directories, resolve(directory) + sep, () => new Lanes(this.share));
+  }
+
+  /** That of the innermost directory that a path is, or lies in. */
+  of(path: string): Lanes {
+    const whole = resolve(path) + sep;
+    let innermost = '';
+    for (const directory of this.directories.keys())
+      if (directory.length > innermost.length && whole.startsWith(directory)) innermost = directory;
+    return this.directories.get(innermost) ?? this.elsewhere;
+  }
+}

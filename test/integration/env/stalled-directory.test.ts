@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it, mock } from 'node:test';
+import { NodeDisk } from '../../../src/env/node/node-disk.ts';
+import { writeAsync } from '../../../src/env/off-thread.ts';
+import { replaceFileAsync } from '../../../src/storage/replace-file.ts';
+import { Workspace } from '../../../tools/workspace.ts';
+
+describe('a directory whose disk has stalled', () => {
+  let workspace: Workspace;
+  let disk: NodeDisk;
+
+  beforeEach(() => {
+    workspace = new Workspace('stall');
+    disk = new NodeDisk();
+  });
+  afterEach(() => {
+    mock.restoreAll();
+    syncBuiltinESMExports();
+    workspace.remove();
+  });
+
+  /** Each of `held` would keep a thread. */
+  function stallSyncs() {
+    const held: (() => void)[] = [];
+    let isOver = false;
+    const sync = (_: number, done: (error: null) => void) =>
+      isOver ? done(null) : held.push(() => done(null));
+    for (const name of ['fsync', 'fdatasync'] as const) mock.method(fs, name, sync);
+    syncBuiltinESMExports();
+    const end = (): void => {
+      isOver = true;
+      for (const goOn of held) goOn();
+    };
+    return { held, end };
+  }
+
+  it('leaves threads to other directories, and catches up afterwards', async () => {
+    const [stalled, sound] = [workspace.dir('logs'), workspace.dir('logs-2')];
+    const locks = [disk.lock(stalled), disk.lock(sound)];
+    const { held, end } = stallSyncs();
+    const files = Array.from({ length: 20 }, (_, index) => disk.open(join(stalled, `${index}`), 'create'));
+    const syncs = [...files.map((file) => file.sync()), disk.syncDirectoryAsync(stalled)];
+    for (const file of files) file.close();
+    const other = disk.open(join(sound, 'other'), 'create');
+    other.write([Buffer.from('data')], 0);
+    assert.equal(await other.readAsync(Buffer.alloc(4), 0), 4);
+    other.close();
+    assert.ok(held.length < Number(process.env.UV_THREADPOOL_SIZE ?? 4), `${held.length} threads are held`);
+    end();
+    await Promise.all(syncs);
+    for (const lock of locks) lock?.release();
+  });
+
+  it('gets no writes from the main thread once the sync of its names hangs, not of checkpoints either', async () => {
+    let nowMs = 0;
+    mock.method(performance, 'now', () => nowMs);
+    const inTurn = mock.method(fs, 'writevSync');
+    const { end } = stallSyncs();
+    const names = disk.syncDirectoryAsync(workspace.path);
+    nowMs = 100;
+    const file = disk.open(join(workspace.path, 'log'), 'create');
+    const checkpoint = join(workspace.path, 'checkpoint');
+    const writes = [
+      writeAsync(file, [Buffer.from('a')], 0),
+      replaceFileAsync(disk, checkpoint, Buffer.from('b')),
+    ];
+    end();
+    await Promise.all([names, ...writes]);
+    file.close();
+    assert.equal(inTurn.mock.callCount(), 0);
+    assert.equal(String(disk.readFile(checkpoint)), 'b');
+  });
+
+  it('has its lock renewed by the main thread only when that cannot wait any longer', async (test) => {
+    let nowMs = 0;
+    mock.method(performance, 'now', () => nowMs);
+    mock.method(fs, 'statfsSync', () => ({ type: 0xef53 }));
+    const utimes = mock.fn(() => new Promise(() => undefined));
+    mock.method(fs.promises, 'open', async () => ({ utimes }));
+    syncBuiltinESMExports();
+    test.mock.timers.enable({ apis: ['setInterval'] });
+    const lock = disk.lock(workspace.path);
+    const text = () => String(disk.readFile(join(workspace.path, '.lock')));
+    const before = text();
+    while (text() === before) {
+      nowMs += 1000;
+      test.mock.timers.tick(1000);
+      await Promise.resolve();
+    }
+    lock?.release();
+    assert.deepEqual([utimes.mock.callCount(), nowMs], [1, 11_000]);
+  });
+});
