@@ -18,6 +18,7 @@ import {
 import { buildLegacySet, unwrap } from '../../wire/kafka/records/legacy.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
 import { readBatch } from '../../wire/kafka/records/records.ts';
+import { type BlockwiseCodec, repack } from '../../wire/kafka/records/repack.ts';
 import { scanRecords } from '../../wire/kafka/records/scan-records.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
@@ -67,6 +68,9 @@ export interface ValidatedRecords {
 
 /** Records that are packed anew: so many of their bytes in a microsecond, counted before and after. */
 const REBUILT_BYTES_PER_US = 30;
+
+/** A batch that unpacks to more gets another codec in steps. */
+const REBUILT_AT_ONCE_BYTES = 2 * 1024 * 1024;
 
 const MAX_SHOWN_ERRORS = 3;
 /** A packed batch may have many millions of records, all of them wrong: the rest is not looked at. */
@@ -121,15 +125,25 @@ function* validate(records: Buffer, options: ValidationOptions): Generator<numbe
   const wanted = options.settings.compressionType;
   const target = wanted === 'producer' ? source : wanted;
   if (options.magic < 2) return rebuildLegacy(batches, target, options);
-  if (first.magic < 2 || target !== source) return rebuild(batches, target, options);
+  if (first.magic < 2) return rebuild(batches, target, options);
+  if (target !== source) {
+    if (target === 'none' || target === 'zstd') return rebuild(batches, target, options);
+    return rebuildSmall(first, target, options) ?? (yield* repackLarge(first, target, options));
+  }
   const { maxTimestamp, sequential, tookUs } = yield* scan(first, options);
   // Some old clients number the records of a compressed batch wrongly; they are numbered anew, not refused.
   if (source !== 'none' && !sequential) return rebuild(batches, target, options);
-  const { timestampType } = options.settings;
-  const logAppendTimeMs = timestampType === 'LogAppendTime' ? options.nowMs : -1;
-  first.setMaxTimestamp(timestampType, logAppendTimeMs >= 0 ? logAppendTimeMs : maxTimestamp);
+  const logAppendTimeMs = stamp(first, maxTimestamp, options);
   // Bytes after the last whole batch are dropped, as Apache's `trimInvalidBytes` does.
   return { records: records.subarray(0, first.end), logAppendTimeMs, tookUs };
+}
+
+/** Gives a batch its time; returns the append time, -1 when the records keep their own. */
+function stamp(batch: RecordBatch, maxTimestamp: Int64, options: ValidationOptions): number {
+  const { timestampType } = options.settings;
+  const logAppendTimeMs = timestampType === 'LogAppendTime' ? options.nowMs : -1;
+  batch.setMaxTimestamp(timestampType, logAppendTimeMs >= 0 ? logAppendTimeMs : maxTimestamp);
+  return logAppendTimeMs;
 }
 
 function invalid(message: string): RecordsRejectedError {
@@ -252,6 +266,43 @@ function conversionLimit(target: CompressionName, options: ValidationOptions): n
   return target === 'none'
     ? Math.min(uncompressedLimitBytes, maxMessageBytes * OLD_FORMAT_FACTOR)
     : uncompressedLimitBytes;
+}
+
+/** Undefined for a batch that is too large for one step. */
+function rebuildSmall(
+  batch: RecordBatch,
+  target: CompressionName,
+  options: ValidationOptions,
+): ValidatedRecords | undefined {
+  if (batch.sizeInBytes > REBUILT_AT_ONCE_BYTES) return undefined;
+  const uncompressedLimitBytes = Math.min(options.uncompressedLimitBytes, REBUILT_AT_ONCE_BYTES);
+  try {
+    return rebuild([batch], target, { ...options, uncompressedLimitBytes });
+  } catch (error) {
+    if (error instanceof DecompressionLimitError) return undefined;
+    throw error;
+  }
+}
+
+/** Walks over the records twice: to check them, and to pack their bytes as they are. */
+function* repackLarge(
+  batch: RecordBatch,
+  codec: BlockwiseCodec,
+  options: ValidationOptions,
+): Generator<number, ValidatedRecords> {
+  const { maxTimestamp, sequential, tookUs } = yield* scan(batch, options);
+  if (!sequential) return rebuild([batch], codec, options);
+  const repacked = yield* repack(batch, {
+    codec,
+    level: options.settings.compressionLevel,
+    unpackedLimitBytes: options.uncompressedLimitBytes,
+    packedLimitBytes: options.maxMessageBytes,
+  });
+  if (repacked === undefined) {
+    const message = `a batch is too large after conversion, max.message.bytes is ${options.maxMessageBytes}`;
+    throw new RecordsRejectedError('MESSAGE_TOO_LARGE', message);
+  }
+  return { records: repacked.buffer, logAppendTimeMs: stamp(repacked, maxTimestamp, options), tookUs };
 }
 
 /** Writes all records into one new batch of the target codec. */

@@ -36,6 +36,21 @@ export function compressLz4(bytes: Buffer, historicHeaderChecksum: boolean): Buf
   return frame;
 }
 
+/** Of a frame of independent blocks of up to 64 KiB, as Java's clients write it. Four zeros end the frame. */
+export function lz4FrameHeader(): Buffer {
+  return Buffer.from('04224d18604082', 'hex');
+}
+
+/** One block of such a frame. */
+export function lz4Block(bytes: Buffer): Buffer {
+  // The library puts the unpacked length in front.
+  const packed = lz4.compressSync(bytes).subarray(4);
+  const isSmaller = packed.length < bytes.length;
+  const length = Buffer.allocUnsafe(4);
+  length.writeUInt32LE(isSmaller ? packed.length : UNCOMPRESSED_BLOCK + bytes.length);
+  return Buffer.concat([length, isSmaller ? packed : bytes]);
+}
+
 export function decompressLz4(bytes: Buffer, limitBytes: number, historicHeaderChecksum: boolean): Buffer {
   const header = readHeader(bytes);
   const right = headerChecksum(bytes.subarray(4, header.checksumAt));

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import {
   RecordsRejectedError,
@@ -6,7 +7,13 @@ import {
   type ValidationOptions,
   validateRecords as validationOf,
 } from '../../../../src/kafka/replica/validate-records.ts';
-import { batchesIn, type CompressionName, type Magic } from '../../../../src/wire/kafka/records/batch.ts';
+import {
+  BATCH_OVERHEAD,
+  BatchField,
+  batchesIn,
+  type CompressionName,
+  type Magic,
+} from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { buildLegacySet } from '../../../../src/wire/kafka/records/legacy.ts';
 import { readAll } from '../../../../src/wire/kafka/records/records.ts';
@@ -135,5 +142,51 @@ describe('the codec of a topic', () => {
       };
       assert.ok(size(high) < size(low), `${compressionType}: ${size(high)} and ${size(low)}`);
     }
+  });
+});
+
+describe('a batch that unpacks to much and gets another codec', () => {
+  const noise = createHash('shake256', { outputLength: 140_000 }).digest();
+  const drafts = [Buffer.alloc(2_500_000, 'some words '), noise, null].map((value, index) => ({
+    ...record(index),
+    value,
+  }));
+  const producer = { producerId: 7n, producerEpoch: 1, baseSequence: 5, transactional: true };
+  const roomy = (settings: object) => ({
+    ...options(2, settings),
+    maxMessageBytes: 3e6,
+    uncompressedLimitBytes: 1e7,
+  });
+
+  for (const [compression, compressionType] of [
+    ['zstd', 'gzip'],
+    ['none', 'gzip'],
+    ['lz4', 'snappy'],
+    ['gzip', 'lz4'],
+  ] as const) {
+    it(`goes from ${compression} to ${compressionType} in steps, and stays the same otherwise`, () => {
+      const sent = buildBatch(drafts, { ...producer, compression });
+      assert.ok([...validationOf(sent, roomy({ compressionType }))].length > 20);
+      for (const timestampType of ['CreateTime', 'LogAppendTime']) {
+        const { records } = validateRecords(sent, roomy({ compressionType, timestampType }));
+        const time = timestampType === 'CreateTime' ? {} : { logAppendTimeMs: NOW_MS };
+        const atOnce = buildBatch(drafts, { ...producer, ...time, compression: compressionType });
+        const header = (batch: Buffer) => batch.subarray(BatchField.attributes, BATCH_OVERHEAD);
+        assert.deepEqual(
+          [...batchesIn(records)].map((batch) => batch.isValid()),
+          [true],
+        );
+        assert.deepEqual(header(records), header(atOnce));
+        assert.deepEqual([...readAll(records)], [...readAll(atOnce)]);
+      }
+    });
+  }
+
+  it('is refused when it is too large, unpacked or packed anew', () => {
+    const sent = buildBatch(drafts, { compression: 'gzip' });
+    for (const limit of [{ uncompressedLimitBytes: 2_400_000 }, { maxMessageBytes: sent.length }])
+      rejectedAs('MESSAGE_TOO_LARGE', () =>
+        validateRecords(sent, { ...roomy({ compressionType: 'snappy' }), ...limit }),
+      );
   });
 });
