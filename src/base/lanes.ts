@@ -19,3 +19,30 @@ export class Lanes {
     }
   }
 }
+
+/**
+ * As `Promise.all(items.map(work))`, so many at a time and in their order: nothing is spent on an item before its turn, so
+ * that thousands make no long turn. After a failure no more is begun, and it is thrown when the rest has ended.
+ */
+export async function mapInLanes<T, R>(
+  items: readonly T[],
+  count: number,
+  work: (item: T) => Promise<R>,
+): Promise<R[]> {
+  const results = new Array<R>(items.length);
+  const errors: unknown[] = [];
+  const queue = items.entries();
+  const lane = async (): Promise<void> => {
+    try {
+      for (const [index, item] of queue) {
+        if (errors.length > 0) return;
+        results[index] = await work(item);
+      }
+    } catch (error) {
+      errors.push(error);
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(count, items.length) }, lane));
+  if (errors.length > 0) throw errors[0];
+  return results;
+}

@@ -48,9 +48,10 @@ export class CommandBatch {
     for (const brokerId of brokerIds) {
       const partitions = entry(this.#leaderAndIsr, brokerId);
       partitions.set(partition, {
+        // Not a spread first, here and in images: V8 is slow to add to such an object.
+        topic: partition.topic.name,
         ...leadership,
         ...partition.assignment,
-        topic: partition.topic.name,
         topicId: partition.topic.id ?? zeroUuid,
         partition: partition.partition,
         isNew: isNew || (partitions.get(partition)?.isNew ?? false),
@@ -145,8 +146,8 @@ export class CommandBatch {
     const leadership = partition.topic.deletion === 'none' ? partition.leadership : this.#deleted(partition);
     if (leadership === null) return null;
     return {
-      ...leadership,
       topic: partition.topic.name,
+      ...leadership,
       partition: partition.partition,
       replicas: assignment.replicas,
       offlineReplicas: assignment.replicas.filter((replica) => !this.#context.isOnline(replica, partition)),

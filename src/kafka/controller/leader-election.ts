@@ -1,4 +1,4 @@
-import type { LeaderAndIsr } from '../metadata/model.ts';
+import type { LeaderAndIsr, PartitionLeadership } from '../metadata/model.ts';
 
 /** Why a leader is elected, and what is allowed in doing so. */
 export type ElectionStrategy =
@@ -87,4 +87,14 @@ export function withoutReplica(current: LeaderAndIsr, replica: number, noLeader:
     leaderEpoch: current.leaderEpoch + 1,
     isr: current.isr.length === 1 ? current.isr : current.isr.filter((other) => other !== replica),
   };
+}
+
+/** Field by field: V8 is slow to add to an object that begins as a spread, and there may be thousands in a turn. */
+export function leadershipOf(
+  state: LeaderAndIsr,
+  controllerEpoch: number,
+  partitionEpoch = state.partitionEpoch,
+): PartitionLeadership {
+  const { leader, leaderEpoch, isr, leaderRecovering } = state;
+  return { leader, leaderEpoch, isr, leaderRecovering, partitionEpoch, controllerEpoch };
 }

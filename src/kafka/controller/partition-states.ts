@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { mapInLanes } from '../../base/lanes.ts';
 import type { Log } from '../../env/log.ts';
 import type { LeaderAndIsr } from '../metadata/model.ts';
 import { CommandBatch } from './command-batch.ts';
@@ -9,7 +10,7 @@ import {
   type PartitionPhase,
   partitionName,
 } from './controller-context.ts';
-import { type ElectionStrategy, electLeader, firstLeadership } from './leader-election.ts';
+import { type ElectionStrategy, electLeader, firstLeadership, leadershipOf } from './leader-election.ts';
 import type { ConfigsPort, StateWrite, TopicsPort } from './ports.ts';
 
 /** What the machines of one controller epoch share. */
@@ -25,6 +26,16 @@ export interface MachineParts {
   /** Sends the commands of a finished step. */
   send(batch: CommandBatch): void;
   log: Log;
+}
+
+/** As many as a connection to ZooKeeper has under way. */
+const READS_AT_ONCE = 32;
+
+/** What ZooKeeper has of partitions now, in their order. */
+export function readStates(topics: TopicsPort, partitions: readonly PartitionContext[]) {
+  return mapInLanes(partitions, READS_AT_ONCE, ({ topic, partition }) =>
+    topics.partitionState(topic.name, partition),
+  );
 }
 
 /** A partition that is being given a leader, and what ZooKeeper has of it. */
@@ -197,9 +208,7 @@ export class PartitionStates {
     failures: Failures,
   ): Promise<Candidate[]> {
     const { context, topics } = this.#parts;
-    const states = await Promise.all(
-      partitions.map(({ topic, partition }) => topics.partitionState(topic.name, partition)),
-    );
+    const states = await readStates(topics, partitions);
     const candidates: Candidate[] = [];
     for (const [index, partition] of partitions.entries()) {
       const current = states[index];
@@ -249,7 +258,7 @@ export class PartitionStates {
 
   #lead(candidate: Candidate, partitionEpoch: number, batch: CommandBatch, isNew: boolean): true {
     const { partition, elected, recipients } = candidate;
-    partition.leadership = { ...elected, partitionEpoch, controllerEpoch: this.#parts.context.epoch };
+    partition.leadership = leadershipOf(elected, this.#parts.context.epoch, partitionEpoch);
     batch.leaderAndIsr(recipients, partition, isNew);
     return true;
   }
@@ -257,7 +266,7 @@ export class PartitionStates {
   readonly #toWrite = ({ partition, elected }: Candidate): StateWrite => ({
     topic: partition.topic.name,
     partition: partition.partition,
-    state: { ...elected, controllerEpoch: this.#parts.context.epoch },
+    state: leadershipOf(elected, this.#parts.context.epoch),
     partitionEpoch: elected.partitionEpoch,
   });
 

@@ -9,8 +9,8 @@ import {
   replicaPhase,
   replicasOfPartition,
 } from './controller-context.ts';
-import { withoutReplica } from './leader-election.ts';
-import type { MachineParts } from './partition-states.ts';
+import { leadershipOf, withoutReplica } from './leader-election.ts';
+import { type MachineParts, readStates } from './partition-states.ts';
 
 /** Moves replicas through their states (see `ReplicaPhase`), telling their brokers. */
 export class ReplicaStates {
@@ -86,8 +86,9 @@ export class ReplicaStates {
   /** Returns the replicas whose partition was changed by someone else meanwhile. */
   async #leaveIsr(replicas: readonly Replica[], batch: CommandBatch): Promise<Set<Replica>> {
     const { context, topics } = this.#parts;
-    const states = await Promise.all(
-      replicas.map(({ partition }) => topics.partitionState(partition.topic.name, partition.partition)),
+    const states = await readStates(
+      topics,
+      replicas.map(({ partition }) => partition),
     );
     const leaving: { replica: Replica; next: PartitionLeadership }[] = [];
     replicas.forEach((replica, index) => {
@@ -100,7 +101,7 @@ export class ReplicaStates {
       } else if (!current.isr.includes(replica.brokerId)) this.#gone(replica, current, batch);
       else {
         const next = withoutReplica(current, replica.brokerId, noLeader);
-        leaving.push({ replica, next: { ...next, controllerEpoch: context.epoch } });
+        leaving.push({ replica, next: leadershipOf(next, context.epoch) });
       }
     });
     const results = await topics.updatePartitionStates(

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { Gathered } from '../../base/gathered.ts';
+import { mapInLanes } from '../../base/lanes.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
@@ -130,7 +131,7 @@ export class LogDirectory {
         progress.expect(`${this.path}/${name}`, cleanShutdown ? undefined : (recoveryPoints.get(key) ?? 0));
       }
       let turnBegan = env.clock.monotonicMs();
-      await forEachConcurrently(found, options.concurrency, async ({ name, key, parsed }) => {
+      await mapInLanes(found, Math.max(1, options.concurrency), async ({ name, key, parsed }) => {
         const { topicPartition } = parsed;
         const loading = openLog(this.context, {
           topicPartition,
@@ -281,24 +282,6 @@ export class LogDirectory {
 /** The log directory has failed meanwhile. */
 function isOffline(error: Error): boolean {
   return error instanceof LogError && error.error === 'KAFKA_STORAGE_ERROR';
-}
-
-/** Rejects with the first error, when all that was begun has ended; nothing new is begun after one. */
-async function forEachConcurrently<T>(
-  items: readonly T[],
-  concurrency: number,
-  action: (item: T) => Promise<void>,
-): Promise<void> {
-  const queue = items.values();
-  const errors: unknown[] = [];
-  const work = async () => {
-    for (const item of queue) {
-      if (errors.length > 0) return;
-      await action(item).catch((error: unknown) => errors.push(error));
-    }
-  };
-  await Promise.all(Array.from({ length: Math.max(1, concurrency) }, work));
-  if (errors.length > 0) throw errors[0];
 }
 
 function entry(log: UnifiedLog, offset: number): PartitionOffset {

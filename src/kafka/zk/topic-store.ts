@@ -1,4 +1,4 @@
-import { Lanes } from '../../base/lanes.ts';
+import { mapInLanes } from '../../base/lanes.ts';
 import {
   ControllerMovedError,
   checkedWrites,
@@ -153,7 +153,7 @@ export class TopicStore {
     const node = await this.#node(path);
     if (node === null) return null;
     const { version: partitionEpoch, mzxid: writtenZxid } = node.stat;
-    return { ...decodePartitionState(path, node.data), partitionEpoch, writtenZxid };
+    return { partitionEpoch, writtenZxid, ...decodePartitionState(path, node.data) };
   }
 
   /** Partitions that have a node, whether or not they have a state. */
@@ -167,7 +167,7 @@ export class TopicStore {
     epochZkVersion: number,
   ): Promise<PartitionWriteResult[]> {
     const parents = (paths: Iterable<string>) =>
-      Promise.all([...new Set(paths)].map((path) => this.#createEmpty(path, epochZkVersion)));
+      mapInLanes([...new Set(paths)], mostUnderWay, (path) => this.#createEmpty(path, epochZkVersion));
     await parents(writes.map((write) => partitionsPath(write.topic)));
     await parents(writes.map((write) => partitionPath(write.topic, write.partition)));
     return this.#writeStates(writes, epochZkVersion, (write) => ({
@@ -263,24 +263,20 @@ export class TopicStore {
     }
   }
 
-  async #writeStates(
+  #writeStates(
     writes: readonly PartitionStateWrite[],
     epochZkVersion: number,
     toOp: (write: PartitionStateWrite) => ZooKeeperOp,
   ): Promise<PartitionWriteResult[]> {
-    // Each is encoded when its turn comes, so that thousands do not take a turn of their own.
-    const lanes = new Lanes(mostUnderWay);
-    const outcomes = await Promise.allSettled(
-      writes.map((write) => lanes.run(() => guardedWrite(this.#zk, epochZkVersion, toOp(write)))),
-    );
-    return outcomes.map((outcome): PartitionWriteResult => {
-      if (outcome.status === 'fulfilled') {
-        return { kind: 'written', partitionEpoch: outcome.value.stat?.version ?? 0 };
+    return mapInLanes(writes, mostUnderWay, async (write): Promise<PartitionWriteResult> => {
+      try {
+        const { stat } = await guardedWrite(this.#zk, epochZkVersion, toOp(write));
+        return { kind: 'written', partitionEpoch: stat?.version ?? 0 };
+      } catch (error) {
+        if (error instanceof ControllerMovedError || !(error instanceof ZooKeeperError)) throw error;
+        const isConflict = error.code === 'BADVERSION' || error.code === 'NODEEXISTS';
+        return isConflict ? { kind: 'conflict' } : { kind: 'failed', reason: error.message };
       }
-      const error: unknown = outcome.reason;
-      if (error instanceof ControllerMovedError || !(error instanceof ZooKeeperError)) throw error;
-      const isConflict = error.code === 'BADVERSION' || error.code === 'NODEEXISTS';
-      return isConflict ? { kind: 'conflict' } : { kind: 'failed', reason: error.message };
     });
   }
 
@@ -294,7 +290,7 @@ export class TopicStore {
 
   async #deleteTree(path: string, epochZkVersion: number): Promise<void> {
     const children = await this.#children(path);
-    await Promise.all(children.map((child) => this.#deleteTree(`${path}/${child}`, epochZkVersion)));
+    await mapInLanes(children, mostUnderWay, (child) => this.#deleteTree(`${path}/${child}`, epochZkVersion));
     await this.#deleteNode(path, epochZkVersion);
   }
 
