@@ -102,6 +102,12 @@ export function failedFetch(error: ErrorCode): PartitionFetched {
   };
 }
 
+/**
+ * Partitions that are read beside the one that a fetch waits for. More would only wait for a thread, each with its buffer, and
+ * there may be hundreds of fetches.
+ */
+const MOST_READ_AHEAD = 7;
+
 interface PartitionRead {
   readonly partition: Partition;
   readonly log: UnifiedLog;
@@ -234,7 +240,7 @@ export class Fetch implements DelayedOperation {
   }
 
   /**
-   * A partition's data has to come from the disk. Where there is room for whatever the ones behind it give, those
+   * A partition's data has to come from the disk. Where there is room for whatever the ones behind it give, the next few
    * are read meanwhile, for the same results as one after the other.
    */
   private async readAside(
@@ -247,14 +253,18 @@ export class Fetch implements DelayedOperation {
     const ownBytes = this.requests[index]?.maxBytes ?? 0;
     const behind = this.requests.slice(index + 1);
     const hasRoom = behind.reduce((sum, { maxBytes }) => sum + maxBytes, ownBytes) <= roomBytes;
-    const ahead = hasRoom ? behind.map((request) => this.readOne(request, roomBytes, false)) : [];
+    const ahead = hasRoom
+      ? behind.slice(0, MOST_READ_AHEAD).map((request) => this.readOne(request, roomBytes, false))
+      : [];
     const [read, ...others] = await Promise.all([reading, ...ahead]);
     results.push(read);
     const asExpected = hasRoom && read.bytes <= ownBytes && (read.bytes > 0 || !minOneMessage);
-    if (asExpected) return [...results, ...others];
+    const kept = asExpected ? others : [];
+    results.push(...kept);
+    const readBytes = kept.reduce((sum, { bytes }) => sum + bytes, read.bytes);
     return this.readFrom(
-      index + 1,
-      Math.max(0, roomBytes - read.bytes),
+      index + 1 + kept.length,
+      Math.max(0, roomBytes - readBytes),
       minOneMessage && read.bytes === 0,
       results,
     );
