@@ -49,6 +49,11 @@ export class LogWrites {
       if (!isDiskError(error)) throw error;
       throw storageError(`records cannot be written: ${error.message}`, error);
     }
+    // Another file may have been the first to fail, and the log been closed with its directory.
+    const isGivenUp = ({ segment, end }: Append) =>
+      segment.isSettled && segment.writtenBytes < end.positionInSegment;
+    if (this.appends.slice(this.head).some(isGivenUp))
+      throw storageError('records cannot be written: their log is closed');
   }
 
   /**

@@ -238,7 +238,10 @@ export class LogDirMoves {
       if (!isCurrent()) return;
     }
     if (!future.writes.isSettled) {
-      await future.writes.settled();
+      await future.writes.settled().catch((error: unknown) => {
+        // The copy of a move that was cancelled is closed, which must not end the next one.
+        if (isCurrent()) throw error;
+      });
       if (!isCurrent()) return;
     }
     if (future.logEndOffset !== log.logEndOffset || this.isLessDurable(future, log)) return;

@@ -242,6 +242,7 @@ describe('log on a failing disk', () => {
       const log = manager.getOrCreate(TOPIC, { isNew: true, topicId: TOPIC_ID });
       log.appendAsLeader(testBatch({ count: 3 }), 0);
       await log.flush();
+      host.disk.faults.asideProbability = 0;
       host.disk.faults.broken = true;
       const isStorageError = (error: unknown) =>
         error instanceof LogError && error.error === 'KAFKA_STORAGE_ERROR';

@@ -77,26 +77,29 @@ describe('a log whose disk refuses what is on its way', () => {
   });
 
   it('is offline, and says so to all who wait, also when that was of a segment taken away since', async () => {
-    const sim = new Simulation({ seed: 1 });
-    const host = sim.host('broker');
-    await sim.run(async () => {
-      const failed: string[] = [];
-      const onLogDirFailure = (logDir: string) => failed.push(logDir);
-      const manager = await loadedManager(host.env, { ...inSegments, onLogDirFailure });
-      const log = manager.getOrCreate({ topic: 't', partition: 0 }, { isNew: true, topicId: undefined });
-      const goOn = host.disk.stall();
-      log.appendAsLeader(testBatch(), 0);
-      log.truncateFullyAndStartAt(5);
-      log.appendAsLeader(testBatch(), 0);
-      const settled = log.writes.settled();
-      const refused = assert.rejects(settled, /records cannot be written/);
-      await sim.advance(10);
-      host.disk.faults.broken = true;
-      goOn();
-      await sim.advance(10);
-      await refused;
-      assert.deepEqual(failed, ['/data']);
-    });
+    // Which of its files fails first is drawn.
+    for (let seed = 1; seed <= 20; seed++) {
+      const sim = new Simulation({ seed });
+      const host = sim.host('broker');
+      await sim.run(async () => {
+        const failed: string[] = [];
+        const onLogDirFailure = (logDir: string) => failed.push(logDir);
+        const manager = await loadedManager(host.env, { ...inSegments, onLogDirFailure });
+        const log = manager.getOrCreate({ topic: 't', partition: 0 }, { isNew: true, topicId: undefined });
+        const goOn = host.disk.stall();
+        log.appendAsLeader(testBatch(), 0);
+        log.truncateFullyAndStartAt(5);
+        log.appendAsLeader(testBatch(), 0);
+        const settled = log.writes.settled();
+        const refused = assert.rejects(settled, /records cannot be written/);
+        await sim.advance(10);
+        host.disk.faults.broken = true;
+        goOn();
+        await sim.advance(10);
+        await refused;
+        assert.deepEqual(failed, ['/data']);
+      });
+    }
   });
 });
 
