@@ -146,8 +146,13 @@ export class CommandBatch {
     const leadership = partition.topic.deletion === 'none' ? partition.leadership : this.#deleted(partition);
     if (leadership === null) return null;
     return {
+      leader: leadership.leader,
+      leaderEpoch: leadership.leaderEpoch,
+      leaderRecovering: leadership.leaderRecovering,
+      isr: leadership.isr,
+      partitionEpoch: leadership.partitionEpoch,
+      controllerEpoch: leadership.controllerEpoch,
       topic: partition.topic.name,
-      ...leadership,
       partition: partition.partition,
       replicas: assignment.replicas,
       offlineReplicas: assignment.replicas.filter((replica) => !this.#context.isOnline(replica, partition)),

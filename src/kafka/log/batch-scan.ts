@@ -8,12 +8,10 @@ import {
   RecordBatch,
 } from '../../wire/kafka/records/batch.ts';
 import { CorruptBatchError } from '../../wire/kafka/records/errors.ts';
-import { type FileComputation, type ReadableFile, readAt } from './file-io.ts';
+import { type FileComputation, glanceAt, type ReadableFile, readAt } from './file-io.ts';
 
 /** Reads of a whole segment; large, as every read off the main thread costs a turn. */
 const WHOLE_CHUNK_BYTES = 4 * 1024 * 1024;
-/** Reads that look for one batch from an index entry on. */
-const HEADER_CHUNK_BYTES = 8 * 1024;
 const LEGACY_HEADER_BYTES = 26;
 
 /** Stops the scan by returning false. `position` is the batch's place in the file. */
@@ -55,7 +53,7 @@ export function* scanBatches(
   return position;
 }
 
-/** As {@link scanBatches}, reading headers alone: the visitor may use nothing that lies behind them. */
+/** As {@link scanBatches}, reading headers alone: the visitor may use nothing that lies behind them, and keep no batch. */
 export function* scanHeaders(
   file: ReadableFile,
   range: ScanRange,
@@ -63,7 +61,7 @@ export function* scanHeaders(
 ): FileComputation<number> {
   let position = range.from;
   while (position < range.to) {
-    const buffer = yield* readAt(file, position, Math.min(HEADER_CHUNK_BYTES, range.to - position));
+    const buffer = yield* glanceAt(file, position, range.to - position);
     const chunkStart = position;
     while (position - chunkStart < buffer.length) {
       const at = position - chunkStart;

@@ -7,7 +7,14 @@ export interface FileRead {
   readonly file: ReadableFile;
   readonly position: number;
   readonly length: number;
+  /** Nothing refers to the bytes once the computation reads again, or has ended. */
+  readonly isGlance?: boolean;
 }
+
+const GLANCE_BYTES = 8 * 1024;
+const MAX_SPARE_GLANCES = 64;
+/** Memory that has waited for a disk is old to the collector, and would lie about by the hundred megabytes. */
+const spareGlances: Buffer[] = [];
 
 /**
  * A computation that reads files: it yields what it wants to read and is given the bytes, fewer than wanted at
@@ -18,6 +25,11 @@ export type FileComputation<T> = Generator<FileRead, T, Buffer>;
 
 export function* readAt(file: ReadableFile, position: number, length: number): FileComputation<Buffer> {
   return yield { file, position, length };
+}
+
+/** As {@link readAt}, of {@link GLANCE_BYTES} at most, which are good until the next read. */
+export function* glanceAt(file: ReadableFile, position: number, length: number): FileComputation<Buffer> {
+  return yield { file, position, length: Math.min(length, GLANCE_BYTES), isGlance: true };
 }
 
 /** For a long computation: what is read off the main thread comes in a later turn, a single byte too. */
@@ -43,11 +55,13 @@ export async function runAsync<T>(
 ): Promise<T> {
   let step = computation.next();
   while (!step.done) {
-    const { file, position, length } = step.value;
-    const target = Buffer.allocUnsafe(length);
+    const { file, position, length, isGlance } = step.value;
+    const lent = isGlance === true ? (spareGlances.pop() ?? Buffer.allocUnsafe(GLANCE_BYTES)) : undefined;
+    const target = lent?.subarray(0, length) ?? Buffer.allocUnsafe(length);
     const count = await file.readAsync(target, position);
     onRead?.(count);
     step = computation.next(count === length ? target : target.subarray(0, count));
+    if (lent !== undefined && spareGlances.length < MAX_SPARE_GLANCES) spareGlances.push(lent);
   }
   return step.value;
 }

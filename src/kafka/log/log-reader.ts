@@ -8,7 +8,10 @@ import { type LogReadResult, offsetOnly, type ReadOptions } from './log-types.ts
 
 const EMPTY_READ = { chunks: [], bytes: 0, firstEntryIncomplete: false } as const;
 
-/** Reads of one log: from its hot tail where that reaches back far enough, otherwise from the segments. */
+/**
+ * Reads of one log: from its hot tail where that reaches back far enough, otherwise from the segments. Spreads stand last: V8
+ * is slow to add to an object that begins as one.
+ */
 export class LogReader {
   private readonly local: LocalLog;
   private readonly hotTail: HotTail;
@@ -48,8 +51,8 @@ export class LogReader {
 
   *readFiles(options: ReadOptions): FileComputation<LogReadResult> {
     const limitOffset = this.offsets.limitOf(options.isolation).messageOffset;
-    const read = yield* readCold(this.local.segments, { ...options, limitOffset });
-    if (read === undefined) return this.result(options, { ...EMPTY_READ, fetchOffset: this.local.logEnd });
+    const read = yield* readCold(this.local.segments, { limitOffset, ...options });
+    if (read === undefined) return this.result(options, { fetchOffset: this.local.logEnd, ...EMPTY_READ });
     return this.complete(options, read);
   }
 
