@@ -332,7 +332,7 @@ export function outcomeOf<V>(
 }
 
 /** Items by a name of theirs, which callers without types may have left out or called something else. */
-export function keyed<K, T>(items: readonly T[], keyOf: (item: T) => K): Map<K, T> {
+export function keyed<K, T>(items: readonly T[], keyOf: (item: T) => K, field = 'name'): Map<K, T> {
   if (!Array.isArray(items))
     throw new KafkaError('INVALID_ARGUMENT', 'this call takes a list: give an array');
   return new Map(
@@ -341,7 +341,7 @@ export function keyed<K, T>(items: readonly T[], keyOf: (item: T) => K): Map<K, 
       if (key !== undefined) return [key, item];
       throw new KafkaError(
         'INVALID_ARGUMENT',
-        `${JSON.stringify(item)} has no name: see the types of this call`,
+        `${JSON.stringify(item)} has no ${field}: see the types of this call`,
       );
     }),
   );

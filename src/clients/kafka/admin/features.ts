@@ -114,7 +114,7 @@ export function updateFeatures(
   { validateOnly = false }: UpdateFeaturesOptions,
 ): ItemResults<string, undefined> {
   return call.toController(
-    keyed(updates, ({ feature }) => feature),
+    keyed(updates, ({ feature }) => feature, 'feature'),
     async (target, open) => {
       const { response, version } = await call.ask(
         target,

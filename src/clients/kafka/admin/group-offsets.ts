@@ -60,7 +60,7 @@ export function listGroupOffsets(
   const queries = groups.map((group) => (typeof group === 'string' ? { groupId: group } : group));
   return call.toCoordinators(
     'group',
-    keyed(queries, ({ groupId }) => groupId),
+    keyed(queries, ({ groupId }) => groupId, 'groupId'),
     async (target, open) => {
       const asked = [...open.values()];
       const first = await askForOffsets(call, target, asked, requireStable);

@@ -189,7 +189,7 @@ export function createPartitions(
   topics: readonly NewPartitions[],
   options: CreatePartitionsOptions,
 ): ItemResults<string, undefined> {
-  const items = keyed(topics, ({ topic }) => topic);
+  const items = keyed(topics, ({ topic }) => topic, 'topic');
   return call.toController(
     items,
     async (target, open) => {

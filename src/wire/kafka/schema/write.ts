@@ -78,7 +78,7 @@ function slotOf(name: string, field: Field, state: FieldState, since: string): S
 function slotValue(slot: Slot, struct: Struct): unknown {
   const value = struct[slot.name];
   if (value !== undefined) return value;
-  if (slot.required) assert(false, `${slot.path} is missing`);
+  if (slot.required) throw new UnencodableError(slot.path, 'the call gives no value for it');
   return slot.default.make === undefined ? slot.default.shared : slot.default.make();
 }
 

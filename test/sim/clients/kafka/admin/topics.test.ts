@@ -55,6 +55,15 @@ describe('topics by the admin client', () => {
     });
   });
 
+  it('get no partitions by a call that lacks a field', async () => {
+    await administer(async (admin) => {
+      const add = async (item: object) =>
+        admin.createPartitions([item as { topic: string; totalCount: number }]);
+      await assert.rejects(add({ name: 'orders', totalCount: 2 }), /has no topic/);
+      await assert.rejects(add({ topic: 'orders' }), { code: 'INVALID_ARGUMENT' });
+    });
+  });
+
   it('are refused where they have no name', async () => {
     await administer(async (admin) => {
       const nameless = [{ topic: 'orders' }] as unknown as { name: string }[];
