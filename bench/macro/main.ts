@@ -12,14 +12,18 @@ import { measurePairs, pairFigures } from './pairs.ts';
 import { measureProcesses, processFigures } from './processes.ts';
 import { measureRestarts, restartFigure } from './restart.ts';
 import { type Bench, wants } from './sides.ts';
+import { measureStalls, trials } from './stalls/measure-stalls.ts';
 import { format, putTable, type Samples, table } from './table.ts';
 
-const usage = `usage: npm run bench -- [--curves] [--rounds N] [--quick] [--only TEXT[,TEXT...]] [--write]
+const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--quick] [--only TEXT[,TEXT...]] [--write]
   --curves   how both makes grow with partitions, connections, groups, nodes, watches and the size of records
+  --stalls   how long our servers keep others waiting while they do something large; needs no Java
   --rounds   how often each measure runs on each server, alternating (5)
   --quick    small loads, one round: shows that the benchmark works, not how fast anything is
   --only     the measures whose names contain one of these texts; "servers" and "clients" are the two tables
   --write    puts each table that is measured whole into docs/BENCHMARKS.md, and the plots beside it; not with --quick`;
+
+const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
 
 /** The parts of the servers' table; each starts servers of its own. */
 const parts = [
@@ -52,6 +56,11 @@ const tables: readonly Section[] = [
   { marker: 'clients', rows: clientFigures, measure: async (job) => clientTable(await measureClients(job)) },
 ];
 const growth: Section = { marker: 'curves', rows: curves, measure: measureCurves };
+const stalls: Section = {
+  marker: 'stalls',
+  rows: trials,
+  measure: async (job) => `One run on ${MACHINE}.\n\n${await measureStalls(job)}`,
+};
 
 async function measureServers(job: Job): Promise<string> {
   const samples: Samples = new Map();
@@ -109,8 +118,7 @@ function readSettings(values: { rounds?: string; quick: boolean; only?: string }
 }
 
 async function machine(toolbox: Toolbox): Promise<string> {
-  const cores = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}`;
-  return `${cores}, Node ${process.version}, Java ${await toolbox.javaVersion()}`;
+  return `${MACHINE}, Java ${await toolbox.javaVersion()}`;
 }
 
 async function main(): Promise<number> {
@@ -118,6 +126,7 @@ async function main(): Promise<number> {
     options: {
       rounds: { type: 'string' },
       curves: { type: 'boolean', default: false },
+      stalls: { type: 'boolean', default: false },
       quick: { type: 'boolean', default: false },
       only: { type: 'string' },
       write: { type: 'boolean', default: false },
@@ -130,7 +139,8 @@ async function main(): Promise<number> {
   }
   const settings = readSettings(values);
   const isChosen = ({ name }: { readonly name: string }): boolean => settings.chosen(name);
-  const sections = (values.curves ? [growth] : tables).filter(({ rows }) => rows.some(isChosen));
+  const asked = [...(values.curves ? [growth] : []), ...(values.stalls ? [stalls] : [])];
+  const sections = (asked.length > 0 ? asked : tables).filter(({ rows }) => rows.some(isChosen));
   if (sections.length === 0) throw new Error(`--only ${values.only} names no measure`);
   const written = sections.filter(({ rows }) => values.write && !values.quick && rows.every(isChosen));
   if (values.write && written.length === 0)
@@ -139,7 +149,7 @@ async function main(): Promise<number> {
     );
   const toolbox = new Toolbox();
   try {
-    await toolbox.apache();
+    if (sections.some((section) => section !== stalls)) await toolbox.apache();
   } catch (error) {
     if (!(error instanceof Missing)) throw error;
     console.log(

@@ -5,7 +5,7 @@ import { followerCut, largeTopic, manyPartitions } from './log-trials.ts';
 import { largeSnapshot } from './snapshot-trial.ts';
 import type { Row, TrialSettings } from './trial.ts';
 
-const trials = [
+export const trials = [
   manyPartitions,
   largeTopic,
   followerCut,
