@@ -15,7 +15,8 @@ export class ThreadShares {
   private readonly elsewhere: Lanes;
 
   constructor(threads = Number(process.env.UV_THREADPOOL_SIZE) || USUAL_THREADS) {
-    this.share = Math.max(1, Math.min(USUAL_THREADS, threads - 1));
+    // One is left for the others, and one for the renewal of the stalled directory's lock, which does not wait in line.
+    this.share = Math.max(1, Math.min(USUAL_THREADS, threads - 2));
     this.elsewhere = new Lanes(this.share);
   }
 
