@@ -32,6 +32,8 @@ export class LeavingAnswer {
   /** What was in memory from the start, and leaves first. */
   private readyBytes = 0;
   private readonly spare: Buffer[] = [];
+  /** Bridges the time in which there is no room for a piece. */
+  private small: Buffer | undefined;
   /** What this answer has of the budget, besides its hold. */
   private takenBytes = 0;
   /** With the socket; {@link NOTHING} at first, for what was in memory. */
@@ -124,12 +126,16 @@ export class LeavingAnswer {
       this.takenBytes += budget.pieceBytes;
       return piece;
     }
-    return this.sending === undefined ? Buffer.allocUnsafeSlow(budget.leastBytes) : undefined;
+    if (this.sending !== undefined) return undefined;
+    const { small = Buffer.allocUnsafeSlow(budget.leastBytes) } = this;
+    this.small = undefined;
+    return small;
   }
 
   private reuse({ buffer }: Buffer): void {
-    // A small one only bridges the time in which there is no room for another.
-    if (buffer.byteLength === this.options.budget.pieceBytes) this.spare.push(Buffer.from(buffer));
+    const { pieceBytes, leastBytes } = this.options.budget;
+    if (buffer.byteLength === pieceBytes) this.spare.push(Buffer.from(buffer));
+    else if (buffer.byteLength === leastBytes) this.small = Buffer.from(buffer);
   }
 
   /** Fills a piece with what comes next. */
