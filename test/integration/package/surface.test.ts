@@ -20,6 +20,11 @@ const COMPATIBLE = [
   'zoo.cfg oraclePath takes: gone',
   // Only the types of schemas lead here: no entry point hands out a reader.
   'ByteReader.varlong() is: +bigint',
+  // The `tree` of a running server is for reading only, and these would have damaged it.
+  ...['addChild', 'removeChild'].flatMap((name) => [
+    `DataNode.${name}() is: gone`,
+    `DataNode.${name}(0) takes: gone`,
+  ]),
   // One broker could not make the topic of transactions with three replicas, and all clients here share the one address
   // that `maxClientCnxns` limits. The other four have the values that they had.
   'embedded presets is: +4lw.commands.whitelist +admin.enableServer +extendedTypesEnabled +maxClientCnxns +tickTime ' +
