@@ -150,10 +150,9 @@ const compaction: Scenario = {
       checkLast(before, contentOf(dirs.ours, 'changes').records);
       // Tombstones are older than their retention now, and go with the next cleaning.
       for (const who of ['apache', 'ours'] as const) {
-        await serve(who, dirs[who], AWAKE, async () => {
-          await load('changes', `${count / 10}`, '2');
-          await awaitCleaned(dirs[who]);
-        });
+        // Beside a load, how many of the new tombstones outlive their second would depend on how fast each side is.
+        await serve(who, dirs[who], ASLEEP, () => load('changes', `${count / 10}`, '2'));
+        await serve(who, dirs[who], AWAKE, () => awaitCleaned(dirs[who]));
       }
       const again = compare(dirs, 'cleaned twice', { anyProducer: true });
       return (
