@@ -18,8 +18,6 @@ interface Plan {
   readonly minutes: number;
   /** A cluster with Apache's brokers: two of these starve each other. */
   readonly isHeavy?: boolean;
-  /** Begins before the long ones: it is seldom run otherwise, and its failure is to be known soon. */
-  readonly isEarly?: boolean;
 }
 
 export interface Scenario {
@@ -28,7 +26,7 @@ export interface Scenario {
   readonly shows: string;
   /** Too long for `--quick`, unless it is asked for by name. */
   readonly fullOnly?: boolean;
-  /** Without one it is short, and comes last. */
+  /** Without one it takes less than a minute or two. */
   readonly plan?: Plan;
   /** It lists or sets what holds for a whole broker: `shared` gives it servers that no other scenario sees. */
   readonly sharesNothing?: boolean;

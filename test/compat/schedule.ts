@@ -1,8 +1,11 @@
 import type { Scenario } from './scenario.ts';
 
-/** Early ones, then long ones: the short ones are left to fill the end evenly. */
-function byUrgency({ plan: a }: Scenario, { plan: b }: Scenario): number {
-  return Number(b?.isEarly ?? false) - Number(a?.isEarly ?? false) || (b?.minutes ?? 0) - (a?.minutes ?? 0);
+const LONG_MINUTES = 10;
+
+/** The few long ones come last, so that most failures show in the first half of a run; within each part, the longest first. */
+function byUrgency(a: Scenario, b: Scenario): number {
+  const [first, second] = [a.plan?.minutes ?? 0, b.plan?.minutes ?? 0];
+  return Number(first >= LONG_MINUTES) - Number(second >= LONG_MINUTES) || second - first;
 }
 
 const isHeavy = ({ plan }: Scenario): boolean => plan?.isHeavy === true;

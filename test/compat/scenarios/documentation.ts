@@ -44,7 +44,7 @@ const RUNNERS: readonly Runner[] = [
 const runnerScenario = (runner: Runner): Scenario => ({
   name: `documentation with ${runner.name} ${runner.version}`,
   shows: 'the example of docs/testing.md, in a project with the package installed',
-  plan: { minutes: 1, isEarly: true },
+  plan: { minutes: 1 },
   async run({ toolbox }) {
     const blocks = [...readPages().values()].flat();
     const [example, ...others] = blocks.filter(
@@ -81,7 +81,7 @@ const NEW_KAFKA = 'Apache 4.3';
 const newKafkaScenario: Scenario = {
   name: `documentation on Kafka ${versions.newKafka}`,
   shows: 'the programs that need a broker of 4.x',
-  plan: { minutes: 1, isEarly: true },
+  plan: { minutes: 1 },
   async run({ toolbox }) {
     const workspace = new Workspace('docs');
     const server = await ApacheKraft.start(toolbox, workspace);

@@ -386,14 +386,14 @@ const shows =
 export const kafkaClusterToolsScenarios: readonly Scenario[] = [
   {
     name: `Java tools ${versions.kafka} on a cluster`,
-    plan: { minutes: 4, isEarly: true },
+    plan: { minutes: 4 },
     shows,
     fullOnly: true,
     run: (context) => story(context, 'reference'),
   },
   {
     name: `Java tools ${versions.newKafka} on a cluster`,
-    plan: { minutes: 4, isEarly: true },
+    plan: { minutes: 4 },
     shows,
     fullOnly: true,
     run: (context) => story(context, 'newest'),

@@ -127,7 +127,7 @@ function mixed(name: string, mixture: Mixture): Scenario {
 export const kafkaMixedScenarios: readonly Scenario[] = [
   {
     ...mixed('cluster of 2 Apache + 1 ours', { brokers: ['apache', 'ours', 'apache'], zookeeper: 'apache' }),
-    plan: { minutes: 9, isHeavy: true, isEarly: true },
+    plan: { minutes: 9, isHeavy: true },
   },
   {
     ...mixed('cluster of 1 Apache + 2 ours', { brokers: ['ours', 'apache', 'ours'], zookeeper: 'ours' }),

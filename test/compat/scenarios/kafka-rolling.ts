@@ -66,7 +66,7 @@ export const kafkaRollingScenarios: readonly Scenario[] = [
     shows:
       '3 Apache are replaced by 3 ours and back, under load, on the same directories; nothing lost or doubled',
     fullOnly: true,
-    plan: { minutes: 5, isHeavy: true, isEarly: true },
+    plan: { minutes: 5, isHeavy: true },
     run: story,
   },
 ];

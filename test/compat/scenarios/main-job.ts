@@ -121,7 +121,7 @@ async function produce(
 export const mainJobScenario: Scenario = {
   name: 'main job',
   fullOnly: true,
-  plan: { minutes: 3, isEarly: true },
+  plan: { minutes: 3 },
   shows:
     'real text through kcat and the Java console producer, kill -9 mid-way, read by a kafkajs group and kcat',
   async run(context) {
