@@ -71,7 +71,7 @@ type Places = Map<string, string>;
 async function queue({ context, workspace, peer, admin, producer }: World): Promise<string> {
   const topic = 'jobs';
   const groupId = 'workers';
-  const atLeast = context.quick ? 1200 : 12_000;
+  const perRound = context.quick ? 1200 : 6000;
   let sent = 0;
   await admin.createTopics([{ name: topic, partitions: 4, replicationFactor: 1 }]);
   const changes = [
@@ -166,19 +166,27 @@ async function queue({ context, workspace, peer, admin, producer }: World): Prom
     return isDone();
   };
   const names = ['implicit', 'explicit', 'java'];
-  const haveAllWorked = () => {
-    account();
-    return names.every((name) => ledger.by(name) > 0);
+  /** Sends until every member has done more than before, and waits for the rest. */
+  const round = async (): Promise<void> => {
+    const before = names.map((name) => ledger.by(name));
+    const enough = sent + perRound;
+    const haveAllWorked = async () => {
+      await producer.sendMany(values(sent, 200).map((value) => ({ topic, value })));
+      sent += 200;
+      account();
+      return sent >= enough && names.every((name, at) => ledger.by(name) > (before[at] ?? 0));
+    };
+    // Apache's broker repeats an initialisation of the group's state that has failed only after 30 s.
+    await until('every member gets something', haveAllWorked, { withinMs: 120_000, everyMs: 250 });
+    await until('every record is accepted or rejected', account, { withinMs: 240_000, everyMs: 100 });
   };
   try {
-    for (let wave = 0; sent < atLeast || !haveAllWorked(); wave++) {
-      assert(wave < 1000, 'a member gets nothing');
-      await producer.sendMany(values(sent, 50).map((value) => ({ topic, value })));
-      sent += 50;
-      if (wave === 120) await restart(peer);
-      if (sent >= atLeast) await delay(20);
+    await round();
+    if (!context.quick) {
+      // Between rounds: of an acknowledgement whose answer is lost nobody could tell whether it counts.
+      await restart(peer);
+      await round();
     }
-    await until('every record is accepted or rejected', account, { withinMs: 120_000, everyMs: 100 });
   } catch (error) {
     throw new Error(`${ledger.closed.size} of ${sent} are dealt with`, { cause: error });
   } finally {
@@ -319,6 +327,7 @@ export const newGroupsScenarios: readonly Scenario[] = [
   {
     name: 'share group (ours and Java) on Apache 4.3',
     shows: "two of our share consumers and one of Java's share the records of a topic",
+    plan: { minutes: 2 },
     run: (context) => onKraft(context, queue),
   },
   {
