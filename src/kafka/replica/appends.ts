@@ -1,11 +1,14 @@
 import type { Pace } from '../../base/pace.ts';
 import type { Clock } from '../../env/clock.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { batchAt } from '../../wire/kafka/records/batch.ts';
+import { LogError } from '../log/log-error.ts';
 import type { TopicPartition } from '../log/topic-partition.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import type { PartitionAppend, PartitionAppended, PartitionSource } from './delayed-produce.ts';
 import { failedAppend, failureOf } from './failed-append.ts';
 import { isRefused, type Partition } from './partition.ts';
+import { findRepeated, isOvertaken } from './repeated-batch.ts';
 import type { TopicSettings } from './topic-settings.ts';
 import { type ValidatedRecords, validateRecords } from './validate-records.ts';
 
@@ -58,8 +61,38 @@ export class Appends {
     const mustWait = records.length >= LARGE_BYTES && this.options.pace.isSpent;
     const turn = before ?? (mustWait ? this.options.pace.nextTurn() : undefined);
     const appended = turn === undefined ? append() : turn.then(append, append);
-    if (appended instanceof Promise) this.holdBack(partition, appended);
-    return appended;
+    if (!(appended instanceof Promise)) return this.unlessRepeated(partition, records, appended);
+    this.holdBack(partition, appended);
+    return appended.then((result) => this.unlessRepeated(partition, records, result));
+  }
+
+  /** A batch that is out of order because it is in the log already is answered with its offsets. Nobody waits behind the search. */
+  private unlessRepeated(partition: Partition, records: Buffer, result: PartitionAppended): Appended {
+    if (result.error !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return result;
+    const log = partition.logFor(-1, true);
+    const sent = batchAt(records, 0);
+    if (isRefused(log) || sent === undefined || !isOvertaken(log, sent)) return result;
+    const { leaderEpoch } = partition;
+    return findRepeated(log, sent).then(
+      (found) => {
+        // As a follower meanwhile it may have cut off what was found.
+        if (partition.leaderEpoch !== leaderEpoch) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        if (found === undefined) return result;
+        const { baseOffset, nextOffset, maxTimestamp: logAppendTimeMs } = found;
+        return {
+          error: ErrorCode.NONE,
+          baseOffset,
+          nextOffset,
+          logAppendTimeMs,
+          logStartOffset: log.logStartOffset,
+        };
+      },
+      (error: unknown) => {
+        // Retention or a failing disk has ended the search: the refusal stands, and the producer asks again.
+        if (error instanceof LogError) return result;
+        throw error;
+      },
+    );
   }
 
   /** Batches of the broker's own, which are right. */

@@ -151,3 +151,45 @@ describe('a broker that falls in the middle of writes', { timeout: 120_000 }, ()
     });
   });
 });
+
+describe('a batch that comes again after hundreds of later ones', () => {
+  it('is answered with its offset, also after a kill, and one that was never written is refused', async () => {
+    const cluster = new BrokerSimulation(8);
+    await cluster.sim.run(async () => {
+      await cluster.startZooKeeper();
+      await cluster.startBroker();
+      let client = await cluster.connect();
+      await createTopic(client);
+      await cluster.leaderEpoch(client);
+      // The batch of sequence 0 never arrives: a producer that is not known may begin with any.
+      const batch = (baseSequence: number, value = String(baseSequence - 1)) =>
+        buildBatch([{ timestamp: cluster.sim.epochMs, key: null, value: Buffer.from(value) }], {
+          producerId: 7n,
+          producerEpoch: 0,
+          baseSequence,
+        });
+      for (let sequence = 1; sequence <= 300; sequence++) await append(client, batch(sequence));
+      const check = async (): Promise<void> => {
+        const leaderEpoch = await cluster.leaderEpoch(client);
+        for (const sequence of [1, 87, 236, 237, 270]) {
+          assert.deepEqual(await append(client, batch(sequence)), {
+            errorCode: ErrorCode.NONE,
+            baseOffset: sequence - 1,
+          });
+        }
+        for (const other of [batch(0), batch(87, 'other')]) {
+          assert.equal((await append(client, other)).errorCode, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        }
+        assert.equal(await countNumbers(client, leaderEpoch), 300);
+      };
+      await check();
+      cluster.host.kill();
+      cluster.host.restart();
+      await cluster.startBroker();
+      client = await cluster.connect();
+      await check();
+      cluster.host.kill();
+      cluster.sim.host('zk').kill();
+    });
+  });
+});

@@ -1,0 +1,55 @@
+import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
+import type { UnifiedLog } from '../log/unified-log.ts';
+
+/** As much as Java's producer has room for by default: one request makes the broker read no more. */
+const MAX_SEARCHED_BYTES = 32 * 1024 * 1024;
+const READ_BYTES = 256 * 1024;
+const FIRST_STRETCH_OFFSETS = 64;
+
+/** Whether the log has later records of the batch's producer: it may be one that is sent again. */
+export function isOvertaken(
+  log: UnifiedLog,
+  { producerId, producerEpoch, lastSequence }: RecordBatch,
+): boolean {
+  const known = log.activeProducers().find((each) => each.producerId === producerId);
+  return known?.producerEpoch === producerEpoch && lastSequence < known.lastSequence;
+}
+
+/**
+ * Looks for the very same batch near the end of the log, in stretches that double. While one request waits at a former leader,
+ * Java's producer sends any number of later batches to the new one, so no count of remembered ones is enough. That later
+ * sequences are there does not prove that this one is: a producer that a log does not know may begin with any.
+ */
+export async function findRepeated(log: UnifiedLog, sent: RecordBatch): Promise<RecordBatch | undefined> {
+  const { crc, producerId, baseSequence } = sent;
+  let searchedBytes = 0;
+  for (let to = log.logEndOffset, stretch = FIRST_STRETCH_OFFSETS; to > log.logStartOffset; stretch *= 2) {
+    const from = Math.max(log.logStartOffset, to - stretch);
+    for await (const batch of batchesBetween(log, from, to)) {
+      if (batch.crc === crc && batch.producerId === producerId && batch.baseSequence === baseSequence)
+        return batch;
+      searchedBytes += batch.sizeInBytes;
+      if (searchedBytes > MAX_SEARCHED_BYTES) return undefined;
+    }
+    to = from;
+  }
+  return undefined;
+}
+
+async function* batchesBetween(log: UnifiedLog, from: number, to: number): AsyncGenerator<RecordBatch> {
+  for (let next = from; next < to; ) {
+    const startOffset = next;
+    const { chunks } = await log.readAsync({
+      startOffset,
+      maxBytes: READ_BYTES,
+      isolation: 'log-end',
+      minOneMessage: true,
+    });
+    for (const batch of chunks.flatMap((chunk) => [...batchesIn(chunk)])) {
+      if (next >= to) return;
+      yield batch;
+      next = batch.nextOffset;
+    }
+    if (next <= startOffset) return;
+  }
+}
