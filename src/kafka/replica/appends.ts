@@ -1,3 +1,4 @@
+import { MalformedError } from '../../base/malformed-error.ts';
 import type { Pace } from '../../base/pace.ts';
 import type { Clock } from '../../env/clock.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
@@ -72,11 +73,8 @@ export class Appends {
     const log = partition.logFor(-1, true);
     const sent = batchAt(records, 0);
     if (isRefused(log) || sent === undefined || !isOvertaken(log, sent)) return result;
-    const { leaderEpoch } = partition;
     return findRepeated(log, sent).then(
       (found) => {
-        // As a follower meanwhile it may have cut off what was found.
-        if (partition.leaderEpoch !== leaderEpoch) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
         if (found === undefined) return result;
         const { baseOffset, nextOffset, maxTimestamp: logAppendTimeMs } = found;
         return {
@@ -88,8 +86,9 @@ export class Appends {
         };
       },
       (error: unknown) => {
-        // Retention or a failing disk has ended the search: the refusal stands, and the producer asks again.
-        if (error instanceof LogError) return result;
+        // Retention or a failing disk has ended the search: the producer is to send the batch again as it is.
+        if (error instanceof LogError) return failedAppend(ErrorCode.KAFKA_STORAGE_ERROR, error.message);
+        if (error instanceof MalformedError) return result;
         throw error;
       },
     );

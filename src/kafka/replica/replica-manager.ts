@@ -19,6 +19,7 @@ import type { ReplicaQuota } from '../quota/replication-quota.ts';
 import { Appends } from './appends.ts';
 import { DelayedDelete, type PartitionDelete, type PartitionDeleted } from './delayed-delete.ts';
 import { DelayedProduce, type PartitionAppend, type PartitionAppended } from './delayed-produce.ts';
+import { failedAppend } from './failed-append.ts';
 import {
   Fetch,
   type FetchingClient,
@@ -252,7 +253,24 @@ export class ReplicaManager {
   ): PartitionAppended[] | Promise<PartitionAppended[]> {
     const appended = requests.map((request) => this.appends.append(params.acks, request));
     if (areThere(appended)) return this.awaitOthers(params, requests, appended);
-    return Promise.all(appended).then((results) => this.awaitOthers(params, requests, results));
+    // Nobody watches the partitions meanwhile: one that follows and leads again may have cut off what its result names.
+    const areLedStill = requests.map(({ topicPartition }) => this.watchEpoch(topicPartition));
+    return Promise.all(appended).then((results) => {
+      const checked = results.map((result, at) =>
+        areLedStill[at]?.() === false ? failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER) : result,
+      );
+      return this.awaitOthers(params, requests, checked);
+    });
+  }
+
+  /** Tells later whether the replica and its leader epoch are those of now; undefined where there is none. */
+  private watchEpoch(topicPartition: TopicPartition): (() => boolean) | undefined {
+    const partition = this.lookup(topicPartition);
+    if (isRefused(partition)) return undefined;
+    const { leaderEpoch } = partition;
+    return () =>
+      this.partitions.get(topicPartitionKey(topicPartition)) === partition &&
+      partition.leaderEpoch === leaderEpoch;
   }
 
   private awaitOthers(

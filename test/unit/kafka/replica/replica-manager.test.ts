@@ -1,144 +1,32 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SimRandom } from '../../../../src/env/sim/sim-random.ts';
-import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import type { LeaderAndIsrPartition } from '../../../../src/kafka/metadata/controller-commands.ts';
 import type { PartitionAppended } from '../../../../src/kafka/replica/delayed-produce.ts';
-import type { FetchParams, PartitionFetched } from '../../../../src/kafka/replica/fetch.ts';
-import { isRefused } from '../../../../src/kafka/replica/partition.ts';
+import type { PartitionFetched } from '../../../../src/kafka/replica/fetch.ts';
 import { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
-import { BreakableDisk } from '../../../support/breakable-disk.ts';
-import { replicaManagerOptions, TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
+import {
+  A,
+  append,
+  B,
+  CONSUMER,
+  errorsOf,
+  fetch,
+  followerAt,
+  logOf,
+  ME,
+  Outcome,
+  start,
+  state,
+  TOPIC_ID,
+} from '../../../support/kafka/replica-bed.ts';
+import { replicaManagerOptions } from '../../../support/kafka/replicas.ts';
 import { testBatch } from '../../../support/log-batches.ts';
-import { type LogEnv, loadedManager, logEnv } from '../../../support/log-env.ts';
+import { loadedManager, logEnv } from '../../../support/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 import { inTurns } from '../../../support/virtual-time.ts';
-
-const ME = 1;
-const TOPIC_ID = 'Bjv0gMjFRrS1EkfKZmOutg';
-const A = { topic: 't', partition: 0 };
-const B = { topic: 't', partition: 1 };
-
-function state(changes: Partial<LeaderAndIsrPartition> = {}): LeaderAndIsrPartition {
-  return {
-    topic: 't',
-    topicId: TOPIC_ID,
-    partition: 0,
-    isNew: true,
-    leader: ME,
-    leaderEpoch: 5,
-    leaderRecovering: false,
-    partitionEpoch: 0,
-    controllerEpoch: 1,
-    isr: [ME],
-    replicas: [ME],
-    addingReplicas: [],
-    removingReplicas: [],
-    ...changes,
-  };
-}
-
-interface Parts {
-  readonly env: LogEnv;
-  readonly disks: BreakableDisk;
-  readonly replicas: ReplicaManager;
-  /** Gives partitions roles, as the controller would; answers with their error codes. */
-  lead(...partitions: readonly Partial<LeaderAndIsrPartition>[]): Promise<number[]>;
-}
-
-async function start(minInsyncReplicas = 1, hotTailBytes = 1024 * 1024): Promise<Parts> {
-  const env = logEnv();
-  const disks = new BreakableDisk(env.disk);
-  const broken = { ...env, disk: disks.disk };
-  const logManager = await loadedManager(broken, {
-    logDirs: ['/a', '/b'],
-    hotTailBytes,
-    onLogDirFailure: (_, partitions) => replicas.markOffline(partitions),
-  });
-  const settingsFor = () => ({ ...TOPIC_SETTINGS, minInsyncReplicas });
-  const replicas: ReplicaManager = new ReplicaManager(
-    broken,
-    replicaManagerOptions(ME, logManager, { settingsFor }),
-  );
-  const lead = async (...partitions: readonly Partial<LeaderAndIsrPartition>[]) => {
-    const result = await inTurns(
-      env.time,
-      replicas.applyLeaderAndIsr({
-        kind: 'leaderAndIsr',
-        controllerId: ME,
-        controllerEpoch: 1,
-        brokerEpoch: 1,
-        partitions: partitions.map(state),
-      }),
-    );
-    return result.partitions.map(({ errorCode }) => errorCode);
-  };
-  return { env, disks, replicas, lead };
-}
-
-/** What a call came to, or `waiting` as long as it has no answer. */
-class Outcome<T> {
-  value: T | 'waiting' = 'waiting';
-
-  constructor(answer: T | Promise<T>) {
-    if (!(answer instanceof Promise)) this.value = answer;
-    else {
-      answer.then((value) => {
-        this.value = value;
-      }, assert.ifError);
-    }
-  }
-}
-
-function errorsOf(outcome: Outcome<readonly (PartitionAppended | PartitionFetched)[]>): unknown {
-  return outcome.value === 'waiting' ? 'waiting' : outcome.value.map(({ error }) => error);
-}
-
-function append(replicas: ReplicaManager, acks: number, partitions = [A]): Outcome<PartitionAppended[]> {
-  const requests = partitions.map((topicPartition) => ({ topicPartition, records: testBatch() }));
-  return new Outcome(replicas.append({ acks, timeoutMs: 1000 }, requests));
-}
-
-const CONSUMER: FetchParams = {
-  replicaId: -1,
-  replicaEpoch: -1,
-  client: undefined,
-  isolation: 'high-watermark',
-  maxWaitMs: 500,
-  minBytes: 1,
-  maxBytes: 1_000_000,
-  hardMaxBytes: false,
-};
-
-function fetch(
-  replicas: ReplicaManager,
-  params: Partial<FetchParams> = {},
-  offsets: readonly [{ topic: string; partition: number }, number][] = [[A, 0]],
-): Outcome<PartitionFetched[]> {
-  const requests = offsets.map(([topicPartition, fetchOffset]) => ({
-    topicPartition,
-    topicId: undefined,
-    fetchOffset,
-    maxBytes: 1_000_000,
-    currentLeaderEpoch: -1,
-    lastFetchedEpoch: -1,
-    logStartOffset: 0,
-  }));
-  return new Outcome(replicas.fetch({ ...CONSUMER, ...params }, requests));
-}
-
-/** A follower has everything below the offset, as its fetch from there says. */
-function followerAt(replicas: ReplicaManager, offset: number): void {
-  fetch(replicas, { replicaId: 2, isolation: 'log-end', maxWaitMs: 0 }, [[A, offset]]);
-}
-
-function logOf(replicas: ReplicaManager, topicPartition = A): UnifiedLog {
-  const partition = replicas.lookup(topicPartition);
-  assert(!isRefused(partition) && partition.localLog !== undefined);
-  return partition.localLog;
-}
 
 describe('a batch that is small and unpacks to much', () => {
   const large = () =>
@@ -215,6 +103,24 @@ describe('large batches for many partitions in one request', () => {
       [large, small].map(({ value }) => value !== 'waiting' && value.map(({ baseOffset }) => baseOffset)),
       [partitions.map(() => 0), partitions.map(() => 1)],
     );
+  });
+
+  it('are not acknowledged where another leader epoch began while their request waited for the others', async () => {
+    const { env, replicas, lead } = await start();
+    await lead({}, { partition: 1 });
+    const batchOf = (bytes: number) =>
+      buildBatch([{ timestamp: 0, key: null, value: Buffer.alloc(bytes) }], { compression: 'gzip' });
+    const requests = [
+      { topicPartition: A, records: batchOf(1) },
+      { topicPartition: B, records: batchOf(9_000_000) },
+    ];
+    const outcome = new Outcome(replicas.append({ acks: 1, timeoutMs: 1000 }, requests));
+    await lead({ leaderEpoch: 6 });
+    while (outcome.value === 'waiting') {
+      env.time.advance(0);
+      await settle();
+    }
+    assert.deepEqual(errorsOf(outcome), [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NONE]);
   });
 });
 
