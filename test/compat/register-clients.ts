@@ -17,7 +17,9 @@ export class RegisterClients {
   private readonly clients: ZooKeeperClient[] = [];
   private readonly sessions: bigint[] = [];
   private readonly loads: RegisterLoad[] = [];
-  private readonly history = new RegisterHistory();
+  private readonly history = new RegisterHistory(() =>
+    this.ensemble.members.some(({ kind }) => kind !== 'ours'),
+  );
   private registers: readonly string[] = [];
   private round = 0;
 

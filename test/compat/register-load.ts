@@ -19,6 +19,11 @@ export class RegisterHistory {
   private position = 0;
   answered = 0;
   unanswered = 0;
+  private readonly hasApache: () => boolean;
+
+  constructor(hasApache: () => boolean) {
+    this.hasApache = hasApache;
+  }
 
   /** Runs an operation and writes down what came of it. Rejects with what no server may answer. */
   async record(
@@ -44,7 +49,10 @@ export class RegisterHistory {
   /** A read that sees all that was acknowledged before it began. */
   read(client: ZooKeeperClient, path: string): Promise<void> {
     return this.record(path, { kind: 'get', value: null, version: -1 }, async () => {
-      const [, { data, stat }] = await Promise.all([client.sync(path), client.getData(path)]);
+      // Apache's leader tells followers of a commit before it applies it, and the sync of its own clients waits for nothing
+      // (CommitProcessor of 3.9.5, `matchSyncs`). A write does.
+      const written = this.hasApache() ? client.setData('/registers', null) : undefined;
+      const [, , { data, stat }] = await Promise.all([written, client.sync(path), client.getData(path)]);
       return { value: String(data), version: stat.version };
     });
   }
@@ -56,7 +64,12 @@ export class RegisterHistory {
   async assertLinearizable(): Promise<void> {
     const judge = new Worker(new URL('./register-judge.js', import.meta.url), { workerData: this.calls });
     const [wrong] = await once(judge, 'message');
-    assert.deepEqual(wrong, [], `no order explains the operations on ${wrong}`);
+    const calls = (this.calls.get(wrong[0]) ?? []).map((call) => JSON.stringify(call));
+    assert.deepEqual(
+      wrong,
+      [],
+      `no order explains the operations on ${wrong}; of the first:\n${calls.join('\n')}`,
+    );
   }
 }
 

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { RegisterHistory } from '../../compat/register-load.ts';
 
 it('the history of real clients passes until a read misses an acknowledged write', async () => {
-  const history = new RegisterHistory();
+  const history = new RegisterHistory(() => false);
   await history.record('/r', { kind: 'create', value: 'a', version: -1 }, async () => ({}));
   await history.record('/r', { kind: 'set', value: 'b', version: -1 }, async () => ({ version: 1 }));
   await history.assertLinearizable();
