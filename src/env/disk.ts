@@ -20,6 +20,8 @@ export interface DiskFile {
   read(target: Uint8Array, position: number): number;
   /** As `read`, off the main thread: for long reads that may have to wait for the disk. */
   readAsync(target: Uint8Array, position: number): Promise<number>;
+  /** Fills all of `target` if that takes no wait for the device; false tells nothing else, and may leave anything in it. */
+  readCached?(target: Uint8Array, position: number): boolean;
   truncate(length: number): void;
   /** As `truncate`, off the main thread: the more is cut off, the longer it takes. Undefined when it is done already. */
   truncateAsync?(length: number): Promise<void> | undefined;

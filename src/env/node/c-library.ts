@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 /** Of koffi, which calls functions of the C library: for the few things that Node has no call for. */
 interface Koffi {
   load(path: null): { func(declaration: string): CFunction };
+  address(memory: ArrayBufferLike): bigint;
   errno(): number;
   readonly os: { readonly errno: Readonly<Record<string, number>> };
 }
@@ -12,6 +13,10 @@ type CFunction = (...args: readonly unknown[]) => unknown;
 export interface CLibrary {
   /** A function by its declaration in C. */
   func(declaration: string): CFunction;
+  /** As `func`, for one that older libraries lack. */
+  optionalFunc(declaration: string): CFunction | undefined;
+  /** Where the bytes lie, for as long as they are referred to. */
+  addressOf(bytes: Uint8Array): bigint;
   /** Why the last call has failed. */
   errno(): number;
   /** The numbers of errors by their names. */
@@ -31,6 +36,15 @@ export function loadCLibrary(): CLibrary | undefined {
     const library = koffi.load(null);
     return {
       func: (declaration) => library.func(declaration),
+      optionalFunc(declaration) {
+        try {
+          return library.func(declaration);
+        } catch {
+          return undefined;
+        }
+      },
+      // By its buffer: the collector moves a small array until that has been asked for.
+      addressOf: ({ buffer, byteOffset }) => koffi.address(buffer) + BigInt(byteOffset),
       errno: () => koffi.errno(),
       errors: koffi.os.errno,
     };

@@ -2,6 +2,7 @@ import * as fs from 'node:fs';
 import { assert } from '../../base/assert.ts';
 import type { Lanes } from '../../base/lanes.ts';
 import type { DiskFile } from '../disk.ts';
+import { readCached } from './cached-read.ts';
 import type { DiskPace } from './disk-pace.ts';
 
 /** A file descriptor; closing waits for the asynchronous calls under way, so that none meets a reused number. */
@@ -84,6 +85,11 @@ export class NodeDiskFile implements DiskFile {
       done += count;
     }
     return done;
+  }
+
+  readCached(target: Uint8Array, position: number): boolean {
+    this.checkOpen();
+    return readCached(this.descriptor, target, position);
   }
 
   truncate(length: number): void {

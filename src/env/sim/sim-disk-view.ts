@@ -223,6 +223,11 @@ class SimDiskFile implements DiskFile {
     });
   }
 
+  readCached(target: Uint8Array, position: number): boolean {
+    this.checkOpen();
+    return this.disk.hasCached() && this.file.read(target, position) === target.length;
+  }
+
   truncate(length: number): void {
     this.checkOpen();
     this.cut(length);

@@ -16,6 +16,8 @@ export interface DiskFaults {
   maxSyncMs: number;
   /** How many of the writes that may go to another thread do. */
   asideProbability: number;
+  /** How many of the reads that must not wait find their bytes in the page cache. */
+  cachedProbability: number;
   /** Writes beyond this fail with ENOSPC, after taking what still fits. */
   capacityBytes: number;
   /** While set, every write and sync fails with EIO. */
@@ -69,6 +71,7 @@ export class SimDisk {
     minSyncMs: 0.05,
     maxSyncMs: 2,
     asideProbability: 0.2,
+    cachedProbability: 0.5,
     capacityBytes: 2 ** 40,
     broken: false,
     brokenDirectories: new Set(),
@@ -221,6 +224,11 @@ export class SimDisk {
   /** Whether a write is made off the main thread: while it stalls all are. */
   writesAside(): boolean {
     return this.isStalled || this.random.chance(this.faults.asideProbability);
+  }
+
+  /** Whether the page cache has what a read wants. */
+  hasCached(): boolean {
+    return this.random.chance(this.faults.cachedProbability);
   }
 
   /** How much of a write is done some time before the rest; undefined for one that is done in one piece. */

@@ -1,6 +1,6 @@
 import type { DiskFile } from '../../env/disk.ts';
 
-export type ReadableFile = Pick<DiskFile, 'read' | 'readAsync'>;
+export type ReadableFile = Pick<DiskFile, 'read' | 'readAsync' | 'readCached'>;
 
 /** A piece of file wanted by a computation over files. */
 export interface FileRead {
@@ -45,6 +45,33 @@ export function runBlocking<T>(computation: FileComputation<T>): T {
     const count = file.read(target, position);
     step = computation.next(count === length ? target : target.subarray(0, count));
   }
+  return step.value;
+}
+
+/** More than this is worth another thread's while. */
+const MAX_CACHED_BYTES = 64 * 1024;
+const cachedGlance = Buffer.allocUnsafeSlow(GLANCE_BYTES);
+
+/** Runs a computation at once, for as long as it wants little, and that from the page cache; `rest` goes on from there. */
+export function runCached<T>(
+  computation: FileComputation<T>,
+): { readonly result: T } | { readonly rest: FileComputation<T> } {
+  let leftBytes = MAX_CACHED_BYTES;
+  let step = computation.next();
+  while (!step.done) {
+    const { file, position, length, isGlance } = step.value;
+    leftBytes -= length;
+    if (leftBytes < 0) break;
+    const target = isGlance === true ? cachedGlance.subarray(0, length) : Buffer.allocUnsafe(length);
+    if (file.readCached?.(target, position) !== true) break;
+    step = computation.next(target);
+  }
+  return step.done ? { result: step.value } : { rest: resumed(computation, step.value) };
+}
+
+function* resumed<T>(computation: FileComputation<T>, wanted: FileRead): FileComputation<T> {
+  let step = computation.next(yield wanted);
+  while (!step.done) step = computation.next(yield step.value);
   return step.value;
 }
 

@@ -1,4 +1,4 @@
-import type { FileComputation } from './file-io.ts';
+import { type FileComputation, runBlocking, runCached } from './file-io.ts';
 import type { HotTail } from './hot-tail.ts';
 import type { LocalLog } from './local-log.ts';
 import { LogError } from './log-error.ts';
@@ -8,6 +8,12 @@ import { type LogReadResult, offsetOnly, type ReadOptions } from './log-types.ts
 
 const EMPTY_READ = { chunks: [], bytes: 0, firstEntryIncomplete: false } as const;
 
+/** How a log has its files used: only while it is open, and with their failures as its own errors. */
+export interface FileAccess {
+  now<T>(action: () => T): T;
+  aside<T>(computation: FileComputation<T>): Promise<T>;
+}
+
 /**
  * Reads of one log: from its hot tail where that reaches back far enough, otherwise from the segments. Spreads stand last: V8
  * is slow to add to an object that begins as one.
@@ -16,8 +22,10 @@ export class LogReader {
   private readonly local: LocalLog;
   private readonly hotTail: HotTail;
   private readonly offsets: LogOffsets;
+  private readonly access: FileAccess;
 
-  constructor(local: LocalLog, hotTail: HotTail, offsets: LogOffsets) {
+  constructor(local: LocalLog, hotTail: HotTail, offsets: LogOffsets, access: FileAccess) {
+    this.access = access;
     this.local = local;
     this.hotTail = hotTail;
     this.offsets = offsets;
@@ -29,8 +37,35 @@ export class LogReader {
     return options.startOffset >= this.offsets.limitOf(options.isolation).messageOffset;
   }
 
+  read(options: ReadOptions): LogReadResult {
+    return this.access.now(() => this.readHot(options) ?? runBlocking(this.readFiles(options)));
+  }
+
+  readSoon(options: ReadOptions): LogReadResult | Promise<LogReadResult> {
+    const hot = this.access.now(() => this.readHot(options));
+    if (hot !== undefined) return hot;
+    const cached = this.access.now(() => runCached(this.readFiles(options)));
+    return 'result' in cached ? cached.result : this.readAside(options, cached.rest);
+  }
+
+  async readAsync(options: ReadOptions): Promise<LogReadResult> {
+    return this.access.now(() => this.readHot(options)) ?? this.readAside(options, this.readFiles(options));
+  }
+
+  private async readAside(
+    options: ReadOptions,
+    reading: FileComputation<LogReadResult>,
+  ): Promise<LogReadResult> {
+    const { truncations } = this.local;
+    const result = await this.access.aside(reading);
+    // With segments that retention has taken meanwhile it is forgotten which transactions were aborted.
+    const tellsAborted =
+      options.isolation !== 'last-stable-offset' || options.startOffset >= this.offsets.logStart;
+    return truncations === this.local.truncations && tellsAborted ? result : this.readAsync(options);
+  }
+
   /** Undefined when a file is needed. Throws OFFSET_OUT_OF_RANGE. */
-  readHot(options: ReadOptions): LogReadResult | undefined {
+  private readHot(options: ReadOptions): LogReadResult | undefined {
     const { startOffset, isolation } = options;
     if (startOffset < this.offsets.logStart || startOffset > this.local.logEndOffset) {
       throw new LogError(
@@ -49,7 +84,7 @@ export class LogReader {
     return this.complete(options, read);
   }
 
-  *readFiles(options: ReadOptions): FileComputation<LogReadResult> {
+  private *readFiles(options: ReadOptions): FileComputation<LogReadResult> {
     const limitOffset = this.offsets.limitOf(options.isolation).messageOffset;
     const read = yield* readCold(this.local.segments, { limitOffset, ...options });
     if (read === undefined) return this.result(options, { fetchOffset: this.local.logEnd, ...EMPTY_READ });

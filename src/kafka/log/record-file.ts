@@ -164,6 +164,10 @@ export class RecordFile implements ReadableFile {
     return count < fromFile ? count : total;
   }
 
+  readCached(target: Uint8Array, position: number): boolean {
+    return position + target.length <= this.writtenBytes && this.file.readCached?.(target, position) === true;
+  }
+
   /** Fills in what is on its way to the file; returns how many bytes before that are in the file. */
   private readPending(target: Uint8Array, position: number): number {
     const wanted = Math.max(0, Math.min(target.length, this.end - position));

@@ -102,7 +102,10 @@ export class UnifiedLog {
     this.local = new LocalLog(context, place, parts.config, loaded);
     this.writes = this.local.writes;
     this.bounds = new LogOffsets(this.local, this.producers, loaded.logStartOffset);
-    this.reader = new LogReader(this.local, this.hotTail, this.bounds);
+    this.reader = new LogReader(this.local, this.hotTail, this.bounds, {
+      now: (action) => this.guard('read', action, 'guardRepeatable'),
+      aside: (computation) => this.computeAsync('read', () => computation),
+    });
     this.cleanable = new CleanableLog({
       topicPartition: parts.topicPartition,
       local: this.local,
@@ -338,31 +341,24 @@ export class UnifiedLog {
 
   // --- reading
 
-  /** Whether {@link read} needs no file: the answer is in the hot tail, or empty. */
+  /** Whether the answer is in the hot tail, or empty. */
   isHot(options: ReadOptions): boolean {
     return this.reader.isHot(options);
   }
 
   /** Reads at once, from the hot tail or, blocking, from the segment. Throws OFFSET_OUT_OF_RANGE. */
   read(options: ReadOptions): LogReadResult {
-    return this.guard(
-      'read',
-      () => this.reader.readHot(options) ?? runBlocking(this.reader.readFiles(options)),
-    );
+    return this.reader.read(options);
   }
 
-  /** As {@link read}, waiting for the disk off the main thread. */
-  async readAsync(options: ReadOptions): Promise<LogReadResult> {
-    const { startOffset } = options;
-    for (;;) {
-      const hot = this.guard('read', () => this.reader.readHot(options));
-      if (hot !== undefined) return hot;
-      const { truncations } = this.local;
-      const result = await this.computeAsync('read', () => this.reader.readFiles(options));
-      // With segments that retention has taken meanwhile it is forgotten which transactions were aborted.
-      const tellsAborted = options.isolation !== 'last-stable-offset' || startOffset >= this.logStartOffset;
-      if (truncations === this.local.truncations && tellsAborted) return result;
-    }
+  /** As {@link read} where that takes no wait for the disk, else as {@link readAsync}. */
+  readSoon(options: ReadOptions): LogReadResult | Promise<LogReadResult> {
+    return this.reader.readSoon(options);
+  }
+
+  /** As {@link read}, with files read off the main thread. */
+  readAsync(options: ReadOptions): Promise<LogReadResult> {
+    return this.reader.readAsync(options);
   }
 
   // --- looking up
@@ -559,9 +555,9 @@ export class UnifiedLog {
     this.local.onceUnused(() => this.local.abandon());
   }
 
-  private guard<T>(what: string, action: () => T): T {
+  private guard<T>(what: string, action: () => T, by: 'guard' | 'guardRepeatable' = 'guard'): T {
     this.checkOpen();
-    return this.context.failures.guard(this.logDir, `${what} in ${this.directory}`, () => {
+    return this.context.failures[by](this.logDir, `${what} in ${this.directory}`, () => {
       try {
         return action();
       } catch (error) {

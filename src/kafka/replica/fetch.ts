@@ -1,4 +1,5 @@
 import type { LateBytes } from '../../base/byte-writer.ts';
+import type { Pace } from '../../base/pace.ts';
 import type { Clock } from '../../env/clock.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { LogError } from '../log/log-error.ts';
@@ -9,6 +10,7 @@ import {
   type LogReadResult,
   offsetOnly,
   type ReadIsolation,
+  type ReadOptions,
 } from '../log/log-types.ts';
 import type { ReadRoom } from '../log/read-room.ts';
 import { type TopicPartition, topicPartitionKey } from '../log/topic-partition.ts';
@@ -78,6 +80,8 @@ export interface PartitionFetched {
 /** The partitions of this broker, as a fetch looks them up. */
 export interface FetchSource {
   readonly clock: Clock;
+  /** Of reading from the page cache. */
+  readonly readPace: Pace;
   lookup(topicPartition: TopicPartition): Partition | Refused;
   /** -1 for this one. */
   preferredReplica(partition: Partition, client: FetchingClient, fetchOffset: number): number;
@@ -107,6 +111,8 @@ export function failedFetch(error: ErrorCode): PartitionFetched {
  * there may be hundreds of fetches.
  */
 const MOST_READ_AHEAD = 7;
+/** About what it takes to find a partition's records in the page cache. */
+const CACHED_READ_US = 30;
 
 interface PartitionRead {
   readonly partition: Partition;
@@ -151,7 +157,8 @@ export class Fetch implements DelayedOperation {
 
   /** Results in the order of the requests; at once when nothing has to be waited for. */
   run(): PartitionFetched[] | Promise<PartitionFetched[]> {
-    const results = this.readAll();
+    const { readPace } = this.source;
+    const results = readPace.isSpent ? readPace.nextTurn().then(() => this.readAll()) : this.readAll();
     return results instanceof Promise ? results.then((read) => this.decide(read)) : this.decide(results);
   }
 
@@ -292,7 +299,7 @@ export class Fetch implements DelayedOperation {
       const maxBytes = Math.min(request.maxBytes, roomBytes);
       const { isolation, room } = this.params;
       const options = { startOffset: request.fetchOffset, maxBytes, isolation, minOneMessage, room };
-      const read = partition.read(log, options);
+      const read = this.read(log, options);
       if (read instanceof Promise) {
         return read
           .then((later) => this.finishLater({ partition, log, request, leaderEndOffset }, later))
@@ -302,6 +309,14 @@ export class Fetch implements DelayedOperation {
     } catch (error) {
       return failureOf(error);
     }
+  }
+
+  private read(log: UnifiedLog, options: ReadOptions): LogReadResult | Promise<LogReadResult> {
+    const { readPace } = this.source;
+    if (log.isHot(options)) return log.readSoon(options);
+    if (readPace.isSpent) return log.readAsync(options);
+    readPace.spend(CACHED_READ_US);
+    return log.readSoon(options);
   }
 
   /** A consumer is told to read from the replica that suits it better. */

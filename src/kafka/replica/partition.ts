@@ -1,14 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { LogError } from '../log/log-error.ts';
-import type {
-  AppendInfo,
-  AppendOrigin,
-  LogOffsetMetadata,
-  LogReadResult,
-  ReadIsolation,
-  ReadOptions,
-} from '../log/log-types.ts';
+import type { AppendInfo, AppendOrigin, LogOffsetMetadata, ReadIsolation } from '../log/log-types.ts';
 import { offsetOnly } from '../log/log-types.ts';
 import type { TopicPartition } from '../log/topic-partition.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
@@ -385,11 +378,6 @@ export class Partition {
   }
 
   // --- reading
-
-  /** Reads what the isolation allows, from memory at once or from the disk later. Throws LogError. */
-  read(log: UnifiedLog, options: ReadOptions): LogReadResult | Promise<LogReadResult> {
-    return log.isHot(options) ? log.read(options) : log.readAsync(options);
-  }
 
   /** Where a reader of this isolation finds the end. */
   endOffset(isolation: ReadIsolation): LogOffsetMetadata {

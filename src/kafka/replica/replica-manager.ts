@@ -77,6 +77,7 @@ export class ReplicaManager {
   readonly clock: Clock;
   /** Of whatever is long on this broker: it shares turns. */
   readonly pace: Pace;
+  readonly readPace: Pace;
   /** Replicas on their way to other log directories. */
   readonly moves: LogDirMoves;
   private readonly env: Env;
@@ -110,6 +111,7 @@ export class ReplicaManager {
     this.env = env;
     this.clock = env.clock;
     this.pace = new Pace(env.timers);
+    this.readPace = new Pace(env.timers);
     this.options = options;
     this.appends = new Appends({
       clock: env.clock,

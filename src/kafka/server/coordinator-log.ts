@@ -34,7 +34,7 @@ export class ReplicaCoordinatorLog implements CoordinatorLog {
     try {
       const startOffset = fromOffset ?? log.logStartOffset;
       const options = { startOffset, maxBytes, isolation: 'log-end', minOneMessage: true } as const;
-      const { chunks } = await replica.read(log, options);
+      const { chunks } = await log.readAsync(options);
       return {
         records: Buffer.concat(chunks),
         logStartOffset: log.logStartOffset,

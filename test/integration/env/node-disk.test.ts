@@ -22,6 +22,16 @@ describe('the real disk', () => {
   });
   afterEach(() => workspace.remove());
 
+  it('reads from the page cache into the very bytes that it is given, all of them or not at all', (test) => {
+    const file = disk.open(join(directory, 'a'), 'create');
+    test.after(() => file.close());
+    file.write([Buffer.from('hello world')], 0);
+    const target = Buffer.alloc(9, '.');
+    assert.equal(file.readCached?.(Buffer.alloc(6), 6), false);
+    if (file.readCached?.(target.subarray(2, 7), 6)) assert.equal(String(target), '..world..');
+    else test.skip('this file system cannot tell what the page cache has');
+  });
+
   it('writes chunks at a position and reads them back as far as the file goes', async () => {
     const file = disk.open(join(directory, 'a'), 'create');
     file.write([Buffer.from('hello '), Buffer.alloc(0), Buffer.from('world')], 3);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Pace } from '../../../../src/base/pace.ts';
 import {
   Fetch,
   type FetchParams,
@@ -10,32 +11,55 @@ import type { Purgatory } from '../../../../src/kafka/replica/purgatory.ts';
 import { logEnv } from '../../../support/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
+type Read = (options: { startOffset: number }) => unknown;
+
+/** Fetches of partitions that give as many bytes as the offset says, by which results are told apart. */
+function fetching(readSoon: Read, readAsync: Read) {
+  const turns: (() => void)[] = [];
+  const source = {
+    clock: logEnv().clock,
+    readPace: new Pace({ soon: (action) => turns.push(action) }),
+    lookup: () => ({ logFor: () => ({ isHot: () => false, readSoon, readAsync }) }),
+    isThrottled: () => false,
+  } as unknown as FetchSource;
+  const fetch = async (partitions: number) => {
+    const offsets = Array.from({ length: partitions }, (_, index) => index + 1);
+    const requests = offsets.map(
+      (fetchOffset) => ({ fetchOffset, maxBytes: 1000, lastFetchedEpoch: -1 }) as PartitionFetch,
+    );
+    const params = { replicaId: -1, maxBytes: 1e6, maxWaitMs: 0 } as FetchParams;
+    const results = await new Fetch(source, {} as Purgatory, params, requests).run();
+    assert.deepEqual(
+      results.map(({ bytes }) => bytes),
+      offsets,
+    );
+  };
+  return { fetch, turns };
+}
+
 describe('a fetch of many partitions from their files', () => {
   it('reads a few at a time, each once, and answers in the order of the request', async () => {
     const reads = { begun: 0, ended: 0, mostAtOnce: 0 };
-    // Gives as many bytes as the offset says, by which results are told apart.
-    const read = async (_: unknown, { startOffset }: { startOffset: number }) => {
+    const read: Read = async ({ startOffset }) => {
       reads.begun += 1;
       reads.mostAtOnce = Math.max(reads.mostAtOnce, reads.begun - reads.ended);
       await settle();
       reads.ended += 1;
       return { bytes: startOffset };
     };
-    const source = {
-      clock: logEnv().clock,
-      lookup: () => ({ logFor: () => ({}), read }),
-      isThrottled: () => false,
-    } as unknown as FetchSource;
-    const offsets = Array.from({ length: 50 }, (_, index) => index + 1);
-    const requests = offsets.map(
-      (fetchOffset) => ({ fetchOffset, maxBytes: 100, lastFetchedEpoch: -1 }) as PartitionFetch,
-    );
-    const params = { replicaId: -1, maxBytes: 5000, maxWaitMs: 0 } as FetchParams;
-    const results = await new Fetch(source, {} as Purgatory, params, requests).run();
-    assert.deepEqual(
-      results.map(({ bytes }) => bytes),
-      offsets,
-    );
+    await fetching(read, read).fetch(50);
     assert.deepEqual(reads, { begun: 50, ended: 50, mostAtOnce: 8 });
+  });
+
+  it('takes from the page cache what one turn has room for, and lets the next fetch wait', async (test) => {
+    const soon = test.mock.fn<Read>(({ startOffset }) => ({ bytes: startOffset }));
+    const { fetch, turns } = fetching(soon, async ({ startOffset }) => ({ bytes: startOffset }));
+    await fetch(300);
+    const next = fetch(5);
+    await settle();
+    assert.equal(soon.mock.callCount(), 100);
+    turns.shift()?.();
+    await next;
+    assert.equal(soon.mock.callCount(), 105);
   });
 });

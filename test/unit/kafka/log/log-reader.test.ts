@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { describe, it, mock } from 'node:test';
+import type { ReadRoom } from '../../../../src/kafka/log/read-room.ts';
+import { testBatch } from '../../../support/log-batches.ts';
+import { loadedManager, logEnv } from '../../../support/log-env.ts';
+
+const options = { startOffset: 3, maxBytes: 2000, isolation: 'log-end', minOneMessage: true } as const;
+
+/** A log whose page cache serves so many reads, and then none. */
+async function logWith({ hits = 0, hotTailBytes = 0 }) {
+  const env = logEnv();
+  const calls = { hits, blocking: 0 };
+  const open = env.disk.open.bind(env.disk);
+  mock.method(env.disk, 'open', (...args: Parameters<typeof open>) => {
+    const file = open(...args);
+    if (!file.path.endsWith('.log')) return file;
+    const read = file.read.bind(file);
+    file.readCached = (target, position) => calls.hits-- > 0 && read(target, position) === target.length;
+    file.readAsync = async (target, position) => read(target, position);
+    file.read = (target, position) => {
+      calls.blocking += 1;
+      return read(target, position);
+    };
+    return file;
+  });
+  const manager = await loadedManager(env, { hotTailBytes });
+  const log = manager.getOrCreate({ topic: 't', partition: 0 }, { isNew: true, topicId: undefined });
+  for (let count = 0; count < 200; count++) log.appendAsLeader(testBatch({ valueBytes: 500 }), 0);
+  await log.writes.settled();
+  calls.blocking = 0;
+  return { log, calls };
+}
+
+describe('a read that must not wait for the disk', () => {
+  for (const hits of [0, 1, 2]) {
+    it(`gives the same when the page cache has ${hits} of its 2 pieces, at once with both`, async () => {
+      const { log, calls } = await logWith({ hits });
+      const reading = log.readSoon(options);
+      assert.equal(reading instanceof Promise, hits < 2);
+      const result = await reading;
+      assert.equal(calls.blocking, 0);
+      assert.deepEqual(result, log.read(options));
+    });
+  }
+
+  it('leaves much to another thread', async () => {
+    const { log } = await logWith({ hits: 100 });
+    const reading = log.readSoon({ ...options, maxBytes: 1e6 });
+    assert.ok(reading instanceof Promise);
+    assert.ok((await reading).bytes > 100_000);
+  });
+
+  it('does not wait either when the hot tail has the records and the answer no room for them', async () => {
+    const { log, calls } = await logWith({ hotTailBytes: 1e6 });
+    const room: ReadRoom = { take: () => false, keep: () => undefined, clear: () => undefined };
+    assert.ok(log.isHot(options));
+    const { slice } = await log.readSoon({ room, ...options });
+    assert.deepEqual([slice?.length, calls.blocking], [log.read(options).bytes, 0]);
+  });
+});
