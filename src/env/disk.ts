@@ -44,15 +44,23 @@ export interface DiskStat {
  */
 export interface Disk {
   open(path: string, mode: OpenMode, permissions?: number): DiskFile;
+  /**
+   * As `open`, off the main thread; `update` is read and write and must exist. Like all calls that end in `Async` it looks the
+   * path up at some time before it resolves: a rename meanwhile may come first.
+   */
+  openAsync?(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile>;
   readFile(path: string): Buffer;
   /** Undefined when nothing is there. */
   stat(path: string): DiskStat | undefined;
+  statAsync?(path: string): Promise<DiskStat | undefined>;
   /** Names in a directory, sorted. */
   list(path: string): string[];
+  listAsync?(path: string): Promise<string[]>;
   /** Creates a directory and its parents; silent when it exists. */
   makeDirectory(path: string, permissions?: number): void;
   /** Atomic; replaces a file at `to`. Durable only after `syncDirectory` of the parent. */
   rename(from: string, to: string): void;
+  renameAsync?(from: string, to: string): Promise<void>;
   setModified(path: string, modifiedMs: number): void;
   /** Removes a file; silent when it is gone already. */
   remove(path: string): void;

@@ -2,7 +2,7 @@
  * Calls of a disk that leave the main thread. Users may hand in a disk of their own that has the plain calls alone: it does
  * the work in the turn.
  */
-import type { Disk, DiskFile } from './disk.ts';
+import type { Disk, DiskFile, DiskStat } from './disk.ts';
 
 export function writeAsync(
   file: DiskFile,
@@ -20,6 +20,22 @@ export function truncateAsync(file: DiskFile, length: number): Promise<void> | u
   return undefined;
 }
 
+export function openAsync(disk: Disk, path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
+  return disk.openAsync?.(path, mode) ?? inTurn(() => disk.open(path, mode === 'update' ? 'write' : mode));
+}
+
+export function statAsync(disk: Disk, path: string): Promise<DiskStat | undefined> {
+  return disk.statAsync?.(path) ?? inTurn(() => disk.stat(path));
+}
+
+export function listAsync(disk: Disk, path: string): Promise<string[]> {
+  return disk.listAsync?.(path) ?? inTurn(() => disk.list(path));
+}
+
+export function renameAsync(disk: Disk, from: string, to: string): Promise<void> {
+  return disk.renameAsync?.(from, to) ?? inTurn(() => disk.rename(from, to));
+}
+
 export function removeAsync(disk: Disk, path: string): Promise<void> {
   return disk.removeAsync?.(path) ?? inTurn(() => disk.remove(path));
 }
@@ -32,6 +48,6 @@ export function syncDirectoryAsync(disk: Disk, path: string): Promise<void> {
   return disk.syncDirectoryAsync?.(path) ?? inTurn(() => disk.syncDirectory(path));
 }
 
-async function inTurn(work: () => void): Promise<void> {
-  work();
+async function inTurn<T>(work: () => T): Promise<T> {
+  return work();
 }

@@ -1,5 +1,5 @@
 import type { Disk } from '../env/disk.ts';
-import { replaceFileAsync } from './replace-file.ts';
+import { type replaceFileAside, replaceFileAsync } from './replace-file.ts';
 
 /** A checkpoint file that cannot be read. Names the file, the line and what was wanted there. */
 export class CheckpointError extends Error {
@@ -58,13 +58,20 @@ export class CheckpointFile<T> {
   readonly path: string;
   private readonly disk: Disk;
   private readonly format: CheckpointFormat<T>;
+  private readonly replace: typeof replaceFileAside;
   /** Counts writes, so that a slow one never replaces what a later one has put there. */
   private latest = 0;
   private newest: Promise<void> = Promise.resolve();
   /** Ends with the last write, as it may: the next one tries anew. */
   private lastTurn: Promise<unknown> = Promise.resolve();
 
-  constructor(disk: Disk, path: string, format: CheckpointFormat<T>) {
+  constructor(
+    disk: Disk,
+    path: string,
+    format: CheckpointFormat<T>,
+    replace: typeof replaceFileAside = replaceFileAsync,
+  ) {
+    this.replace = replace;
     this.disk = disk;
     this.path = path;
     this.format = format;
@@ -92,7 +99,7 @@ export class CheckpointFile<T> {
       return takesPlace;
     };
     const turn = this.lastTurn.then(async () => {
-      if (number === this.latest) await replaceFileAsync(this.disk, this.path, content, isLatest);
+      if (number === this.latest) await this.replace(this.disk, this.path, content, isLatest);
     });
     this.lastTurn = turn.catch(() => undefined);
     this.newest = turn.then(() => (takesPlace ? undefined : this.newest));

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { Disk, DiskFile } from '../env/disk.ts';
-import { syncDirectoryAsync, writeAsync } from '../env/off-thread.ts';
+import { openAsync, removeAsync, renameAsync, syncDirectoryAsync, writeAsync } from '../env/off-thread.ts';
 
 /** Where the new content waits until it takes the old one's place. */
 function draftPath(path: string): string {
@@ -44,7 +44,7 @@ export function replaceFile(disk: Disk, path: string, content: Uint8Array): void
 /**
  * As {@link replaceFile}, waiting for the disk off the main thread. One replacement of a path at a time; `isWanted` is
  * asked before the new content takes its place, which a later one may have done meanwhile, or another directory of that name
- * may be.
+ * may be. So that its answer holds, the draft is made and renamed on the main thread.
  */
 export async function replaceFileAsync(
   disk: Disk,
@@ -67,5 +67,29 @@ export async function replaceFileAsync(
   }
   if (!isWanted()) return;
   disk.rename(draftPath(path), path);
+  await syncDirectoryAsync(disk, dirname(path));
+}
+
+/** As {@link replaceFileAsync}, with names changed off the main thread too: for a directory that is never renamed. */
+export async function replaceFileAside(
+  disk: Disk,
+  path: string,
+  content: Uint8Array,
+  isWanted: () => boolean,
+): Promise<void> {
+  const draft = draftPath(path);
+  await removeAsync(disk, draft);
+  const file = await openAsync(disk, draft, 'create');
+  try {
+    await writeAsync(file, [content], 0);
+    await file.sync();
+  } catch (error) {
+    await removeAsync(disk, draft);
+    throw error;
+  } finally {
+    file.close();
+  }
+  if (!isWanted()) return;
+  await renameAsync(disk, draft, path);
   await syncDirectoryAsync(disk, dirname(path));
 }

@@ -25,7 +25,7 @@ export class BreakableDisk {
           }
           if (
             this.isOutOfDescriptors &&
-            ['open', 'readFile', 'syncDirectory', 'syncDirectoryAsync'].includes(String(name))
+            ['open', 'openAsync', 'readFile', 'syncDirectory', 'syncDirectoryAsync'].includes(String(name))
           ) {
             throw Object.assign(new Error(`EMFILE: too many open files, open '${String(path)}'`), {
               code: 'EMFILE',

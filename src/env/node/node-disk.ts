@@ -7,19 +7,33 @@ import { NodeDiskFile } from './node-disk-file.ts';
 import { lockDirectory } from './node-disk-lock.ts';
 import { ThreadShares } from './thread-shares.ts';
 
-const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
+const OPEN_FLAGS: Readonly<Record<OpenMode | 'update', number>> = {
   read: fs.constants.O_RDONLY,
+  update: fs.constants.O_RDWR,
   write: fs.constants.O_RDWR | fs.constants.O_CREAT,
   create: fs.constants.O_RDWR | fs.constants.O_CREAT | fs.constants.O_EXCL,
 };
+
+const FILE_PERMISSIONS = 0o644;
 
 /** The file system of the machine. */
 export class NodeDisk implements Disk {
   private readonly paces = new Map<number, DiskPace>();
   private readonly threads = new ThreadShares();
 
-  open(path: string, mode: OpenMode, permissions = 0o644): DiskFile {
-    const descriptor = fs.openSync(path, OPEN_FLAGS[mode], permissions);
+  open(path: string, mode: OpenMode, permissions = FILE_PERMISSIONS): DiskFile {
+    return this.fileOf(path, fs.openSync(path, OPEN_FLAGS[mode], permissions));
+  }
+
+  async openAsync(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
+    return this.fileOf(path, await this.openAside(path, OPEN_FLAGS[mode]));
+  }
+
+  private openAside(path: string, flags: number): Promise<number> {
+    return this.threads.of(path).run(() => promisify(fs.open)(path, flags, FILE_PERMISSIONS));
+  }
+
+  private fileOf(path: string, descriptor: number): DiskFile {
     try {
       return new NodeDiskFile(path, descriptor, (device) => this.paceOf(device), this.threads.of(path));
     } catch (error) {
@@ -43,13 +57,24 @@ export class NodeDisk implements Disk {
 
   stat(path: string): DiskStat | undefined {
     const found = statOrNothing(path);
-    if (found === undefined) return undefined;
-    const kind = found.isFile() ? 'file' : found.isDirectory() ? 'directory' : 'other';
-    return { kind, size: found.size, modifiedMs: found.mtimeMs };
+    return found === undefined ? undefined : describe(found);
+  }
+
+  async statAsync(path: string): Promise<DiskStat | undefined> {
+    try {
+      return describe(await this.threads.of(path).run(() => fs.promises.stat(path)));
+    } catch (error) {
+      if (isCode(error, 'ENOENT') || isCode(error, 'ENOTDIR')) return undefined;
+      throw error;
+    }
   }
 
   list(path: string): string[] {
     return fs.readdirSync(path).sort();
+  }
+
+  async listAsync(path: string): Promise<string[]> {
+    return (await this.threads.of(path).run(() => fs.promises.readdir(path))).sort();
   }
 
   makeDirectory(path: string, permissions = 0o755): void {
@@ -67,6 +92,10 @@ export class NodeDisk implements Disk {
 
   rename(from: string, to: string): void {
     fs.renameSync(from, to);
+  }
+
+  renameAsync(from: string, to: string): Promise<void> {
+    return this.threads.of(from).run(() => fs.promises.rename(from, to));
   }
 
   setModified(path: string, modifiedMs: number): void {
@@ -111,7 +140,7 @@ export class NodeDisk implements Disk {
   async syncDirectoryAsync(path: string): Promise<void> {
     if (process.platform === 'win32') return;
     // Not by a `FileHandle`: the calls on descriptors are those that every other wait for the disk goes through.
-    const descriptor = fs.openSync(path, fs.constants.O_RDONLY);
+    const descriptor = await this.openAside(path, fs.constants.O_RDONLY);
     try {
       const end = this.paceOf(fs.fstatSync(descriptor).dev).begin();
       await this.threads
@@ -145,6 +174,11 @@ async function removeTree(path: string, known?: fs.Dirent): Promise<void> {
   } catch (error) {
     if (!isCode(error, 'ENOENT')) throw error;
   }
+}
+
+function describe(found: fs.Stats): DiskStat {
+  const kind = found.isFile() ? 'file' : found.isDirectory() ? 'directory' : 'other';
+  return { kind, size: found.size, modifiedMs: found.mtimeMs };
 }
 
 function isCode(error: unknown, code: string): boolean {

@@ -31,6 +31,14 @@ export class SimDiskView implements Disk {
     return new SimDiskFile({ path, mode, file, disk: this.disk, process: this.process });
   }
 
+  openAsync(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
+    return this.aside(`open ${path}`, () => {
+      if (mode !== 'update') return this.open(path, mode);
+      if (this.tree.file(path) === undefined) throw new FileSystemError('ENOENT', `no file ${path}`);
+      return this.open(path, 'write');
+    });
+  }
+
   readFile(path: string): Buffer {
     this.needDescriptor(path);
     const file = this.tree.file(path);
@@ -44,9 +52,17 @@ export class SimDiskView implements Disk {
     return this.tree.stat(path);
   }
 
+  statAsync(path: string): Promise<DiskStat | undefined> {
+    return this.aside(`stat ${path}`, () => this.stat(path));
+  }
+
   list(path: string): string[] {
     this.needDescriptor(path);
     return this.tree.list(path);
+  }
+
+  listAsync(path: string): Promise<string[]> {
+    return this.aside(`list ${path}`, () => this.list(path));
   }
 
   makeDirectory(path: string): void {
@@ -63,6 +79,10 @@ export class SimDiskView implements Disk {
     this.beginChange(from);
     this.beginChange(to);
     this.disk.change({ kind: 'rename', from: canonical(from), to: canonical(to) });
+  }
+
+  renameAsync(from: string, to: string): Promise<void> {
+    return this.aside(`rename ${from}`, () => this.rename(from, to));
   }
 
   setModified(path: string, modifiedMs: number): void {
@@ -100,7 +120,12 @@ export class SimDiskView implements Disk {
   }
 
   async syncDirectoryAsync(path: string): Promise<void> {
-    await this.disk.inTime(this.process, `sync ${path}`, 'sync', this.beginSync(path));
+    const finish = this.beginSync(path);
+    await this.disk.inTime(this.process, `sync ${path}`, 'sync', () => {
+      // A directory that was renamed meanwhile is not found.
+      this.tree.list(path);
+      finish();
+    });
   }
 
   lock(path: string): DiskLock | undefined {
@@ -121,6 +146,11 @@ export class SimDiskView implements Disk {
   volume(): { totalBytes: number; usableBytes: number } {
     const totalBytes = this.disk.faults.capacityBytes;
     return { totalBytes, usableBytes: Math.max(0, totalBytes - this.disk.usedBytes()) };
+  }
+
+  private aside<T>(label: string, call: () => T): Promise<T> {
+    this.process.check();
+    return this.disk.inTime(this.process, label, 'write', call);
   }
 
   /** The function returned makes durable what is there now. */

@@ -237,7 +237,7 @@ export class SimDisk {
   }
 
   /** Does something for a process when the disk comes to it: after what was asked later, perhaps. */
-  inTime(process: DiskUser, label: string, kind: 'write' | 'sync', action: () => void): Promise<void> {
+  inTime<T>(process: DiskUser, label: string, kind: 'write' | 'sync', action: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
         const delayMs = kind === 'write' ? this.writeDelayMs() : this.syncDelayMs();
@@ -247,8 +247,7 @@ export class SimDisk {
             return;
           }
           try {
-            action();
-            resolve();
+            resolve(action());
           } catch (error) {
             if (!process.isAlive) throw error;
             reject(error);

@@ -6,7 +6,7 @@ import { runBlocking } from './file-io.ts';
 import { FileSuffix, offsetFileName } from './file-names.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogContext } from './log-context.ts';
-import { LogError } from './log-error.ts';
+import { isMissing, LogError } from './log-error.ts';
 import type { DroppedFiles } from './log-loader.ts';
 import type { LogOffsetMetadata } from './log-types.ts';
 import { LogWrites } from './log-writes.ts';
@@ -332,14 +332,25 @@ export class LocalLog {
   private async syncDirectories(segments: readonly LogSegment[]): Promise<void> {
     const { disk } = this.context.env;
     const { path } = this;
-    if (disk.stat(path) === undefined) return;
     const counts = segments.map((segment) => segment.fileCount);
     await Promise.all([
-      syncDirectoryAsync(disk, path),
+      this.syncNames(),
       this.directoryIsDurable ? undefined : syncDirectoryAsync(disk, this.logDir),
     ]);
     for (const [index, segment] of segments.entries()) segment.namesSynced(counts[index]);
     if (this.path === path) this.directoryIsDurable = true;
+  }
+
+  /** Syncs the log's directory under whatever name it has by then; that of a deleted log may be gone. */
+  private async syncNames(): Promise<void> {
+    for (let path: string | undefined; path !== this.path; ) {
+      path = this.path;
+      try {
+        await syncDirectoryAsync(this.context.env.disk, path);
+      } catch (error) {
+        if (!isMissing(error)) throw error;
+      }
+    }
   }
 
   rename(name: string): void {

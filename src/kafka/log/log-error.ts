@@ -42,6 +42,11 @@ export function isDiskError(error: unknown): error is Error & { code: string } {
   );
 }
 
+/** What a call off the main thread meets when a rename has overtaken it. */
+export function isMissing(error: unknown): boolean {
+  return isDiskError(error) && error.code === 'ENOENT';
+}
+
 /** Whether the process, or the system, has as many files open as it may: the disk itself is sound. */
 export function isOutOfDescriptors(error: unknown): boolean {
   return isDiskError(error) && (error.code === 'EMFILE' || error.code === 'ENFILE');

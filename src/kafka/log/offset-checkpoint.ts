@@ -7,6 +7,7 @@ import {
   type CheckpointFormat,
   parseCount,
 } from '../../storage/checkpoint-file.ts';
+import { replaceFileAside } from '../../storage/replace-file.ts';
 import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
 
 export interface PartitionOffset {
@@ -40,7 +41,7 @@ export class OffsetCheckpoint {
 
   /** `offsets` tells them as they are. */
   constructor(disk: Disk, path: string, offsets: () => readonly PartitionOffset[]) {
-    this.file = new CheckpointFile(disk, path, FORMAT);
+    this.file = new CheckpointFile(disk, path, FORMAT, replaceFileAside);
     this.writes = new Gathered(() => this.file.write(offsets()));
   }
 

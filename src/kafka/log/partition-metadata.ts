@@ -2,7 +2,7 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import type { Disk } from '../../env/disk.ts';
 import { replaceFileAsync } from '../../storage/replace-file.ts';
 import { PARTITION_METADATA } from './file-names.ts';
-import { LogError } from './log-error.ts';
+import { isMissing, LogError } from './log-error.ts';
 
 /** The topic id in a log's `partition.metadata`; undefined when there is no file. Throws MalformedError. */
 export function readPartitionMetadata(disk: Disk, directory: string): string | undefined {
@@ -79,7 +79,11 @@ export class TopicIdOfLog {
       const directory = place();
       const content = Buffer.from(`version: 0\ntopic_id: ${this.known}`);
       const isThere = () => this.isDirty && place() === directory;
-      await replaceFileAsync(this.disk, `${directory}/${PARTITION_METADATA}`, content, isThere);
+      try {
+        await replaceFileAsync(this.disk, `${directory}/${PARTITION_METADATA}`, content, isThere);
+      } catch (error) {
+        if (isThere() || !isMissing(error)) throw error;
+      }
       if (isThere()) this.isDirty = false;
     }
   }

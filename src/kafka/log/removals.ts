@@ -1,5 +1,5 @@
 import type { Env } from '../../env/env.ts';
-import { removeAsync, removeDirectoryAsync } from '../../env/off-thread.ts';
+import { listAsync, removeAsync, removeDirectoryAsync, statAsync } from '../../env/off-thread.ts';
 import type { Timer } from '../../env/timers.ts';
 import type { LogDirFailures } from './log-dir-failures.ts';
 import { LogError } from './log-error.ts';
@@ -77,15 +77,16 @@ export class Removals {
 
   private async remove(logDir: string, path: string): Promise<void> {
     const { disk, log } = this.env;
+    const found = await statAsync(disk, path);
     // It may have come into other hands meanwhile.
-    if (this.failures.isOffline(logDir)) return;
-    if (disk.stat(path)?.kind !== 'directory') {
+    if (found === undefined || this.failures.isOffline(logDir)) return;
+    if (found.kind !== 'directory') {
       await removeAsync(disk, path);
       return;
     }
-    for (const name of disk.list(path)) {
+    for (const name of await listAsync(disk, path)) {
       const each = `${path}/${name}`;
-      if ((disk.stat(each)?.size ?? 0) >= LARGE_BYTES) await this.remove(logDir, each);
+      if (((await statAsync(disk, each))?.size ?? 0) >= LARGE_BYTES) await this.remove(logDir, each);
     }
     if (this.failures.isOffline(logDir)) return;
     await removeDirectoryAsync(disk, path);

@@ -58,8 +58,9 @@ describe('a directory whose disk has stalled', () => {
     let nowMs = 0;
     mock.method(performance, 'now', () => nowMs);
     const inTurn = mock.method(fs, 'writevSync');
-    const { end } = stallSyncs();
+    const { held, end } = stallSyncs();
     const names = disk.syncDirectoryAsync(workspace.path);
+    while (held.length === 0) await new Promise(setImmediate);
     nowMs = 100;
     const file = disk.open(join(workspace.path, 'log'), 'create');
     const checkpoint = join(workspace.path, 'checkpoint');
