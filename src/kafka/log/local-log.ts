@@ -2,16 +2,18 @@ import { basename } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import type { Log } from '../../env/log.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
-import { runBlocking } from './file-io.ts';
+import { type FileComputation, runAsync, runBlocking } from './file-io.ts';
 import { FileSuffix, offsetFileName } from './file-names.ts';
+import type { InBackground } from './index-file.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogContext } from './log-context.ts';
-import { isMissing, LogError } from './log-error.ts';
+import { damageAsLogError, isMissing, LogError } from './log-error.ts';
 import type { DroppedFiles } from './log-loader.ts';
 import type { LogOffsetMetadata } from './log-types.ts';
 import { LogWrites } from './log-writes.ts';
 import { type AppendedBatch, LogSegment } from './segment.ts';
-import { swapIn } from './segment-swap.ts';
+import { SegmentGoneError } from './segment-errors.ts';
+import { markSwap, takePlaces } from './segment-swap.ts';
 import type { Segments } from './segments.ts';
 import { splitSegment } from './split-segment.ts';
 
@@ -54,6 +56,13 @@ export class LocalLog {
   private readonly companions: () => Promise<void> | undefined;
   /** On their way to the files. */
   readonly writes: LogWrites;
+  private readonly writeIndex: InBackground = (work) => this.inBackground('write an index', work);
+  /** No flush that has begun moves the recovery point further. */
+  private flushTarget = 0;
+  /** The segment that the cleaner began last. */
+  private cleaned: LogSegment | undefined;
+  /** The rest of an exchange of segments, which waits for the sync of the directory. */
+  private restOfSwap: (() => void) | undefined;
   private users = 0;
   private whenUnused: (() => void)[] = [];
 
@@ -72,6 +81,7 @@ export class LocalLog {
       (error) => context.failures.fail(this.logDir, `write to ${this.path}`, error),
     );
     this.writes.follow(this.segments.active);
+    for (const segment of this.segments.all) segment.indexBehind(this.writeIndex);
     this.lastFlush = context.env.clock.nowMs();
     this.removeLater(state.dropped.segments, state.dropped.paths);
   }
@@ -143,7 +153,8 @@ export class LocalLog {
     assert(baseOffset > active.baseOffset, `segment ${baseOffset} would be before the active one`);
     return this.context.failures.guardRepeatable(this.logDir, `begin a segment of ${this.path}`, () => {
       this.removeLeftovers(baseOffset);
-      active.seal();
+      // Recovery rebuilds no index below the recovery point: what may get there without another flush must not wait.
+      active.seal(Math.max(this.recoveryOffset, this.flushTarget) < this.logEndOffset ? 'soon' : 'now');
       const segment = this.create(baseOffset);
       this.setEnd(this.logEndOffset);
       return segment;
@@ -158,6 +169,7 @@ export class LocalLog {
       ...(preallocate ? { preallocatedBytes: segmentBytes } : {}),
     };
     const segment = new LogSegment(this.context.env, place, this.config);
+    segment.indexBehind(this.writeIndex);
     this.segments.add(segment);
     this.writes.rolled(segment);
     return segment;
@@ -167,7 +179,12 @@ export class LocalLog {
   createCleaned(baseOffset: number): LogSegment {
     this.removeLeftovers(baseOffset, FileSuffix.cleaned);
     const place = { directory: this.path, baseOffset, suffix: FileSuffix.cleaned };
-    return new LogSegment(this.context.env, place, this.config);
+    const segment = new LogSegment(this.context.env, place, this.config);
+    // The cleaner waits for each of its writes, and hears how it went.
+    segment.writeBehind({ written: () => undefined, failed: () => undefined });
+    segment.indexBehind(this.writeIndex);
+    this.cleaned = segment;
+    return segment;
   }
 
   splitIntoPieces(segment: LogSegment): ReturnType<typeof splitSegment> {
@@ -180,12 +197,37 @@ export class LocalLog {
   }
 
   /**
-   * Puts segments that were written aside, and are durable, in the place of others, which go after
-   * `file.delete.delay.ms`.
+   * Puts segments that were written aside, and are durable with their names, in the place of others: the steps of `swapIn`, with
+   * the syncs off the main thread. `removeOld` takes the others out.
    */
-  replaceSegments(segments: readonly LogSegment[], old: readonly LogSegment[]): void {
-    swapIn(this.context.env.disk, this.path, segments, () => this.discard(old));
-    for (const segment of segments) this.segments.add(segment);
+  async replaceSegments(segments: readonly LogSegment[], removeOld: () => void): Promise<void> {
+    try {
+      markSwap(segments);
+      this.restOfSwap = () => {
+        this.restOfSwap = undefined;
+        takePlaces(segments, removeOld);
+        for (const segment of segments) this.segments.add(segment);
+      };
+      await this.syncNames();
+      this.context.failures.guard(this.logDir, `exchange segments of ${this.path}`, () =>
+        this.restOfSwap?.(),
+      );
+    } catch (error) {
+      // Their files stay for the next start: the old ones may be gone.
+      for (const segment of segments) if (!this.segments.all.includes(segment)) segment.release();
+      throw error;
+    }
+    await this.syncDirectories(segments);
+  }
+
+  /**
+   * Comes before all else that removes or renames segments. Loading would complete an exchange that is under way, and so bring
+   * back what has been dropped since.
+   */
+  finishSwap(): void {
+    if (this.restOfSwap === undefined) return;
+    this.context.env.disk.syncDirectory(this.path);
+    this.restOfSwap();
   }
 
   private removeLeftovers(baseOffset: number, suffix = ''): void {
@@ -211,6 +253,7 @@ export class LocalLog {
     if (segments.length === 0) return;
     for (const segment of segments) {
       this.segments.remove(segment);
+      segment.retire();
       segment.changeSuffix(FileSuffix.deleted);
     }
     this.writes.discarded(segments);
@@ -238,7 +281,7 @@ export class LocalLog {
    * any other is a bug, and is thrown.
    */
   inBackground(what: string, work: () => Promise<void>): void {
-    this.hold();
+    this.users += 1;
     const done = this.context.failures
       .guardRepeatableAsync(this.logDir, `${what} of ${this.path}`, work)
       .catch((error: unknown) => {
@@ -249,12 +292,31 @@ export class LocalLog {
     void done;
   }
 
-  /** A computation over the files goes on over several turns: they stay open until {@link release}. */
-  hold(): void {
-    this.users += 1;
+  /** Runs a computation over the files, off the main thread; `anew` answers in its place when a segment has left under it. */
+  async compute<T>(what: string, computation: FileComputation<T>, anew: () => Promise<T>): Promise<T> {
+    try {
+      return await this.whileOpen(() =>
+        this.context.failures.guardRepeatableAsync(this.logDir, `${what} in ${this.path}`, () =>
+          runAsync(computation),
+        ),
+      );
+    } catch (error) {
+      if (error instanceof SegmentGoneError) return anew();
+      throw damageAsLogError(error);
+    }
   }
 
-  release(): void {
+  /** The files stay open for work that goes on over several turns. */
+  async whileOpen<T>(action: () => Promise<T>): Promise<T> {
+    this.users += 1;
+    try {
+      return await action();
+    } finally {
+      this.release();
+    }
+  }
+
+  private release(): void {
     this.users -= 1;
     if (this.users > 0) return;
     const actions = this.whenUnused;
@@ -287,6 +349,7 @@ export class LocalLog {
 
   /** Drops everything from `offset` on; returns the segments dropped whole. */
   truncateTo(offset: number): LogSegment[] {
+    this.finishSwap();
     this.truncationCount += 1;
     const dropped = this.segments.all.filter((segment) => segment.baseOffset > offset);
     this.discard(dropped);
@@ -297,6 +360,7 @@ export class LocalLog {
   }
 
   truncateFullyAndStartAt(offset: number): LogSegment[] {
+    this.finishSwap();
     this.truncationCount += 1;
     const dropped = [...this.segments.all];
     this.discard(dropped);
@@ -313,6 +377,7 @@ export class LocalLog {
     const from = this.recoveryOffset;
     const end = force ? upTo + 1 : upTo;
     if (end <= from) return;
+    this.flushTarget = Math.max(this.flushTarget, upTo);
     const truncations = this.truncationCount;
     const segments = this.segments.range(from, end);
     await this.context.failures.guardRepeatableAsync(this.logDir, `flush ${this.path}`, async () => {
@@ -333,16 +398,14 @@ export class LocalLog {
     const { disk } = this.context.env;
     const { path } = this;
     const counts = segments.map((segment) => segment.fileCount);
-    await Promise.all([
-      this.syncNames(),
-      this.directoryIsDurable ? undefined : syncDirectoryAsync(disk, this.logDir),
-    ]);
+    const ownName = this.directoryIsDurable ? undefined : syncDirectoryAsync(disk, this.logDir);
+    await Promise.all([ownName, this.syncNames()]);
     for (const [index, segment] of segments.entries()) segment.namesSynced(counts[index]);
     if (this.path === path) this.directoryIsDurable = true;
   }
 
   /** Syncs the log's directory under whatever name it has by then; that of a deleted log may be gone. */
-  private async syncNames(): Promise<void> {
+  async syncNames(): Promise<void> {
     for (let path: string | undefined; path !== this.path; ) {
       path = this.path;
       try {
@@ -354,6 +417,7 @@ export class LocalLog {
   }
 
   rename(name: string): void {
+    this.finishSwap();
     const path = `${this.logDir}/${name}`;
     this.context.env.disk.rename(this.path, path);
     this.directoryIsDurable = false;
@@ -365,8 +429,12 @@ export class LocalLog {
     for (const segment of this.segments.all) segment.close();
   }
 
-  /** Lets all descriptors go and writes nothing more. */
+  /** Lets all descriptors go, once nobody uses them, and writes nothing more. */
   abandon(): void {
-    for (const segment of this.segments.all) segment.release();
+    this.cleaned?.retire();
+    for (const segment of this.segments.all) segment.retire();
+    this.onceUnused(() => {
+      for (const segment of this.segments.all) segment.release();
+    });
   }
 }

@@ -72,6 +72,7 @@ export class LogLoader {
     yield* this.openSegments();
     const { options, segments } = this;
     const end = yield* this.recoverLog();
+    yield* readable(segments.active.readFirstBatchTimestamp());
     options.epochs?.truncateFromEnd(end.logEndOffset);
     const logStartOffset = Math.max(options.logStartOffset, segments.first?.baseOffset ?? 0);
     options.epochs?.truncateFromStart(options.logStartOffset);

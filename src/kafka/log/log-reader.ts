@@ -9,10 +9,7 @@ import { type LogReadResult, offsetOnly, type ReadOptions } from './log-types.ts
 const EMPTY_READ = { chunks: [], bytes: 0, firstEntryIncomplete: false } as const;
 
 /** How a log has its files used: only while it is open, and with their failures as its own errors. */
-export interface FileAccess {
-  now<T>(action: () => T): T;
-  aside<T>(computation: FileComputation<T>): Promise<T>;
-}
+type Guard = <T>(action: () => T) => T;
 
 /**
  * Reads of one log: from its hot tail where that reaches back far enough, otherwise from the segments. Spreads stand last: V8
@@ -22,10 +19,10 @@ export class LogReader {
   private readonly local: LocalLog;
   private readonly hotTail: HotTail;
   private readonly offsets: LogOffsets;
-  private readonly access: FileAccess;
+  private readonly guard: Guard;
 
-  constructor(local: LocalLog, hotTail: HotTail, offsets: LogOffsets, access: FileAccess) {
-    this.access = access;
+  constructor(local: LocalLog, hotTail: HotTail, offsets: LogOffsets, guard: Guard) {
+    this.guard = guard;
     this.local = local;
     this.hotTail = hotTail;
     this.offsets = offsets;
@@ -38,18 +35,18 @@ export class LogReader {
   }
 
   read(options: ReadOptions): LogReadResult {
-    return this.access.now(() => this.readHot(options) ?? runBlocking(this.readFiles(options)));
+    return this.guard(() => this.readHot(options) ?? runBlocking(this.readFiles(options)));
   }
 
   readSoon(options: ReadOptions): LogReadResult | Promise<LogReadResult> {
-    const hot = this.access.now(() => this.readHot(options));
+    const hot = this.guard(() => this.readHot(options));
     if (hot !== undefined) return hot;
-    const cached = this.access.now(() => runCached(this.readFiles(options)));
+    const cached = this.guard(() => runCached(this.readFiles(options)));
     return 'result' in cached ? cached.result : this.readAside(options, cached.rest);
   }
 
   async readAsync(options: ReadOptions): Promise<LogReadResult> {
-    return this.access.now(() => this.readHot(options)) ?? this.readAside(options, this.readFiles(options));
+    return this.guard(() => this.readHot(options)) ?? this.readAside(options, this.readFiles(options));
   }
 
   private async readAside(
@@ -57,7 +54,7 @@ export class LogReader {
     reading: FileComputation<LogReadResult>,
   ): Promise<LogReadResult> {
     const { truncations } = this.local;
-    const result = await this.access.aside(reading);
+    const result = await this.local.compute('read', reading, () => this.readAsync(options));
     // With segments that retention has taken meanwhile it is forgotten which transactions were aborted.
     const tellsAborted =
       options.isolation !== 'last-stable-offset' || options.startOffset >= this.offsets.logStart;

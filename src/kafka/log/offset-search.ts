@@ -69,8 +69,8 @@ function* searchByTimestamp(
     return !isBelowStart && each.largestTimestampMs >= timestamp;
   });
   if (segment === undefined) return undefined;
-  const indexed = segment.timeIndex.lookup(timestamp).offset;
-  let position = segment.offsetIndex.lookup(Math.max(indexed, startOffset)).position;
+  const indexed = yield* segment.timeIndex.file.paged(() => segment.timeIndex.lookup(timestamp).offset);
+  let position = yield* segment.positionBefore(Math.max(indexed, startOffset));
   for (;;) {
     const batch = yield* findBatch(segment, position, (each) => each.maxTimestamp >= timestamp);
     if (batch === undefined) return undefined;
@@ -96,7 +96,7 @@ function* searchMaxTimestamp(
   if (latest === undefined) return undefined;
   const { timestamp, offset } = latest.largestTimestampAndOffset;
   if (timestamp < 0) return undefined;
-  const { position } = latest.offsetIndex.lookup(offset);
+  const position = yield* latest.positionBefore(offset);
   const batch = yield* findBatch(latest, position, (each) => each.maxTimestamp === timestamp);
   return batch === undefined
     ? undefined

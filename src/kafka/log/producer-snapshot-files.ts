@@ -1,4 +1,5 @@
-import type { Disk } from '../../env/disk.ts';
+import type { Disk, DiskFile } from '../../env/disk.ts';
+import { writeAsync } from '../../env/off-thread.ts';
 import { FileSuffix, offsetFileName, offsetOfFileName } from './file-names.ts';
 
 /** The snapshot files in a log's directory, by offset. */
@@ -7,6 +8,8 @@ export class ProducerSnapshotFiles {
   private directory: string;
   /** Ascending. */
   private offsets: number[] = [];
+  /** Contents that their files may not have yet. */
+  private readonly underWay = new Map<number, Buffer>();
 
   constructor(disk: Disk, directory: string) {
     this.disk = disk;
@@ -34,34 +37,47 @@ export class ProducerSnapshotFiles {
   }
 
   read(offset: number): Buffer {
-    return this.disk.readFile(this.path(offset));
+    return this.underWay.get(offset) ?? this.disk.readFile(this.path(offset));
   }
 
   /** Writes a snapshot; with `sync` it is durable on return. */
   write(offset: number, bytes: Buffer, sync: boolean): void {
-    const file = this.disk.open(this.path(offset), 'write');
+    const file = this.create(offset);
     try {
-      file.truncate(0);
       file.write([bytes], 0);
       if (sync) file.syncNow();
     } finally {
       file.close();
     }
-    if (!this.offsets.includes(offset)) {
-      this.offsets.push(offset);
-      this.offsets.sort((a, b) => a - b);
+  }
+
+  /**
+   * Resolves when a snapshot is durable. Its file is made within the call, so that a truncation finds and removes it; what a crash
+   * leaves of its content fails the checksum.
+   */
+  writeAsync(offset: number, bytes: Buffer): Promise<void> {
+    return this.fill(this.create(offset), offset, bytes);
+  }
+
+  private async fill(file: DiskFile, offset: number, bytes: Buffer): Promise<void> {
+    this.underWay.set(offset, bytes);
+    try {
+      await writeAsync(file, [bytes], 0);
+      await file.sync();
+    } finally {
+      if (this.underWay.get(offset) === bytes) this.underWay.delete(offset);
+      file.close();
     }
   }
 
-  /** Makes a snapshot durable that was written without `sync`; one that is gone by now is no matter. */
-  async sync(offset: number): Promise<void> {
-    if (this.disk.stat(this.path(offset)) === undefined) return;
+  /** Never the file of an earlier snapshot, to which a write may be under way. */
+  private create(offset: number): DiskFile {
+    if (this.disk.stat(this.path(offset)) !== undefined) this.disk.remove(this.path(offset));
+    this.forget(offset);
     const file = this.disk.open(this.path(offset), 'write');
-    try {
-      await file.sync();
-    } finally {
-      file.close();
-    }
+    this.offsets.push(offset);
+    this.offsets.sort((a, b) => a - b);
+    return file;
   }
 
   remove(offset: number): void {
@@ -103,6 +119,7 @@ export class ProducerSnapshotFiles {
   }
 
   private forget(offset: number): void {
+    this.underWay.delete(offset);
     this.offsets = this.offsets.filter((each) => each !== offset);
   }
 }

@@ -190,25 +190,35 @@ export class ProducerStateManager {
     return { completed, lastStableOffset };
   }
 
-  /** Writes a snapshot of the present state unless there is one already; returns its offset. */
-  takeSnapshot(sync: boolean): number | undefined {
-    if (this.endOffset <= this.lastSnapshotOffset) return undefined;
+  /** Writes a snapshot of the present state unless there is one already. */
+  takeSnapshot(sync: boolean): void {
+    if (this.endOffset <= this.lastSnapshotOffset) return;
     this.snapshots.write(this.endOffset, encodeProducerSnapshot(this.producers.values()), sync);
     this.lastSnapshotOffset = this.endOffset;
     this.keepsakes.clear();
-    return this.endOffset;
+  }
+
+  /** As {@link takeSnapshot}, of the state at the call; resolves when it is durable. */
+  async takeSnapshotAsync(): Promise<void> {
+    if (this.endOffset <= this.lastSnapshotOffset) return;
+    const durable = this.snapshots.writeAsync(
+      this.endOffset,
+      encodeProducerSnapshot(this.producers.values()),
+    );
+    this.lastSnapshotOffset = this.endOffset;
+    this.keepsakes.clear();
+    await durable;
   }
 
   /**
-   * As {@link takeSnapshot}, where a segment begins. For want of a descriptor, of which that may have taken the last, there is
+   * As {@link takeSnapshotAsync}, where a segment begins. For want of a descriptor, of which that may have taken the last, there is
    * none: whoever looks for the producers there begins at an earlier one.
    */
-  takeSnapshotIfPossible(): number | undefined {
+  async takeSnapshotIfPossible(): Promise<void> {
     try {
-      return this.takeSnapshot(false);
+      await this.takeSnapshotAsync();
     } catch (error) {
       if (!isOutOfDescriptors(error)) throw error;
-      return undefined;
     }
   }
 

@@ -16,3 +16,8 @@ export class SegmentOverflowError extends Error {
     this.baseOffset = baseOffset;
   }
 }
+
+/** A segment has left its log while a computation waited for one of its indexes: the computation has to begin anew. */
+export class SegmentGoneError extends Error {
+  override name = 'SegmentGoneError';
+}

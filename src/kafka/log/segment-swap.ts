@@ -14,11 +14,21 @@ export function swapIn(
   removeOld: () => void,
 ): void {
   disk.syncDirectory(directory);
-  // The last one first: with a `.cleaned` before it, loading knows that a `.swap` is not complete.
-  for (const segment of segments.toReversed()) segment.changeSuffix(FileSuffix.swap);
+  markSwap(segments);
   disk.syncDirectory(directory);
-  removeOld();
-  for (const segment of segments) segment.changeSuffix('');
+  takePlaces(segments, removeOld);
   disk.syncDirectory(directory);
   for (const segment of segments) segment.namesSynced();
+}
+
+/** Once their names are durable. From here on the exchange cannot be called off. */
+export function markSwap(segments: readonly LogSegment[]): void {
+  // The last one first: with a `.cleaned` before it, loading knows that a `.swap` is not complete.
+  for (const segment of segments.toReversed()) segment.changeSuffix(FileSuffix.swap);
+}
+
+/** Once {@link markSwap} is durable. */
+export function takePlaces(segments: readonly LogSegment[], removeOld: () => void): void {
+  removeOld();
+  for (const segment of segments) segment.changeSuffix('');
 }

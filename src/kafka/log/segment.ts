@@ -9,10 +9,9 @@ import { scanBatches, scanHeaders } from './batch-scan.ts';
 import { type FileComputation, type ReadableFile, runBlocking } from './file-io.ts';
 import { FileSuffix, offsetFileName } from './file-names.ts';
 import type { FileSlices } from './file-slices.ts';
-import type { IndexFile } from './index-file.ts';
+import type { InBackground, IndexFile } from './index-file.ts';
 import type { LogConfig } from './log-config.ts';
 import { maxSegmentMs } from './log-config.ts';
-import { isOutOfDescriptors } from './log-error.ts';
 import { OffsetIndex } from './offset-index.ts';
 import { ReadEnds } from './read-ends.ts';
 import { RecordFile, type WriteListener } from './record-file.ts';
@@ -146,6 +145,13 @@ export class LogSegment {
     this.file.writeBehind(listener);
   }
 
+  /** From now on the entries of indexes reach their files off the main thread. */
+  indexBehind(inBackground: InBackground): void {
+    this.offsetIndex.file.inBackground = inBackground;
+    this.timeIndex.file.inBackground = inBackground;
+    this.transactionIndex.inBackground = inBackground;
+  }
+
   /** As {@link RecordFile.holdUntil}. */
   holdWritesUntil(isReady: Promise<void>): void {
     this.file.holdUntil(isReady);
@@ -194,7 +200,7 @@ export class LogSegment {
 
   /** Of the first batch; -1 when there is none, or it has no time. */
   get firstBatchTimestampMs(): Int64 {
-    this.firstBatchTimestamp ??= this.readFirstBatchTimestamp();
+    if (this.firstBatchTimestamp === undefined) runBlocking(this.readFirstBatchTimestamp());
     return this.firstBatchTimestamp ?? -1;
   }
 
@@ -211,16 +217,12 @@ export class LogSegment {
     return first >= 0 ? Number(question.maxTimestamp) - Number(first) : question.nowMs - this.createdMs;
   }
 
-  private readFirstBatchTimestamp(): Int64 | undefined {
-    if (this.sizeBytes === 0) return undefined;
-    let timestamp: Int64 | undefined;
-    runBlocking(
-      scanHeaders(this.file, { from: 0, to: this.sizeBytes }, (batch) => {
-        timestamp = batch.maxTimestamp;
-        return false;
-      }),
-    );
-    return timestamp;
+  /** Spares {@link LogSegment.firstBatchTimestampMs} the disk. */
+  *readFirstBatchTimestamp(): FileComputation<void> {
+    yield* scanHeaders(this.file, { from: 0, to: this.sizeBytes }, (batch) => {
+      this.firstBatchTimestamp = batch.maxTimestamp;
+      return false;
+    });
   }
 
   /** Appends batches; returns the position of the first. */
@@ -228,11 +230,12 @@ export class LogSegment {
     const start = this.sizeBytes;
     this.largest ??= this.timeIndex.lastEntry;
     this.file.append(chunk);
+    if (start === 0) this.firstBatchTimestamp = batches[0]?.maxTimestamp;
     let position = start;
     for (const batch of batches) {
       this.noteTimestamp(batch.maxTimestamp, batch.lastOffset);
       if (this.bytesSinceIndexEntry > this.indexIntervalBytes) {
-        this.addIndexEntryIfPossible(batch.lastOffset, position);
+        this.addIndexEntry(batch.lastOffset, position);
         this.bytesSinceIndexEntry = 0;
       }
       position += batch.bytes;
@@ -245,15 +248,6 @@ export class LogSegment {
     if (timestamp > this.largestTimestampAndOffset.timestamp) this.largest = { timestamp, offset };
   }
 
-  /** The batch is in the file, and an index may be coarser: for want of a descriptor the entry is left out. */
-  private addIndexEntryIfPossible(offset: number, position: number): void {
-    try {
-      this.addIndexEntry(offset, position);
-    } catch (error) {
-      if (!isOutOfDescriptors(error)) throw error;
-    }
-  }
-
   private addIndexEntry(offset: number, position: number): void {
     // An index has room for less than it needs when `index.interval.bytes` became smaller: it gets coarser.
     if (this.offsetIndex.isFull || this.timeIndex.isFull) return;
@@ -262,9 +256,14 @@ export class LogSegment {
     this.timeIndex.maybeAppend(timestamp, ofLargest);
   }
 
+  /** From where on to look for an offset. */
+  positionBefore(offset: number): FileComputation<number> {
+    return this.offsetIndex.file.paged(() => this.offsetIndex.lookup(offset).position);
+  }
+
   /** The first batch whose last offset is at or after `offset`. */
   *locate(offset: number): FileComputation<BatchPlace | undefined> {
-    const from = this.offsetIndex.lookup(offset).position;
+    const from = yield* this.positionBefore(offset);
     let found: BatchPlace | undefined;
     yield* scanHeaders(this.file, { from, to: this.sizeBytes }, (batch, position) => {
       const { lastOffset } = batch;
@@ -426,12 +425,13 @@ export class LogSegment {
   }
 
   /** No more appends: the last timestamp goes to the time index, and the indexes to their files. */
-  seal(): void {
+  seal(when: 'now' | 'soon' = 'now'): void {
     this.file.cut(this.sizeBytes);
     this.closeTimeIndex();
-    this.offsetIndex.file.close();
-    this.timeIndex.file.close();
-    this.transactionIndex.file?.close();
+    for (const index of this.indexFiles) {
+      if (when === 'now') index.persist();
+      else index.persistSoon();
+    }
   }
 
   get fileCount(): number {
@@ -472,7 +472,13 @@ export class LogSegment {
 
   /** Lets the descriptor go and writes nothing more. */
   release(): void {
+    this.retire();
     this.file.close();
+  }
+
+  /** It is on its way out: its indexes are not written any more, and who waits for one is told SegmentGoneError. */
+  retire(): void {
+    for (const index of this.indexFiles) index.retire();
   }
 
   /** The log's directory has a new name. */

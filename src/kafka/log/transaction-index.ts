@@ -2,9 +2,11 @@ import { assert } from '../../base/assert.ts';
 import { readOffset, writeInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Disk } from '../../env/disk.ts';
-import { IndexFile } from './index-file.ts';
+import { type InBackground, IndexFile } from './index-file.ts';
 
 const ENTRY_BYTES = 34;
+/** Every fetch of committed records asks within its turn: so much of the end, some 7,700 entries, needs no disk. */
+const KEPT_BYTES = 256 * 1024;
 const CURRENT_VERSION = 0;
 
 /** A transaction that was aborted in this partition, with the last stable offset when its marker came. */
@@ -25,12 +27,14 @@ export class TransactionIndex {
   private path: string;
   private readonly baseOffset: number;
   private index: IndexFile | undefined;
+  /** For the file, once there is one. */
+  inBackground: InBackground | undefined;
 
   constructor(disk: Disk, path: string, baseOffset: number) {
     this.disk = disk;
     this.path = path;
     this.baseOffset = baseOffset;
-    if (disk.stat(path) !== undefined) this.index = new IndexFile(disk, path, ENTRY_BYTES);
+    if (disk.stat(path) !== undefined) this.index = new IndexFile(disk, path, ENTRY_BYTES, KEPT_BYTES);
   }
 
   /** Undefined while there is no file. */
@@ -39,7 +43,8 @@ export class TransactionIndex {
   }
 
   append(entry: AbortedTransactionEntry): void {
-    this.index ??= new IndexFile(this.disk, this.path, ENTRY_BYTES);
+    this.index ??= new IndexFile(this.disk, this.path, ENTRY_BYTES, KEPT_BYTES);
+    this.index.inBackground = this.inBackground;
     const count = this.index.entries;
     assert(
       count === 0 || this.entry(this.index, count - 1).lastOffset < entry.lastOffset,
@@ -58,27 +63,28 @@ export class TransactionIndex {
    * later segment can hold more of them.
    */
   collect(fetchOffset: number, upperBound: number, into: AbortedTransactionEntry[]): boolean {
-    for (const entry of this.all()) {
-      if (entry.lastOffset >= fetchOffset && entry.firstOffset < upperBound) into.push(entry);
+    for (const entry of this.all(this.countBefore(fetchOffset))) {
+      if (entry.firstOffset < upperBound) into.push(entry);
       if (entry.lastStableOffset >= upperBound) return true;
     }
     return false;
   }
 
-  *all(): Generator<AbortedTransactionEntry, void> {
+  *all(from = 0): Generator<AbortedTransactionEntry, void> {
     if (this.index === undefined) return;
-    for (let slot = 0; slot < this.index.entries; slot++) yield this.entry(this.index, slot);
+    for (let slot = from; slot < this.index.entries; slot++) yield this.entry(this.index, slot);
   }
 
   /** Drops the transactions whose markers are at `offset` or later. */
   truncateTo(offset: number): void {
-    if (this.index === undefined) return;
-    let keep = 0;
-    for (const entry of this.all()) {
-      if (entry.lastOffset >= offset) break;
-      keep += 1;
-    }
-    this.index.truncate(keep);
+    this.index?.truncate(this.countBefore(offset));
+  }
+
+  private countBefore(offset: number): number {
+    const { index } = this;
+    return index === undefined
+      ? 0
+      : index.floor(offset - 1, (slot) => this.entry(index, slot).lastOffset) + 1;
   }
 
   reset(): void {

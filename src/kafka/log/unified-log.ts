@@ -1,7 +1,7 @@
 import type { Int64 } from '../../base/int64.ts';
 import type { Log } from '../../env/log.ts';
 import { CleanableLog } from './cleaner/cleanable-log.ts';
-import { type FileComputation, runAsync, runBlocking } from './file-io.ts';
+import { runBlocking } from './file-io.ts';
 import { HotTail } from './hot-tail.ts';
 import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 import { LocalLog } from './local-log.ts';
@@ -102,10 +102,9 @@ export class UnifiedLog {
     this.local = new LocalLog(context, place, parts.config, loaded);
     this.writes = this.local.writes;
     this.bounds = new LogOffsets(this.local, this.producers, loaded.logStartOffset);
-    this.reader = new LogReader(this.local, this.hotTail, this.bounds, {
-      now: (action) => this.guard('read', action, 'guardRepeatable'),
-      aside: (computation) => this.computeAsync('read', () => computation),
-    });
+    this.reader = new LogReader(this.local, this.hotTail, this.bounds, (action) =>
+      this.guard('read', action, 'guardRepeatable'),
+    );
     this.cleanable = new CleanableLog({
       topicPartition: parts.topicPartition,
       local: this.local,
@@ -311,10 +310,9 @@ export class UnifiedLog {
   roll(expectedNextOffset?: number): LogSegment {
     const segment = this.local.roll(expectedNextOffset);
     this.producers.mapEndOffset = segment.baseOffset;
-    const snapshot = this.producers.takeSnapshotIfPossible();
     this.bounds.holdHighWatermarkAtEnd();
     this.local.inBackground('flush a full segment', async () => {
-      if (snapshot !== undefined) await this.producers.snapshots.sync(snapshot);
+      await this.producers.takeSnapshotIfPossible();
       await this.local.flush(segment.baseOffset, false);
     });
     return segment;
@@ -336,7 +334,7 @@ export class UnifiedLog {
   /** Resolves when all that was appended before the call is durable. */
   async flush(): Promise<void> {
     this.checkOpen();
-    await this.whileOpen(() => this.local.flush(this.logEndOffset, false));
+    await this.local.whileOpen(() => this.local.flush(this.logEndOffset, false));
   }
 
   // --- reading
@@ -368,15 +366,15 @@ export class UnifiedLog {
    * UNSUPPORTED_FOR_MESSAGE_FORMAT for a time in a magic 0 log.
    */
   async offsetForTimestamp(timestamp: Int64): Promise<TimestampAndOffset | undefined> {
-    return this.computeAsync('look up an offset', () =>
-      offsetForTimestamp(timestamp, {
-        segments: this.local.segments,
-        logStartOffset: this.logStartOffset,
-        logEndOffset: this.logEndOffset,
-        messageFormatMagic: this.config.messageFormatMagic,
-        epochs: this.epochs,
-      }),
-    );
+    this.checkOpen();
+    const search = offsetForTimestamp(timestamp, {
+      segments: this.local.segments,
+      logStartOffset: this.logStartOffset,
+      logEndOffset: this.logEndOffset,
+      messageFormatMagic: this.config.messageFormatMagic,
+      epochs: this.epochs,
+    });
+    return this.local.compute('look up an offset', search, () => this.offsetForTimestamp(timestamp));
   }
 
   /** ListOffsets version 0: starts of segments last changed at or before a time, newest first. */
@@ -468,6 +466,7 @@ export class UnifiedLog {
   /** Applies retention and the log start offset, to so many segments at a time; returns how many went. */
   deleteOldSegments(): number {
     return this.guard('delete old segments', () => {
+      this.local.finishSwap();
       let count = 0;
       for (const rule of retentionRules(this, this.context.env.clock.nowMs()))
         count += this.deleteWhere(rule);
@@ -537,8 +536,7 @@ export class UnifiedLog {
     await new Promise<void>((resolve) => this.local.onceUnused(resolve));
     await this.context.failures.guardAsync(this.logDir, 'close a log', async () => {
       await this.topicIdWritten();
-      const snapshot = this.producers.takeSnapshot(false);
-      if (snapshot !== undefined) await this.producers.snapshots.sync(snapshot);
+      await this.producers.takeSnapshotAsync();
       this.local.segments.active.seal();
       await this.local.flush(this.logEndOffset, true);
       this.local.close();
@@ -552,7 +550,7 @@ export class UnifiedLog {
     this.hotTail.clear();
     this.epochs?.stopWriting();
     this.topic.stopWriting();
-    this.local.onceUnused(() => this.local.abandon());
+    this.local.abandon();
   }
 
   private guard<T>(what: string, action: () => T, by: 'guard' | 'guardRepeatable' = 'guard'): T {
@@ -568,28 +566,5 @@ export class UnifiedLog {
 
   private checkOpen(): void {
     if (this.closed) throw storageError(`the log in ${this.directory} is closed`);
-  }
-
-  /** Runs a computation over the files, which stay open meanwhile. */
-  private computeAsync<T>(what: string, start: () => FileComputation<T>): Promise<T> {
-    this.checkOpen();
-    return this.whileOpen(() =>
-      this.context.failures.guardRepeatableAsync(this.logDir, `${what} in ${this.directory}`, async () => {
-        try {
-          return await runAsync(start());
-        } catch (error) {
-          throw damageAsLogError(error);
-        }
-      }),
-    );
-  }
-
-  private async whileOpen<T>(action: () => Promise<T>): Promise<T> {
-    this.local.hold();
-    try {
-      return await action();
-    } finally {
-      this.local.release();
-    }
   }
 }

@@ -3,8 +3,12 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import {
+  listAsync,
+  openAsync,
   removeAsync,
   removeDirectoryAsync,
+  renameAsync,
+  statAsync,
   syncDirectoryAsync,
   truncateAsync,
   writeAsync,
@@ -116,6 +120,19 @@ describe('the real disk', () => {
     await syncDirectoryAsync(disk, directory);
     assert.deepEqual(disk.list(directory), []);
     await assert.rejects(syncDirectoryAsync(disk, join(directory, 'x')), { code: 'ENOENT' });
+  });
+
+  it('opens, renames and looks off the main thread', async () => {
+    const [from, to] = [join(directory, 'a'), join(directory, 'b')];
+    await assert.rejects(openAsync(disk, from, 'update'), { code: 'ENOENT' });
+    (await openAsync(disk, from, 'create')).close();
+    await renameAsync(disk, from, to);
+    const file = await openAsync(disk, to, 'update');
+    file.write([Buffer.from('abc')], 0);
+    file.close();
+    assert.deepEqual(await listAsync(disk, directory), ['b']);
+    for (const path of [from, to, join(to, 'c')])
+      assert.deepEqual(await statAsync(disk, path), disk.stat(path));
   });
 
   it('renames, lists in order, removes twice', () => {

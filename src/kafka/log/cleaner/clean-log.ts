@@ -51,7 +51,7 @@ export class LogCleaning {
     const lastClean = log.segmentsIn(0, target.firstDirtyOffset).at(-1);
     const legacyHorizonMs = lastClean === undefined ? 0 : lastClean.modifiedMs - deleteRetentionMs;
     // Or a power failure might take the record that another has made way for.
-    yield { kind: 'flush', upTo: target.firstUncleanableOffset };
+    yield { kind: 'wait', what: 'flush', work: () => log.flush(target.firstUncleanableOffset) };
     yield* this.buildMap();
     stats.bufferUtilization = this.map.utilization;
     this.options.mapComplete();
@@ -86,7 +86,7 @@ export class LogCleaning {
     const { map } = this;
     const { stats } = this.options;
     let isFull = false;
-    const { position } = segment.offsetIndex.lookup(start);
+    const position = yield* segment.positionBefore(start);
     const self = this;
     yield* this.eachChunk(segment, position, function* (chunk): Cleaning<boolean> {
       for (const batch of batchesIn(chunk)) {
@@ -143,7 +143,7 @@ export class LogCleaning {
     if (first === undefined || last === undefined) return;
     const cleaned = log.createCleaned(first.baseOffset);
     transactions.index = cleaned.transactionIndex;
-    let isInPlace = false;
+    let isComplete = false;
     try {
       const lastRecords = log.lastRecordsOfProducers();
       for (const [index, segment] of group.entries()) {
@@ -168,14 +168,14 @@ export class LogCleaning {
           throw new CleaningAbortedError(`${error.message}: it was split, the next cleaning begins anew`);
         }
       }
-      cleaned.seal();
-      yield { kind: 'sync', segment: cleaned };
+      cleaned.seal('soon');
+      yield { kind: 'wait', what: 'sync a cleaned segment', work: () => cleaned.sync() };
       cleaned.setModified(last.modifiedMs);
-      log.replace([cleaned], group);
-      isInPlace = true;
+      isComplete = true;
     } finally {
-      if (!isInPlace) log.discardCleaned(cleaned);
+      if (!isComplete) log.discardCleaned(cleaned);
     }
+    yield* log.replace([cleaned], group);
   }
 
   private *cleanInto(cleaned: LogSegment, segment: LogSegment, filter: BatchFilter): Cleaning<void> {
@@ -190,6 +190,7 @@ export class LogCleaning {
       if (kept.length > 0) {
         const bytes = Buffer.concat(kept);
         append(cleaned, bytes);
+        yield { kind: 'wait', what: 'write a cleaned segment', work: () => cleaned.settled() };
         yield { kind: 'written', bytes: bytes.length };
       }
       return true;

@@ -1,5 +1,4 @@
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
-import type { FileComputation } from '../file-io.ts';
 import type { LocalLog } from '../local-log.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { LogDirFailures } from '../log-dir-failures.ts';
@@ -11,6 +10,7 @@ import type { Segments } from '../segments.ts';
 import type { TopicPartition } from '../topic-partition.ts';
 import type { AbortedTransactionEntry } from '../transaction-index.ts';
 import type { LastRecordOfProducer } from './batch-filter.ts';
+import type { Cleaning } from './cleaning.ts';
 
 export interface CleanableLogParts {
   readonly topicPartition: TopicPartition;
@@ -114,10 +114,10 @@ export class CleanableLog {
   }
 
   /** Puts several segments in the place of one whose offsets are too far apart (KAFKA-6264). */
-  *split(segment: LogSegment): FileComputation<void> {
+  *split(segment: LogSegment): Cleaning<void> {
     const { pieces, lostBytes } = yield* this.local.splitIntoPieces(segment);
     if (lostBytes === 0) {
-      this.replace(pieces, [segment]);
+      yield* this.replace(pieces, [segment]);
       return;
     }
     for (const piece of pieces) this.discardCleaned(piece);
@@ -132,18 +132,32 @@ export class CleanableLog {
     else this.guard('remove a half-written segment', () => segment.remove());
   }
 
-  /** Puts finished segments in the place of others, at once for all readers, and safe from crashes. */
-  replace(segments: readonly LogSegment[], old: readonly LogSegment[]): void {
-    if (old.some((segment) => !this.local.segments.all.includes(segment))) {
-      throw new CleaningAbortedError(`segments of ${this.directory} are gone meanwhile`);
+  /** Puts finished segments in the place of others, at once for all readers and safe from crashes, or discards them. */
+  *replace(segments: readonly LogSegment[], old: readonly LogSegment[]): Cleaning<void> {
+    const { local } = this;
+    const what = 'put cleaned segments';
+    let isDecided = false;
+    try {
+      yield { kind: 'wait', what, work: () => local.syncNames() };
+      if (old.some((segment) => !local.segments.all.includes(segment))) {
+        throw new CleaningAbortedError(`segments of ${this.directory} are gone meanwhile`);
+      }
+      isDecided = true;
+    } finally {
+      if (!isDecided) for (const segment of segments) this.discardCleaned(segment);
     }
-    // An error on the way has the directory offline before anybody removes the new segments: the old ones may be gone.
-    this.failures.guard(this.logDir, `put cleaned segments into ${this.directory}`, () => {
-      this.local.replaceSegments(segments, old);
+    const removeOld = (): void => {
+      local.discard(old);
       const bases = new Set(segments.map(({ baseOffset }) => baseOffset));
       const gone = old.map(({ baseOffset }) => baseOffset).filter((baseOffset) => !bases.has(baseOffset));
-      this.local.removeLater([], this.producers.snapshots.markAllDeleted(gone));
-    });
+      local.removeLater([], this.producers.snapshots.markAllDeleted(gone));
+    };
+    // Every error takes the directory offline, want of descriptors too: the exchange is half done.
+    const work = () =>
+      this.failures.guardAsync(this.logDir, `${what} in ${this.directory}`, () =>
+        local.replaceSegments(segments, removeOld),
+      );
+    yield { kind: 'wait', what, work };
   }
 
   get isOffline(): boolean {
@@ -159,12 +173,9 @@ export class CleanableLog {
   }
 
   /** As {@link CleanableLog.guard}; the files stay open meanwhile. */
-  async whileOpen<T>(what: string, action: () => Promise<T>): Promise<T> {
-    this.local.hold();
-    try {
-      return await this.failures.guardRepeatableAsync(this.logDir, `${what} in ${this.directory}`, action);
-    } finally {
-      this.local.release();
-    }
+  whileOpen<T>(what: string, action: () => Promise<T>): Promise<T> {
+    return this.local.whileOpen(() =>
+      this.failures.guardRepeatableAsync(this.logDir, `${what} in ${this.directory}`, action),
+    );
   }
 }

@@ -1,14 +1,11 @@
 import type { FileRead } from '../file-io.ts';
-import type { LogSegment } from '../segment.ts';
 
 /** What a cleaning asks for beside bytes to read. */
 export type CleaningPause =
   /** Bytes were written, which count against `log.cleaner.io.max.bytes.per.second`. */
   | { readonly kind: 'written'; readonly bytes: number }
-  /** Go on when the log is durable up to an offset. */
-  | { readonly kind: 'flush'; readonly upTo: number }
-  /** Go on when everything in a segment is durable. */
-  | { readonly kind: 'sync'; readonly segment: LogSegment }
+  /** Go on when work on the log's files is done. It begins in the same turn, and is not aborted. */
+  | { readonly kind: 'wait'; readonly what: string; readonly work: () => Promise<void> }
   /** Let others have a turn. */
   | { readonly kind: 'turn' };
 

@@ -1,6 +1,7 @@
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { LogError } from '../log-error.ts';
+import { SegmentGoneError } from '../segment-errors.ts';
 import { type TopicPartition, topicPartitionKey } from '../topic-partition.ts';
 import type { UnifiedLog } from '../unified-log.ts';
 import { LogCleaning } from './clean-log.ts';
@@ -317,8 +318,7 @@ export class LogCleaner {
       return count === length ? target : target.subarray(0, count);
     }
     if (step.kind === 'written') await this.holdBack(progress, step.bytes);
-    else if (step.kind === 'flush') await log.whileOpen('flush', () => log.flush(step.upTo));
-    else if (step.kind === 'sync') await log.whileOpen('sync a cleaned segment', () => step.segment.sync());
+    else if (step.kind === 'wait') await log.whileOpen(step.what, step.work);
     else await new Promise<void>((resolve) => this.env.timers.soon(resolve));
     return Buffer.alloc(0);
   }
@@ -346,7 +346,7 @@ export class LogCleaner {
   }
 
   private failed(log: UnifiedLog, error: unknown): void {
-    if (error instanceof CleaningAbortedError) {
+    if (error instanceof CleaningAbortedError || error instanceof SegmentGoneError) {
       this.env.log.info(error.message);
       return;
     }

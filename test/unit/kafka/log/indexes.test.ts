@@ -52,7 +52,7 @@ describe('offset index', () => {
             assert.equal(found.lastOffset, model.at(-1)?.[0] ?? BASE);
           };
           check(index, entries);
-          index.file.close();
+          index.file.persist();
           check(new OffsetIndex(disk, '/index', BASE, 1_000_000), entries);
           const kept = entries.filter(([offset]) => offset < BASE + cut);
           index.truncateTo(BASE + cut);
@@ -82,7 +82,7 @@ describe('offset index', () => {
       [1005, 4100],
       [1009, 8300],
     ]);
-    index.file.close();
+    index.file.persist();
     assert.equal(disk.readFile('/index').toString('hex'), '0000000500001004000000090000206c');
   });
 
@@ -161,7 +161,7 @@ describe('transaction index', () => {
     const index = new TransactionIndex(disk, '/txn', 0);
     assert.equal(disk.stat('/txn'), undefined);
     index.append(entry(0, 9, 10));
-    index.file?.close();
+    index.file?.persist();
     assert.equal(disk.readFile('/txn').length, 34);
   });
 

@@ -402,10 +402,10 @@ describe('log cleaner', () => {
       append([['b', '1']]);
       append([['a', '2']]);
       log.roll();
+      await settle();
       const { syncDirectory } = env.disk;
       let count = 0;
-      env.disk.syncDirectoryAsync = async () => undefined;
-      env.disk.syncDirectory = (path) => {
+      env.disk.syncDirectoryAsync = async (path) => {
         count += 1;
         if (count === failing) throw Object.assign(new Error('EIO: i/o error, fsync'), { code: 'EIO' });
         syncDirectory.call(env.disk, path);
