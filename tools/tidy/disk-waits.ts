@@ -2,48 +2,98 @@ import type { Finding } from './finding.ts';
 import { lineAt, type SourceFile } from './source-file.ts';
 
 /** Calls that return when the device has done its work. */
-const WAITS = /\.(?:syncNow|syncDirectory|removeDirectory)\(|(?<![\w$.])replaceFile\(/g;
+const WAITS = /\.(syncNow|syncDirectory|removeDirectory)\(|(?<![\w$.])(replaceFile)\(/g;
+/** Calls that are quick until the device stalls. They are known by what they are called on, and by not being awaited. */
+const OTHERS =
+  /\bdisk\s*\.(open|readFile|stat|list|makeDirectory|rename|setModified|remove|lock|volume)\(|(?<!await )\bfile\??\.(read|write|truncate)\(|\b(runBlocking)\(/g;
+/** Where those count too. */
+const BROKER = /^src\/(?:kafka|storage)\//;
 
-/** Where somebody may wait so: nobody is served yet, or any more, but for the last one. */
-const ALLOWED: ReadonlyMap<string, string> = new Map([
-  ['src/storage/replace-file.ts', 'replaces files at starts and stops'],
-  ['src/kafka/log/clean-shutdown-file.ts', 'is the last thing that a broker writes'],
-  ['src/kafka/log/meta-properties.ts', 'is written at the first start'],
-  ['src/kafka/log/log-directory.ts', 'makes log directories at the start'],
-  ['src/kafka/log/segment.ts', 'mends segments while logs are loaded'],
-  ['src/kafka/log/record-file.ts', 'mends segments while logs are loaded'],
-  ['src/kafka/log/index-file.ts', 'mends segments while logs are loaded'],
-  ['src/kafka/log/split-segment.ts', 'mends segments while logs are loaded'],
-  ['src/kafka/log/producer-snapshot-files.ts', 'mends snapshots while logs are loaded'],
-  ['src/zookeeper/persistence/epoch-files.ts', 'writes the first epochs at the start'],
-  ['src/zookeeper/persistence/store.ts', 'makes directories at the start'],
-  ['src/zookeeper/server/toolkit/txn-log-toolkit.ts', 'is a command'],
-  [
-    'src/kafka/log/segment-swap.ts',
-    'puts cleaned segments in their places in one turn, so that no log is half of each',
-  ],
-]);
+type Allowance = readonly [file: string, calls: string, reason: string];
+
+/** Nobody is served yet, or any more. */
+const AT_REST: readonly Allowance[] = [
+  ['storage/replace-file', 'write syncNow syncDirectory replaceFile', 'replaces files at starts'],
+  ['kafka/log/clean-shutdown-file', 'stat remove syncDirectory', 'is consumed by the start'],
+  ['kafka/log/meta-properties', 'stat readFile replaceFile', 'is written at the first start'],
+  ['kafka/log/log-directory', 'stat list makeDirectory syncDirectory lock', 'opens a log directory'],
+  ['kafka/log/load-progress', 'list stat', 'measures what is to be loaded'],
+  ['kafka/log/offset-checkpoint', 'read write', 'is read at the start; its write is a promise'],
+  ['kafka/log/log-loader', 'remove rename', 'mends logs'],
+  ['kafka/log/segment', 'syncNow syncDirectory', 'mends segments'],
+  ['kafka/log/segment-swap', 'syncDirectory', 'mends segments'],
+  ['kafka/log/record-file', 'write syncNow', 'mends segments'],
+  ['kafka/log/index-file', 'syncNow', 'mends segments'],
+  ['kafka/log/producer-snapshot-files', 'syncNow', 'mends snapshots'],
+  ['zookeeper/persistence/epoch-files', 'replaceFile', 'writes the first epochs'],
+  ['zookeeper/persistence/store', 'syncDirectory', 'makes directories'],
+  ['zookeeper/server/toolkit/txn-log-toolkit', 'syncNow', 'is a command'],
+];
+
+const MAKES = 'a log or a segment is there in the turn that asks for it';
+const NAMES = 'names in and of a log change in the order of turns, on which recovery relies';
+const CUTS = 'a truncation changes segments, indexes and producers in one turn';
+
+/** What a stalled disk can stop a serving broker with. */
+const SERVING: readonly Allowance[] = [
+  ['kafka/log/log-manager', 'runBlocking', MAKES],
+  ['kafka/log/open-log', 'makeDirectory read', MAKES],
+  ['kafka/log/log-loader', 'list', MAKES],
+  ['kafka/log/partition-metadata', 'stat readFile', MAKES],
+  ['kafka/log/leader-epoch-file', 'read remove', MAKES],
+  ['storage/checkpoint-file', 'stat readFile', MAKES],
+  ['kafka/log/segment', 'open', MAKES],
+  ['kafka/log/record-file', 'truncate', MAKES],
+  ['kafka/log/index-file', 'stat open', MAKES],
+  ['kafka/log/transaction-index', 'stat', MAKES],
+  ['kafka/log/log-directory', 'rename', NAMES],
+  ['kafka/log/local-log', 'stat remove rename', NAMES],
+  ['kafka/log/segment', 'stat remove rename setModified', NAMES],
+  ['kafka/log/producer-snapshot-files', 'list stat open remove rename', NAMES],
+  ['storage/replace-file', 'open remove rename', NAMES],
+  ['kafka/log/unified-log', 'runBlocking', CUTS],
+  ['kafka/log/local-log', 'open runBlocking', CUTS],
+  ['kafka/log/file-io', 'read', CUTS],
+  ['kafka/log/record-file', 'read', CUTS],
+  ['kafka/log/named-file', 'open read', CUTS],
+  ['kafka/log/index-file', 'truncate', CUTS],
+  ['kafka/log/producer-snapshot-files', 'readFile write', CUTS],
+  ['kafka/log/index-file', 'read', 'old aborted transactions are collected in one turn'],
+  ['kafka/log/index-file', 'write', 'recovery would not complete the index of a flushed segment'],
+  ['kafka/log/local-log', 'syncDirectory', 'a cut or a deletion has met an exchange of segments'],
+  ['kafka/log/log-offsets', 'runBlocking', 'finds a high watermark that came without its position'],
+  ['kafka/log/segment', 'runBlocking', 'reads the first timestamp of an old segment, once'],
+  ['kafka/log/split-segment', 'syncNow', 'mends segments of brokers before 2.0'],
+  ['kafka/log/log-manager', 'volume', 'DescribeLogDirs'],
+  ['kafka/zk/session-file', 'stat readFile open write remove', 'once for each ZooKeeper session'],
+  ['kafka/server/zookeeper', 'read write', 'once for each ZooKeeper session'],
+];
 
 /** Servers whose event loop waits for a disk serve nobody meanwhile: few places may do that, and each says why. */
-export function checkDiskWaits(files: readonly SourceFile[]): Finding[] {
+export function checkDiskWaits(
+  files: readonly SourceFile[],
+  allowances: readonly Allowance[] = [...AT_REST, ...SERVING],
+): Finding[] {
   const findings: Finding[] = [];
-  const used = new Set<string>();
   for (const { path, code } of files) {
     if (!path.startsWith('src/') || path.startsWith('src/env/')) continue;
-    for (const match of code.matchAll(WAITS)) {
-      used.add(path);
-      if (ALLOWED.has(path)) continue;
-      const problem = `waits for a disk in a turn (${match[0].slice(0, -1)})`;
+    const allowed = allowances.flatMap(([file, calls]) =>
+      path === `src/${file}.ts` ? calls.split(' ') : [],
+    );
+    const unused = new Set(allowed);
+    for (const match of [...code.matchAll(WAITS), ...(BROKER.test(path) ? code.matchAll(OTHERS) : [])]) {
+      const call = match.slice(1).join('');
+      unused.delete(call);
+      if (allowed.includes(call)) continue;
+      const problem = `waits for a disk in a turn (${call})`;
       const remedy =
-        'Use the form that ends in Async, or name the file in tools/tidy/disk-waits.ts with a reason';
+        'Use the form that ends in Async, or name the call in tools/tidy/disk-waits.ts with a reason';
       findings.push({ path, line: lineAt(code, match.index), problem, remedy });
     }
-  }
-  for (const path of ALLOWED.keys()) {
-    const isThere = files.some((file) => file.path === path);
-    if (!isThere || used.has(path)) continue;
-    const remedy = 'Take it off the list in tools/tidy/disk-waits.ts';
-    findings.push({ path, line: 1, problem: 'may wait for a disk, and does not', remedy });
+    for (const call of unused) {
+      const remedy = 'Take it off the list in tools/tidy/disk-waits.ts';
+      findings.push({ path, line: 1, problem: `may wait for a disk (${call}), and does not`, remedy });
+    }
   }
   return findings;
 }

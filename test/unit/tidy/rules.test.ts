@@ -222,15 +222,23 @@ describe('waits for a disk', () => {
       inServers.map(({ path }) => path),
       ['src/kafka/a.ts', 'src/kafka/a.ts', 'src/kafka/a.ts'],
     );
-    assert.deepEqual(checkDiskWaits(sources({ 'src/storage/replace-file.ts': calls })), []);
     assert.deepEqual(
       checkDiskWaits(sources({ 'src/kafka/a.ts': 'await disk.syncDirectoryAsync(path);' })),
       [],
     );
   });
 
+  it('are allowed call by call, in a broker the quick ones too', () => {
+    const files = sources({ 'src/kafka/a.ts': 'disk.stat(path); this.file.read(page, 0);' });
+    assert.equal(checkDiskWaits(files, [['kafka/a', 'stat', 'why']]).length, 1);
+    assert.deepEqual(checkDiskWaits(files, [['kafka/a', 'stat read', 'why']]), []);
+  });
+
   it('are taken off the list when they have gone', () => {
-    assert.equal(checkDiskWaits(sources({ 'src/storage/replace-file.ts': 'await nothing;' })).length, 1);
+    assert.equal(
+      checkDiskWaits(sources({ 'src/a.ts': 'await nothing;' }), [['a', 'syncNow', 'why']]).length,
+      1,
+    );
   });
 });
 
