@@ -10,7 +10,11 @@ import { type Row, type Trial, waitRow } from './trial.ts';
 
 /** The page cache goes on for a moment when its device stops. */
 const GRADUAL: Stall = { what: 'syncs, after 0.2 s reads and writes too', dataAfterMs: 200 };
-const SUDDEN: Stall = { what: 'writes without any warning', dataAfterMs: 0 };
+const SUDDEN: Stall = {
+  what: 'reads, writes, opens and renames without any warning',
+  dataAfterMs: 0,
+  holdsPaths: true,
+};
 /** On each log directory. */
 const BUSY_PARTITIONS = 32;
 /** What was held up is caught up with in this time, which is watched too. */

@@ -11,6 +11,8 @@ export interface Stall {
   readonly what: string;
   /** Syncs hang from the beginning; reads and writes after so long. */
   readonly dataAfterMs: number;
+  /** Opening, renaming and removing hang with the reads and writes. */
+  readonly holdsPaths?: boolean;
 }
 
 /**
@@ -48,14 +50,16 @@ export class HeldDisk {
   }
 
   /** Resolves when the stall is over. */
-  async stall(directory: string, { dataAfterMs }: Stall, forMs: number): Promise<void> {
+  async stall(directory: string, { dataAfterMs, holdsPaths }: Stall, forMs: number): Promise<void> {
     const [syncs, data] = [join(this.links, 'syncs'), join(this.links, 'data')];
+    const paths = join(this.links, 'paths');
     const over = delay(forMs);
     symlinkSync(directory, syncs);
     if (dataAfterMs > 0) await delay(dataAfterMs);
     symlinkSync(directory, data);
+    if (holdsPaths === true) symlinkSync(directory, paths);
     await over;
-    for (const link of [syncs, data]) rmSync(link, { force: true });
+    for (const link of [syncs, data, paths]) rmSync(link, { force: true });
     const met = join(this.links, 'met');
     assert.ok(existsSync(met), `no call has met the stall of ${directory}`);
     rmdirSync(met);
