@@ -111,22 +111,6 @@ describe('the main thread', () => {
 });
 
 describe('what another thread does for a log', () => {
-  it('leaves no entries in an index that was cut meanwhile', async () => {
-    for (let step = 0; step < 10; step++) {
-      await play(INDEXED, async ({ sim, host, log }) => {
-        fill(log, 20);
-        const flushed = log.flush();
-        await sim.advance(step * 0.02);
-        log.truncateTo(5);
-        fill(log, 3, 50);
-        await Promise.all([flushed, log.flush()]);
-        const index = host.env.disk.readFile(`${log.directory}/${'0'.repeat(20)}.index`);
-        const offsets = Array.from({ length: index.length / 8 }, (_, slot) => index.readInt32BE(8 * slot));
-        assert.deepEqual(offsets, [1, 2, 3, 4, 6, 7]);
-      });
-    }
-  });
-
   it('follows its directory to another name', () =>
     play(INDEXED, async ({ sim, host, log }) => {
       fill(log, 20);
@@ -140,12 +124,14 @@ describe('what another thread does for a log', () => {
     }));
 
   it('tells a reader that its segment has gone, and keeps the directory online', () =>
-    play(INDEXED, async ({ log, manager }) => {
+    play(INDEXED, async ({ sim, log, manager }) => {
       fill(log, 2000);
       await log.flush();
       const reading = log.readAsync({ startOffset: 5, ...COMMITTED });
       log.truncateFullyAndStartAt(0);
+      log.rename('u-0', 'use');
       await assert.rejects(reading, { error: 'OFFSET_OUT_OF_RANGE' });
+      await sim.advance(10);
       assert.deepEqual(manager.offlineLogDirs, []);
     }));
 

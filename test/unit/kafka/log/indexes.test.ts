@@ -9,6 +9,7 @@ import {
   TransactionIndex,
 } from '../../../../src/kafka/log/transaction-index.ts';
 import { logEnv } from '../../../support/log-env.ts';
+import { settle } from '../../../support/settle.ts';
 
 const BASE = 1000;
 
@@ -75,6 +76,27 @@ describe('offset index', () => {
     }
     assert.ok(open.mock.callCount() <= pages + 5, `${open.mock.callCount()} reads`);
     assert.equal(index.lastPosition(1e9, BASE + 25), 10_000);
+  });
+
+  it('keeps nothing of a write that a cut has overtaken', async () => {
+    const { disk, index } = offsetIndex([1, 2, 3].map((step) => [BASE + step, step]));
+    let land = (): void => undefined;
+    const held = new Promise<void>((resolve) => {
+      land = resolve;
+    });
+    disk.openAsync = async (path) => {
+      const file = disk.open(path, 'write');
+      file.writeAsync = (chunks, position) => held.then(() => file.write(chunks, position));
+      return file;
+    };
+    const synced = index.file.sync();
+    await settle();
+    index.truncateTo(BASE + 2);
+    index.append(BASE + 9, 9);
+    index.file.persist();
+    land();
+    await synced;
+    assert.equal(disk.readFile('/index').toString('hex'), '00000001000000010000000900000009');
   });
 
   it('writes int32 relative offset and int32 position', () => {
