@@ -1,19 +1,39 @@
 const MODULUS = 65_521;
-/** The most bytes whose sums stay within 31 bits before they have to be reduced. */
-const STRIDE = 3800;
+const BLOCK_BYTES = 64;
+/** From here on it pays to make a view for reading words. */
+const LONG_BYTES = 512;
 
 /** Adler-32 (RFC 1950) of `bytes`; `start` continues a checksum. Unsigned. */
 export function adler32(bytes: Uint8Array, start = 1): number {
+  let at = bytes.length < LONG_BYTES ? 0 : bytes.length - (bytes.length % BLOCK_BYTES);
+  const sum = at === 0 ? start : ofBlocks(new DataView(bytes.buffer, bytes.byteOffset), at, start);
+  let low = sum & 0xffff;
+  let high = sum >>> 16;
+  for (; at < bytes.length; at++) {
+    low += bytes[at] as number;
+    high += low;
+  }
+  return (((high % MODULUS) << 16) | (low % MODULUS)) >>> 0;
+}
+
+/** Sums the even and the odd bytes of each word two at a time, in halves of 16 bits, which one block cannot overflow. */
+function ofBlocks(view: DataView, length: number, start: number): number {
   let low = start & 0xffff;
   let high = start >>> 16;
-  for (let at = 0; at < bytes.length; ) {
-    const end = Math.min(at + STRIDE, bytes.length);
-    for (; at < end; at++) {
-      low += bytes[at] as number;
-      high += low;
+  for (let at = 0; at < length; ) {
+    let even = 0;
+    let odd = 0;
+    let before = 0;
+    for (const end = at + BLOCK_BYTES; at < end; at += 4) {
+      const word = view.getInt32(at, true);
+      before = (before + even + odd) | 0;
+      even = (even + (word & 0xff_00ff)) | 0;
+      odd = (odd + ((word >>> 8) & 0xff_00ff)) | 0;
     }
-    low %= MODULUS;
-    high %= MODULUS;
+    // A byte counts four times for each word behind its own, and four times to once by its place in that.
+    const inWords = 4 * (even & 0xffff) + 3 * (odd & 0xffff) + 2 * (even >>> 16) + (odd >>> 16);
+    high = (high + BLOCK_BYTES * low + 4 * ((before & 0xffff) + (before >>> 16)) + inWords) % MODULUS;
+    low = (low + ((even + odd) & 0xffff) + ((even + odd) >>> 16)) % MODULUS;
   }
-  return ((high << 16) | low) >>> 0;
+  return (high << 16) | low;
 }

@@ -149,7 +149,7 @@ export class TxnLogFile {
 
   private lacks(bytes: number): boolean {
     this.wanted = bytes;
-    return this.rest().length < bytes;
+    return this.window.length - this.at < bytes;
   }
 
   /** Has `bytes` from the current position on in the window; false when the file ends before. */

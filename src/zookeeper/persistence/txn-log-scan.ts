@@ -1,9 +1,12 @@
+import { ByteReader } from '../../base/byte-reader.ts';
 import type { Env } from '../../env/env.ts';
 import { removeAsync } from '../../env/off-thread.ts';
-import { TxnHeader } from '../../wire/zookeeper/txn.ts';
 import { type LogFile, listLogs, logsFrom } from './file-names.ts';
 import { PersistenceError } from './persistence-error.ts';
 import { TxnLogFile } from './txn-log-file.ts';
+
+/** In a TxnHeader, behind session and cxid. */
+const ZXID_AT = 12;
 
 /** One logged transaction, not decoded yet. */
 export interface LoggedTxn {
@@ -45,9 +48,9 @@ export async function* scanTxns(
 }
 
 function* txnsOf(file: TxnLogFile, from: number): Generator<LoggedTxn> {
-  for (const record of file.records()) {
-    const { zxid } = TxnHeader.decode(record.payload);
-    if (zxid >= from) yield { zxid, path: file.path, ...record };
+  for (const { payload, offset, endOffset } of file.records()) {
+    const zxid = new ByteReader(payload, ZXID_AT).int64();
+    if (zxid >= from) yield { zxid, path: file.path, payload, offset, endOffset };
   }
 }
 
