@@ -127,11 +127,16 @@ export class ByteWriter {
     this.uint8(Number(rest));
   }
 
+  /** Appends bytes that the caller may alter afterwards. */
+  copy(value: Uint8Array): void {
+    const at = this.room(value.length);
+    this.buffer.set(value, at);
+  }
+
   /** Appends bytes: copied when short, by reference when long. */
   bytes(value: Uint8Array): void {
     if (value.length < REFERENCE_BYTES) {
-      const at = this.room(value.length);
-      this.buffer.set(value, at);
+      this.copy(value);
       return;
     }
     this.seal();

@@ -24,6 +24,8 @@ export interface SnapshotTarget {
   restoreAcl(id: number, acl: readonly ACL[]): void;
   /** False when the parent of the node is missing. */
   restoreNode(path: string, data: Buffer | null, aclId: number, stat: StatPersisted): boolean;
+  /** May take whole nodes that follow the one at `path` out of the reader, whose bytes hold for the call alone. */
+  restoreSiblings?(path: string, reader: ByteReader): void;
   endRestore(): void;
 }
 
@@ -38,7 +40,7 @@ export interface SnapshotRest {
 }
 
 /** Each piece of a file is decoded in a turn of its own. */
-const CHUNK_BYTES = 128 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 /** No limit makes what is on disk unreadable below this: jute.maxbuffer may have been larger when it was written. */
 const LARGEST_VALUE_BYTES = 256 * 1024 * 1024;
 const LENGTH_BYTES = 4;
@@ -84,7 +86,7 @@ export async function readSnapshot(
   maxBytes: number,
 ): Promise<SnapshotRest> {
   const input = new SnapshotInput(
-    decompress(snapshot.compression, fileChunks(disk, snapshot.path)),
+    decompress(snapshot.compression, fileChunks(disk, snapshot)),
     Math.max(maxBytes, LARGEST_VALUE_BYTES),
   );
   try {
@@ -164,10 +166,11 @@ async function readNodes(input: SnapshotInput, target: SnapshotTarget): Promise<
     const nodeBytes = 4 + input.peekLength() + NODE_TAIL_BYTES;
     if (input.lacks(nodeBytes)) await input.need(nodeBytes);
     const { data, acl, stat } = DataNode.read(input.reader);
-    // A copy: a view would keep a whole chunk of the file in memory for each node that outlives its neighbours.
+    // A copy: the next chunk takes the place of this one.
     const own = data === null ? null : Buffer.from(data);
     if (!target.restoreNode(path, own, acl, stat))
       throw new MalformedError(`the parent of ${path} is missing`);
+    target.restoreSiblings?.(path, input.reader);
   }
 }
 
@@ -203,17 +206,29 @@ async function readDigest(input: SnapshotInput): Promise<ZxidDigest> {
   return { zxid, digestVersion, digest: BigInt.asIntN(64, BigInt(`0x${text}`)) };
 }
 
-async function* fileChunks(disk: Disk, path: string): AsyncGenerator<Buffer> {
+/** Reads one chunk ahead. A chunk holds until the next is asked for, unless it goes to a decompressor, which may keep it. */
+async function* fileChunks(disk: Disk, { path, compression }: SnapshotFile): AsyncGenerator<Buffer> {
   const file = disk.open(path, 'read');
+  const read = async (into: Buffer, position: number) => ({
+    into,
+    length: await file.readAsync(into, position),
+  });
+  let ahead = read(Buffer.allocUnsafe(CHUNK_BYTES), 0);
+  let settled: Promise<unknown> | undefined;
+  let spare: Buffer | undefined;
   try {
     for (let position = 0; ; ) {
-      const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-      const read = await file.readAsync(chunk, position);
-      if (read === 0) return;
-      yield chunk.subarray(0, read);
-      position += read;
+      const { into, length } = await ahead;
+      if (length === 0) return;
+      position += length;
+      ahead = read(spare ?? Buffer.allocUnsafe(CHUNK_BYTES), position);
+      // Its failure counts when the chunk is asked for.
+      settled = ahead.catch(() => undefined);
+      yield into.subarray(0, length);
+      if (compression === 'none') spare = into;
     }
   } finally {
+    await settled;
     file.close();
   }
 }
@@ -300,19 +315,22 @@ class SnapshotInput {
 
   private async fetch(bytes: number, untilEnd = false): Promise<void> {
     this.sum();
-    const { buffer, offset, end } = this.reader;
-    const parts = [buffer.subarray(offset, end)];
+    const { offset, end } = this.reader;
+    // One buffer for all chunks: the process would keep the memory that hundreds of them take until they are collected.
+    let buffer = this.reader.buffer.copyWithin(0, offset, end);
     let length = end - offset;
     while (length < bytes && !this.ended) {
       const { value, done } = await this.source.next();
       if (done === true) {
         this.ended = true;
       } else {
-        parts.push(value);
+        const wanted = length + value.length;
+        if (wanted > buffer.length) buffer = Buffer.concat([buffer.subarray(0, length)], 2 * wanted);
+        buffer.set(value, length);
         length += value.length;
       }
     }
-    this.reader = new ByteReader(Buffer.concat(parts));
+    this.reader = new ByteReader(buffer, 0, length);
     this.unsummed = 0;
     if (length < bytes && !untilEnd) throw new MalformedError('it ends too early');
   }

@@ -17,6 +17,7 @@ import {
   SnapshotSession,
   ZxidDigest,
 } from '../../wire/zookeeper/snapshot.ts';
+import type { LeafSink } from '../tree/data-node.ts';
 import { adler32 } from './adler32.ts';
 import { replacementName, type SnapshotCompression, snapshotName, unfinishedName } from './file-names.ts';
 import { PersistenceError } from './persistence-error.ts';
@@ -28,10 +29,10 @@ export interface SnapshotSource {
   readonly hasDigest: boolean;
   readonly digest: bigint;
   snapshotAcls(): Iterable<readonly [id: number, acl: readonly ACL[]]>;
-  /** Parents first, the root as the empty path; may be asked for the next node in a later turn. */
-  snapshotNodes(): Iterable<
-    readonly [path: string, node: { data: Buffer | null; acl: number; stat: StatPersisted }]
-  >;
+  /** Parents first, the root as the empty path; may be asked for the next node in a later turn. Any may go to the sink instead. */
+  snapshotNodes(
+    sink: LeafSink,
+  ): Iterable<readonly [path: string, node: { data: Buffer | null; acl: number; stat: StatPersisted }]>;
 }
 
 /** How a tree is written out while others change it. */
@@ -101,6 +102,11 @@ function takeHead(
   return { sessions: [...sessions], acls: [...source.snapshotAcls()] };
 }
 
+/** With room for the node that ends the chunk, which would double the buffer otherwise. */
+function chunkWriter(chunkBytes: number): ByteWriter {
+  return new ByteWriter(chunkBytes + 2048);
+}
+
 /**
  * Encodes a tree behind what is in `first`, in chunks. Returns the number of nodes and the last chunk, which there may
  * be more to add to.
@@ -109,12 +115,12 @@ function* encodeTree(
   source: SnapshotSource,
   { sessions, acls }: TreeHead,
   chunkBytes: number,
-  first = new ByteWriter(chunkBytes),
+  first = chunkWriter(chunkBytes),
 ): Generator<Buffer, { nodes: number; last: ByteWriter }> {
   let writer = first;
   function* endChunk(): Generator<Buffer> {
     yield writer.toBuffer();
-    writer = new ByteWriter(chunkBytes);
+    writer = chunkWriter(chunkBytes);
   }
   int.write(writer, sessions.length);
   for (const [id, timeoutMs] of sessions) {
@@ -127,7 +133,14 @@ function* encodeTree(
     if (writer.length >= chunkBytes) yield* endChunk();
   }
   let nodes = 0;
-  for (const [path, node] of source.snapshotNodes()) {
+  const sink: LeafSink = {
+    roomBytes: () => chunkBytes - writer.length,
+    take(bytes, count) {
+      writer.copy(bytes);
+      nodes += count;
+    },
+  };
+  for (const [path, node] of source.snapshotNodes(sink)) {
     ustring.write(writer, path);
     DataNode.write(writer, node);
     nodes++;
@@ -224,7 +237,7 @@ class SnapshotWriter {
   /** Gives the last transaction in the tree when the last node was written. */
   private async writeBody(file: DiskFile): Promise<{ end: number; nodes: number }> {
     const { source, head, pace } = this;
-    const first = new ByteWriter(pace.chunkBytes);
+    const first = chunkWriter(pace.chunkBytes);
     FileHeader.write(first, { magic: FileMagic.snapshot, version: FILE_VERSION, dbid: -1n });
     const chunks = encodeTree(source, head, pace.chunkBytes, first);
     let step = chunks.next();

@@ -58,6 +58,7 @@ export class PeerDatabase implements History {
       extendedTypes: config.extendedTypesEnabled,
       digest: config.digestEnabled,
       deletesSubtrees: options.guards.replayDeletesSubtrees,
+      random: env.random,
     });
     const { tree, sessionTimeouts } = this;
     this.digests = new DigestCheck(tree, env.log, IN_ENSEMBLE);

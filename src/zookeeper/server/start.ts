@@ -167,7 +167,13 @@ interface Started {
 async function standalone({ env, config, store, hooks, failed }: Parts): Promise<Started> {
   const { extendedTypesEnabled: extendedTypes, digestEnabled: digest } = config;
   const deletesSubtrees = hooks.guards?.replayDeletesSubtrees ?? true;
-  const tree = new DataTree({ observer: hooks.observer, extendedTypes, digest, deletesSubtrees });
+  const tree = new DataTree({
+    observer: hooks.observer,
+    extendedTypes,
+    digest,
+    deletesSubtrees,
+    random: env.random,
+  });
   const recovered = await store.recover(tree);
   const sessionTimeouts = recovered.sessions;
   const storage = new StoreStorage({ env, config, store, tree, sessionTimeouts });

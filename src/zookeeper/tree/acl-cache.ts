@@ -27,6 +27,8 @@ export class AclCache {
   private readonly byId = new Map<number, Entry>();
   private readonly idByKey = new Map<string, number>();
   private lastId = 0;
+  /** Most nodes get the ACL of the one before, and comparing is cheaper than making a key. */
+  private lastTaken = OPEN_ACL_ID;
 
   get size(): number {
     return this.byId.size;
@@ -35,7 +37,8 @@ export class AclCache {
   /** The number of an ACL, for one more user of it. Null stands for the open ACL. */
   take(acl: readonly ACL[] | null): number {
     if (acl === null) return OPEN_ACL_ID;
-    const key = keyOf(acl);
+    const last = this.byId.get(this.lastTaken);
+    const key = last !== undefined && isSame(last.acl, acl) ? last.key : keyOf(acl);
     let id = this.idByKey.get(key);
     if (id === undefined) {
       id = ++this.lastId;
@@ -44,8 +47,13 @@ export class AclCache {
     }
     const entry = this.byId.get(id);
     assert(entry !== undefined, () => `ACL ${id} is listed by its key only`);
+    this.lastTaken = id;
     entry.users++;
     return id;
+  }
+
+  has(id: number): boolean {
+    return id === OPEN_ACL_ID || this.byId.has(id);
   }
 
   /** The number of a node being restored, for one more user of it. */
@@ -100,6 +108,16 @@ export class AclCache {
     this.byId.delete(id);
     if (this.idByKey.get(entry.key) === id) this.idByKey.delete(entry.key);
   }
+}
+
+function isSame(one: readonly ACL[], other: readonly ACL[]): boolean {
+  return (
+    one.length === other.length &&
+    one.every(
+      ({ perms, id }, i) =>
+        perms === other[i]?.perms && id.scheme === other[i].id.scheme && id.id === other[i].id.id,
+    )
+  );
 }
 
 function keyOf(acl: readonly ACL[]): string {

@@ -6,8 +6,8 @@ export class DataNode {
   /** The number of the ACL in the tree's {@link AclCache}. */
   acl: number;
   readonly stat: StatPersisted;
-  /** The children by name, as `Nodes` keeps them. Absent until the first child: most nodes are leaves. */
-  below: Map<string, DataNode | string> | undefined;
+  /** The children, as `Nodes` keeps them. Absent until the first child: most nodes are leaves. */
+  below: { readonly size: number; names(): string[] } | undefined;
   /** The node's share of the tree digest; 0 when digests are off. */
   digest = 0;
 
@@ -23,12 +23,20 @@ export class DataNode {
 
   /** Their names, for programs that read the `tree` of a running server. */
   get children(): Set<string> | undefined {
-    return this.below === undefined ? undefined : new Set(this.below.keys());
+    return this.below === undefined ? undefined : new Set(this.below.names());
   }
 
   childNames(): string[] {
-    return this.below === undefined ? [] : [...this.below.keys()];
+    return this.below === undefined ? [] : this.below.names();
   }
+}
+
+/** Takes leaves that are encoded for a snapshot already. */
+export interface LeafSink {
+  /** What it gets next is shorter than this. */
+  roomBytes(): number;
+  /** The bytes hold for the call alone. */
+  take(bytes: Buffer, nodes: number): void;
 }
 
 /** The stat of a node that the transaction `zxid` creates. */

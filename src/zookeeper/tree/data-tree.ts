@@ -1,4 +1,6 @@
 import { assert } from '../../base/assert.ts';
+import type { ByteReader } from '../../base/byte-reader.ts';
+import type { Random } from '../../env/random.ts';
 import type { ACL, Stat, StatPersisted } from '../../wire/zookeeper/data.ts';
 import { ErrorCode } from '../../wire/zookeeper/errors.ts';
 import {
@@ -12,7 +14,7 @@ import {
 import { OPEN_ACL_ID } from '../../wire/zookeeper/snapshot.ts';
 import type { TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { AclCache, READ_ACL } from './acl-cache.ts';
-import { DataNode, newStat, wireStat } from './data-node.ts';
+import { DataNode, type LeafSink, newStat, wireStat } from './data-node.ts';
 import { type EphemeralKind, ephemeralKind } from './ephemeral-type.ts';
 import { Nodes } from './nodes.ts';
 import { CONFIG_PATH, childName, parentPath, SYSTEM_PATH } from './path.ts';
@@ -51,6 +53,8 @@ export interface DataTreeOptions {
   digest?: boolean;
   /** See `replayDeletesSubtrees` among the guards; true by default. */
   deletesSubtrees?: boolean;
+  /** For the key by which names are hashed. Without it clients can choose names that are slow to find. */
+  random?: Random;
 }
 
 export interface CreateNode {
@@ -64,6 +68,8 @@ export interface CreateNode {
   timeMs: number;
 }
 
+const BELOW_SYSTEM = `${SYSTEM_PATH}/`;
+const BELOW_QUOTA = `${QUOTA_PATH}/`;
 const NO_PATHS: ReadonlySet<string> = new Set();
 
 /**
@@ -74,7 +80,7 @@ const NO_PATHS: ReadonlySet<string> = new Set();
 export class DataTree {
   /** Zxid of the last transaction applied. */
   lastProcessedZxid = 0;
-  private readonly nodes = new Nodes();
+  private readonly nodes: Nodes;
   private readonly acls = new AclCache();
   private readonly ephemerals = new Map<bigint, Set<string>>();
   private readonly containerPaths = new Set<string>();
@@ -91,6 +97,7 @@ export class DataTree {
   private restoredQuotas: string[] = [];
 
   constructor(options: DataTreeOptions = {}) {
+    this.nodes = new Nodes(options.random?.bytes(8));
     this.observer = options.observer;
     this.extendedTypes = options.extendedTypes ?? false;
     this.keepsDigest = options.digest ?? true;
@@ -254,7 +261,7 @@ export class DataTree {
     this.acls.release(node.acl);
     this.dataBytes -= sizeOf(path, node.data);
     this.untrackKind(path, node.stat);
-    if (name === LIMIT_NODE && parentKey.startsWith(`${QUOTA_PATH}/`)) {
+    if (name === LIMIT_NODE && parentKey.startsWith(BELOW_QUOTA)) {
       this.quotas.delete(parentKey.slice(QUOTA_PATH.length));
     }
     this.countUsage(path, -1, node.data === null ? 0 : -node.data.length);
@@ -359,7 +366,7 @@ export class DataTree {
   // Quotas
 
   private countCreatedForQuota(path: string, parentKey: string, name: string, node: DataNode): void {
-    if (parentKey.startsWith(`${QUOTA_PATH}/`)) {
+    if (parentKey.startsWith(BELOW_QUOTA)) {
       const limited = parentKey.slice(QUOTA_PATH.length);
       if (name === LIMIT_NODE) this.quotas.add(limited);
       if (name === USAGE_NODE) this.recountUsage(limited);
@@ -406,10 +413,10 @@ export class DataTree {
   /**
    * Every node, parents before children, the root as the empty path. The tree may change between two steps:
    * what comes out is then a fuzzy snapshot, which the log from its first zxid on completes. Copy or encode a
-   * node before taking the next step.
+   * node before taking the next step. With a sink, most leaves go there instead, each in its place in the order.
    */
-  snapshotNodes(): Iterable<[path: string, node: DataNode]> {
-    return this.nodes.walk('/');
+  snapshotNodes(sink?: LeafSink): Iterable<[path: string, node: DataNode]> {
+    return this.nodes.walk('/', sink);
   }
 
   /** Makes the tree what it is in a new database. */
@@ -444,10 +451,23 @@ export class DataTree {
     if (!this.nodes.add(key, node)) return false;
     if (key !== '/') this.trackKind(key, stat);
     this.dataBytes += sizeOf(key, data);
-    if (key.startsWith(`${QUOTA_PATH}/`) && childName(key) === LIMIT_NODE) {
+    if (key.startsWith(BELOW_QUOTA) && childName(key) === LIMIT_NODE) {
       this.restoredQuotas.push(key.slice(QUOTA_PATH.length, -LIMIT_NODE.length - 1));
     }
     return true;
+  }
+
+  /** After `restoreNode` of `path`: takes any number of the siblings that follow straight from the bytes of the snapshot. */
+  restoreSiblings(path: string, reader: ByteReader): void {
+    // Quotas are there, and nodes without a digest.
+    if (path.startsWith(BELOW_SYSTEM)) return;
+    const accounts = {
+      acls: this.acls,
+      digest: this.keepsDigest ? this.treeDigest : undefined,
+      dataBytes: 0,
+    };
+    this.nodes.addRun(path, reader, accounts);
+    this.dataBytes += accounts.dataBytes;
   }
 
   /** Finds the quotas again, counts their usage, and forgets ACLs that no node uses. */

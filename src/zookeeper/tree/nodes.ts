@@ -1,76 +1,94 @@
-import type { DataNode } from './data-node.ts';
-import { type PackedNode, pack, unpack } from './packed-node.ts';
-
-type Kept = DataNode | PackedNode;
+import type { ByteReader } from '../../base/byte-reader.ts';
+import type { DataNode, LeafSink } from './data-node.ts';
+import { type RunAccounts, readRun, writeRun } from './leaf-runs.ts';
+import { Children, ChildStore, type Cursor } from './packed/children.ts';
+import { NONE } from './packed/slabs.ts';
+import { lastSlash } from './path.ts';
 
 /**
  * The nodes of a tree by their paths. Most are leaves, which are kept packed and under their names alone: what `get` gives of
  * them is a copy, and a change to it counts once it is `put` back.
  */
 export class Nodes {
-  /** Those that have or had children, by what the paths of these begin with: the empty string for the root. */
-  private readonly parents = new Map<string, DataNode>();
+  /** The children of those that have or had any, by what their paths begin with: the empty string below the root. */
+  private readonly families = new Map<string, Children>();
   /** Nobody's children, by path: the root, and what was below a node that is deleted. */
-  private readonly loose = new Map<string, Kept>();
+  private readonly loose = new Map<string, DataNode>();
+  private readonly hashKey: Buffer;
+  private store: ChildStore;
   private count = 0;
+
+  constructor(hashKey: Buffer = Buffer.alloc(8)) {
+    this.hashKey = hashKey;
+    this.store = new ChildStore(hashKey);
+  }
 
   get size(): number {
     return this.count;
   }
 
   get(path: string): DataNode | undefined {
-    const slash = path.lastIndexOf('/');
-    if (slash === -1) return undefined;
-    const siblings = this.parents.get(path.slice(0, slash))?.below;
-    const kept = siblings?.get(path.slice(slash + 1)) ?? this.loose.get(path);
-    return kept === undefined ? undefined : opened(kept);
+    const slash = lastSlash(path);
+    return this.siblingsOf(path, slash)?.get(path.slice(slash + 1)) ?? this.looseAt(path);
   }
 
   /** The node above a path, whether or not anything is there. It is no copy. */
   parentOf(path: string): DataNode | undefined {
-    const slash = path.lastIndexOf('/');
-    const prefix = path.slice(0, slash);
-    if (slash === -1 || prefix === '/') return undefined;
-    const known = this.parents.get(prefix);
-    if (known !== undefined) return known;
-    const parent = this.get(prefix || '/');
-    if (parent === undefined) return undefined;
-    parent.below = new Map();
-    this.parents.set(prefix, parent);
-    this.put(prefix || '/', parent);
-    return parent;
+    return this.familyFor(path, lastSlash(path))?.parent;
   }
 
   /** A node without children, in the place of any that is there. False when its parent is missing. */
   add(path: string, node: DataNode): boolean {
-    const isRoot = path === '/';
-    const siblings = isRoot ? this.loose : this.parentOf(path)?.below;
-    if (siblings === undefined) return false;
-    const name = isRoot ? path : path.slice(path.lastIndexOf('/') + 1);
-    if (this.loose.size > 1 || siblings.has(name)) this.delete(path);
-    siblings.set(name, pack(node) ?? node);
+    if (path === '/') {
+      this.delete(path);
+      this.loose.set(path, node);
+    } else {
+      const slash = lastSlash(path);
+      const siblings = this.familyFor(path, slash);
+      if (siblings === undefined) return false;
+      const name = path.slice(slash + 1);
+      if (this.looseAt(path) !== undefined || !siblings.add(name, node)) {
+        this.delete(path);
+        siblings.add(name, node);
+      }
+    }
     this.count++;
     return true;
   }
 
+  /** Adds those of the next nodes of a snapshot that are ordinary siblings of `path`. */
+  addRun(path: string, reader: ByteReader, accounts: RunAccounts): void {
+    const slash = lastSlash(path);
+    const siblings = this.siblingsOf(path, slash);
+    if (siblings === undefined || this.loose.size > 1) return;
+    const before = siblings.size;
+    readRun(reader, path.slice(0, slash), siblings, accounts);
+    this.count += siblings.size - before;
+  }
+
   /** The node that is there has changed. */
   put(path: string, node: DataNode): void {
-    const { holder, key } = this.placeOf(path);
-    holder.set(key, pack(node) ?? node);
+    const slash = lastSlash(path);
+    if (!this.siblingsOf(path, slash)?.replace(path.slice(slash + 1), node)) this.loose.set(path, node);
   }
 
   delete(path: string): void {
-    const { holder, key } = this.placeOf(path);
-    if (!holder.delete(key)) return;
+    const slash = lastSlash(path);
+    if (!this.siblingsOf(path, slash)?.delete(path.slice(slash + 1)) && !this.loose.delete(path)) return;
     this.count--;
     const prefix = prefixOf(path);
-    for (const [name, child] of this.parents.get(prefix)?.below ?? [])
-      this.loose.set(`${prefix}/${name}`, child);
-    this.parents.delete(prefix);
+    const orphans = this.families.get(prefix);
+    if (orphans === undefined) return;
+    for (const name of orphans.names()) {
+      this.loose.set(`${prefix}/${name}`, orphans.get(name) as DataNode);
+      orphans.delete(name);
+    }
+    this.families.delete(prefix);
   }
 
   clear(): void {
-    this.parents.clear();
+    this.store = new ChildStore(this.hashKey);
+    this.families.clear();
     this.loose.clear();
     this.count = 0;
   }
@@ -79,45 +97,57 @@ export class Nodes {
   countBelow(path: string): number {
     const start = `${path}/`;
     let count = 0;
-    for (const [prefix, { childCount }] of this.parents) {
-      if (prefix === path || prefix.startsWith(start)) count += childCount;
+    for (const [prefix, { size }] of this.families) {
+      if (prefix === path || prefix.startsWith(start)) count += size;
     }
     for (const each of this.loose.keys()) if (each.startsWith(start)) count++;
     return count;
   }
 
-  /** A node and all below it, parents first, the root as the empty path. Each is as it is when its step is taken. */
-  *walk(top: string): Iterable<[path: string, node: DataNode]> {
+  /**
+   * A node and all below it, parents first, the root as the empty path. Each is as it is when its step is taken; children that
+   * come after the step of their parent are left out. Leaves that go to the sink are no steps.
+   */
+  *walk(top: string, sink?: LeafSink): Iterable<[path: string, node: DataNode]> {
+    const open: { prefix: string; children: Children; cursor: Cursor }[] = [];
+    const enter = (prefix: string, node: DataNode): [string, DataNode] => {
+      const children = node.childCount > 0 ? this.families.get(prefix) : undefined;
+      if (children !== undefined) open.push({ prefix, children, cursor: children.cursor() });
+      return [prefix, node];
+    };
+    const { store } = this;
     const first = this.get(top);
-    if (first === undefined) return;
-    // The names as they are now: one that goes and comes again meanwhile must not come twice.
-    const open = [{ prefix: prefixOf(top), names: first.childNames(), next: 0 }];
-    yield [prefixOf(top), first];
-    for (let last = open.at(-1); last !== undefined; last = open.at(-1)) {
-      const name = last.names[last.next++];
-      if (name === undefined) {
-        open.pop();
-        continue;
-      }
-      const path = `${last.prefix}/${name}`;
-      const kept = this.parents.get(last.prefix)?.below?.get(name);
-      if (kept === undefined) continue;
-      const node = opened(kept);
-      if (node.childCount > 0) open.push({ prefix: path, names: node.childNames(), next: 0 });
-      yield [path, node];
+    if (first !== undefined) yield enter(prefixOf(top), first);
+    for (let last = open.at(-1); last !== undefined && store === this.store; last = open.at(-1)) {
+      const { prefix, children, cursor } = last;
+      const id = sink === undefined ? children.advance(cursor) : writeRun(sink, prefix, children, cursor);
+      if (id === NONE) open.pop();
+      else yield enter(`${prefix}/${children.nameOf(id).decode()}`, children.nodeOf(id));
     }
   }
 
-  private placeOf(path: string): { readonly holder: Map<string, Kept>; readonly key: string } {
-    const slash = path.lastIndexOf('/');
-    const name = path.slice(slash + 1);
-    const siblings = this.parents.get(path.slice(0, slash))?.below;
-    return siblings?.has(name) ? { holder: siblings, key: name } : { holder: this.loose, key: path };
+  /** Nearly always the root is alone there, and no other path need be hashed. */
+  private looseAt(path: string): DataNode | undefined {
+    return path === '/' || this.loose.size > 1 || !this.loose.has('/') ? this.loose.get(path) : undefined;
   }
-}
 
-function opened(kept: Kept): DataNode {
-  return typeof kept === 'string' ? unpack(kept) : kept;
+  private siblingsOf(path: string, slash: number): Children | undefined {
+    return slash === -1 ? undefined : this.families.get(path.slice(0, slash));
+  }
+
+  /** As `siblingsOf`, but a leaf above the path becomes a parent. */
+  private familyFor(path: string, slash: number): Children | undefined {
+    const known = this.siblingsOf(path, slash);
+    if (known !== undefined || slash === -1) return known;
+    const prefix = path.slice(0, slash);
+    const parent = prefix === '/' ? undefined : this.get(prefix || '/');
+    if (parent === undefined) return undefined;
+    const children = new Children(this.store, parent);
+    parent.below = children;
+    this.families.set(prefix, children);
+    this.put(prefix || '/', parent);
+    return children;
+  }
 }
 
 function prefixOf(path: string): string {

@@ -9,15 +9,24 @@ export function isSpecialPath(path: string): boolean {
   return path === '/' || path === SYSTEM_PATH || path === QUOTA_PATH || path === CONFIG_PATH;
 }
 
+const SLASH = 0x2f;
+
+/** As `lastIndexOf`, whose call into the runtime takes longer than a loop over a name. */
+export function lastSlash(path: string): number {
+  let at = path.length - 1;
+  while (at >= 0 && path.charCodeAt(at) !== SLASH) at--;
+  return at;
+}
+
 /** The path of the parent: '/' for the children of the root. Undefined for a path without any slash. */
 export function parentPath(path: string): string | undefined {
-  const slash = path.lastIndexOf('/');
+  const slash = lastSlash(path);
   if (slash === -1) return undefined;
   return slash === 0 ? '/' : path.slice(0, slash);
 }
 
 export function childName(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1);
+  return path.slice(lastSlash(path) + 1);
 }
 
 /** The first component of a path: what per-namespace counters are kept by. */
@@ -26,7 +35,6 @@ export function topNamespace(path: string): string | undefined {
   return parts.length > 1 && parts[1] !== '' ? parts[1] : undefined;
 }
 
-const SLASH = 0x2f;
 const DOT = 0x2e;
 
 /** Code units that no path may hold (PathUtils.validatePath): controls, surrogates, private use, specials. */

@@ -1,18 +1,19 @@
-import { crc32 } from 'node:zlib';
+import { crc32 as zlibCrc32 } from 'node:zlib';
 import type { StatPersisted } from '../../wire/zookeeper/data.ts';
+import { crc32 } from './packed/crc32.ts';
+import { Tail, writeTail } from './packed/node-tail.ts';
+import { Span } from './packed/span.ts';
 
 /** DigestCalculator.DIGEST_VERSION of ZooKeeper 3.9. */
 export const DIGEST_VERSION = 2;
 
 /** ZooDefs.ZOOKEEPER_NODE_SUBTREE */
 const UNCOUNTED_PREFIX = '/zookeeper/';
-const STAT_BYTES = 60;
 const TWO_POW_32 = 0x1_0000_0000;
 
-/** What counts of a node is put together here, if it fits: each call of the checksum costs more than its bytes. */
-const scratch = Buffer.alloc(8192);
-const statBytes = Buffer.alloc(STAT_BYTES);
-const statView = new DataView(statBytes.buffer, statBytes.byteOffset);
+/** Takes path, small data and stat, one after the other. */
+const scratch = new Span(Buffer.alloc(1024));
+const SMALL_DATA_BYTES = 256;
 
 /**
  * A node's share of the tree digest: CRC-32 over path, data and stat (DigestCalculator). Nodes below
@@ -20,34 +21,29 @@ const statView = new DataView(statBytes.buffer, statBytes.byteOffset);
  */
 export function nodeDigest(path: string, data: Buffer | null, stat: StatPersisted): number {
   if (path.startsWith(UNCOUNTED_PREFIX)) return 0;
-  const name = path === '/' ? '' : path;
-  const dataBytes = data?.length ?? 0;
-  writeStat(stat);
-  if (3 * name.length + dataBytes + STAT_BYTES > scratch.length) {
-    const ofName = crc32(name);
-    return crc32(statBytes, data === null || dataBytes === 0 ? ofName : crc32(data, ofName));
+  const name = scratch.encode(path === '/' ? '' : path);
+  let sum = crc32(name, name.at, name.end, 0);
+  if (data !== null && data.length > SMALL_DATA_BYTES) {
+    sum = zlibCrc32(data, sum >>> 0) | 0;
+  } else if (data !== null) {
+    scratch.buffer.set(data);
+    sum = crc32(scratch, 0, data.length, sum);
   }
-  const nameBytes = scratch.write(name);
-  if (data !== null) scratch.set(data, nameBytes);
-  scratch.set(statBytes, nameBytes + dataBytes);
-  return crc32(scratch.subarray(0, nameBytes + dataBytes + STAT_BYTES));
+  writeTail(scratch.view, 0, 0, stat);
+  return withStat(scratch, 0, sum) >>> 0;
 }
 
-function writeStat(stat: StatPersisted): void {
-  writeLong(0, stat.czxid);
-  writeLong(8, stat.mzxid);
-  writeLong(16, stat.pzxid);
-  writeLong(24, stat.ctime);
-  writeLong(32, stat.mtime);
-  statView.setInt32(40, stat.version);
-  statView.setInt32(44, stat.cversion);
-  statView.setInt32(48, stat.aversion);
-  statView.setBigInt64(52, stat.ephemeralOwner);
+/** The bits of {@link nodeDigest}, signed, from what a snapshot has of a node that counts. */
+export function encodedDigest(path: Span, body: Span): number {
+  const tail = body.end - Tail.bytes;
+  return withStat(body, tail, crc32(body, body.at + 4, tail, crc32(path, path.at, path.end, 0)));
 }
 
-function writeLong(at: number, value: number): void {
-  statView.setInt32(at, Math.floor(value / TWO_POW_32));
-  statView.setUint32(at + 4, value >>> 0);
+/** The digest has pzxid behind the other zxids, a snapshot has it last. */
+function withStat(bytes: Span, tail: number, start: number): number {
+  const toMzxid = crc32(bytes, tail + Tail.czxid, tail + Tail.ctime, start);
+  const toPzxid = crc32(bytes, tail + Tail.pzxid, tail + Tail.bytes, toMzxid);
+  return crc32(bytes, tail + Tail.ctime, tail + Tail.pzxid, toPzxid);
 }
 
 /**

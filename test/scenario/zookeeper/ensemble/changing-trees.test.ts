@@ -27,19 +27,21 @@ async function childrenAtLearner(guards: Guards): Promise<string[]> {
     assert.equal(await zk.serving(), 3);
     const client = await zk.client(3, 20_000);
     for (let number = 0; number < 20; number++) await write(client, `/before${number}`, 'x'.repeat(100));
-    await write(client, '/parent');
+    // A node that is made anew is sent only if the one above it has not been sent yet.
+    await write(client, '/late');
+    await write(client, '/late/parent');
     await zk.settled();
     zk.kill(1);
     const since = zk.sim.nowMs;
     await zk.restartEmpty(1);
     const isSent = () => zk.sim.logLines.some(({ atMs, fields }) => atMs > since && fields.type === 'SNAP');
     await zk.sim.runUntil(isSent, { withinMs: 60_000 });
-    await mustCall(client, OpCode.delete, { path: '/parent', version: -1 });
-    await write(client, '/parent');
-    await write(client, '/parent/child');
+    await mustCall(client, OpCode.delete, { path: '/late/parent', version: -1 });
+    await write(client, '/late/parent');
+    await write(client, '/late/parent/child');
     await zk.serving();
     await zk.sim.advance(2000);
-    children = [...(zk.tree(1).get('/parent')?.children ?? [])];
+    children = [...(zk.tree(1).get('/late/parent')?.children ?? [])];
     zk.kill(1, 2, 3);
   });
   return children;

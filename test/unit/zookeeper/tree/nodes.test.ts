@@ -47,6 +47,16 @@ describe('the nodes of a tree', () => {
     );
   });
 
+  it('keep a stat that differs from that of a new node in one field alone', () => {
+    const nodes = nodesAt('/a');
+    for (const field of Object.keys(nodeOf('').stat)) {
+      const node = nodeOf('data');
+      Object.assign(node.stat, { [field]: field === 'ephemeralOwner' ? 2n : 2 });
+      nodes.put('/a', node);
+      assert.deepEqual(nodes.get('/a'), node);
+    }
+  });
+
   it('keep no hold on the buffer that the small data of a leaf came in', () => {
     const nodes = nodesAt();
     const request = Buffer.from('head data tail');
@@ -85,7 +95,7 @@ describe('the nodes of a tree', () => {
 describe('the digest of a node', () => {
   it('is the checksum of path, data and stat at every size', () => {
     for (const path of ['/é€', `/${'€'.repeat(3000)}`]) {
-      for (const bytes of [0, 1, 8123, 8124, 100_000]) {
+      for (const bytes of [0, 1, 255, 256, 257, 100_000]) {
         const data = Buffer.alloc(bytes, 'data');
         const whole = Buffer.concat([Buffer.from(path), data, Buffer.alloc(60)]);
         assert.equal(nodeDigest(path, data, newStat(0, 0, 0n)), crc32(whole));

@@ -1,0 +1,253 @@
+import type { DataNode } from '../data-node.ts';
+import { HashIndex, keyedHash } from './hash-index.ts';
+import { Listings } from './listings.ts';
+import { bodyOf, pack, packedBytes, unpack } from './packed-node.ts';
+import { NONE, Slabs } from './slabs.ts';
+import { Span } from './span.ts';
+
+/** The record of a child. Behind the name comes the packed node, or nothing for one that stays an object. */
+const At = { previous: 0, next: 4, family: 8, serial: 16, nameBytes: 24, name: 28 } as const;
+
+const INDEXES = 256;
+const SLASH = 0x2f;
+const scratch = new Span(Buffer.alloc(16 * 1024));
+
+/** Where the children of all nodes of a tree are. */
+export class ChildStore {
+  readonly records = new Slabs();
+  readonly objects = new Map<number, DataNode>();
+  readonly listings = new Listings();
+  readonly hashKey: DataView;
+  /** Families and children get one each. Unlike the number of a record it is never used again. */
+  lastSerial = 0;
+  private readonly indexes: HashIndex[] = [];
+  private families = 0;
+
+  constructor(hashKey: Buffer) {
+    this.hashKey = new Span(hashKey).view;
+  }
+
+  /** Families take them in turn: siblings tend to be used together, and one index for all would not stay in the processor's cache. */
+  nextIndex(): HashIndex {
+    const turn = this.families++ % INDEXES;
+    this.indexes[turn] ??= new HashIndex();
+    return this.indexes[turn];
+  }
+}
+
+/** How far somebody has come among children that may change meanwhile. */
+export interface Cursor {
+  /** The last child passed. */
+  id: number;
+  serial: number;
+  /** Those that came later are left out: a name that goes and comes again must not come twice. */
+  readonly lastSerial: number;
+}
+
+/** The children of one node by name, in the order in which they came. Spans that it gives hold until the next call. */
+export class Children {
+  readonly parent: DataNode;
+  size = 0;
+  private readonly store: ChildStore;
+  private readonly family: number;
+  private readonly index: HashIndex;
+  private wasListed = false;
+  private first = NONE;
+  private last = NONE;
+
+  constructor(store: ChildStore, parent: DataNode) {
+    this.store = store;
+    this.parent = parent;
+    this.index = store.nextIndex();
+    this.family = ++store.lastSerial;
+  }
+
+  get(name: string): DataNode | undefined {
+    const id = this.find(scratch.encode(name));
+    return id === NONE ? undefined : this.nodeOf(id);
+  }
+
+  /** False, and nothing is done, when the name is taken. */
+  add(name: string, node: DataNode): boolean {
+    const body = bodyOf(node);
+    if (body !== undefined) return this.addBody(scratch.encode(name), body, node.digest);
+    if (this.append(scratch.encode(name), 0) === undefined) return false;
+    this.store.objects.set(this.last, node);
+    return true;
+  }
+
+  /** As `add`, from the bytes of a snapshot. */
+  addBody(name: Span, body: Span, digest: number): boolean {
+    const packed = this.append(name, packedBytes(body));
+    if (packed !== undefined) pack(body, digest, packed);
+    return packed !== undefined;
+  }
+
+  /** False when there is none of that name. */
+  replace(name: string, node: DataNode): boolean {
+    const { records, objects } = this.store;
+    const encoded = scratch.encode(name);
+    const id = this.find(encoded);
+    if (id === NONE) return false;
+    const body = bodyOf(node);
+    const keptBytes = At.name + encoded.length;
+    records.resize(id, keptBytes + (body === undefined ? 0 : packedBytes(body)), keptBytes);
+    if (body === undefined) {
+      objects.set(id, node);
+    } else {
+      objects.delete(id);
+      pack(body, node.digest, this.packedOf(id));
+    }
+    return true;
+  }
+
+  delete(name: string): boolean {
+    const { records, objects } = this.store;
+    const encoded = scratch.encode(name);
+    const hash = this.hashOf(encoded);
+    const id = this.find(encoded, hash);
+    if (id === NONE) return false;
+    const previous = this.link(id, At.previous);
+    const next = this.link(id, At.next);
+    if (previous === NONE) this.first = next;
+    else this.setLink(previous, At.next, next);
+    if (next === NONE) this.last = previous;
+    else this.setLink(next, At.previous, previous);
+    this.index.delete(hash, id);
+    objects.delete(id);
+    records.free(id);
+    if (this.wasListed) this.store.listings.deleted(this.family, name);
+    this.size--;
+    return true;
+  }
+
+  names(): string[] {
+    const { listings } = this.store;
+    const known = this.size === 0 ? [] : listings.get(this.family);
+    if (known !== undefined) return known;
+    const names = this.decodeNames();
+    // Not at the first time: a tool that goes through the whole tree does not come back.
+    if (this.wasListed) listings.remember(this.family, names);
+    this.wasListed = true;
+    return names;
+  }
+
+  /** Many are decoded as one text, at a fraction of the cost. */
+  private decodeNames(): string[] {
+    const names: string[] = [];
+    let end = 0;
+    const flush = (): void => {
+      if (end > 0)
+        for (const name of scratch.buffer.toString('utf8', 0, end - 1).split('/')) names.push(name);
+      end = 0;
+    };
+    for (let id = this.first; id !== NONE; id = this.link(id, At.next)) {
+      const name = this.nameOf(id);
+      if (end + name.length >= scratch.buffer.length) flush();
+      if (name.length >= scratch.buffer.length) {
+        names.push(name.decode());
+      } else {
+        end = name.copyTo(scratch, end);
+        scratch.buffer[end++] = SLASH;
+      }
+    }
+    flush();
+    return names;
+  }
+
+  cursor(): Cursor {
+    return { id: NONE, serial: 0, lastSerial: this.store.lastSerial };
+  }
+
+  /** Moves the cursor to the next child and gives its number; NONE at the end. */
+  advance(cursor: Cursor): number {
+    const isThere =
+      cursor.id !== NONE &&
+      this.store.records.isInUse(cursor.id) &&
+      this.serialOf(cursor.id) === cursor.serial;
+    for (
+      let id = isThere ? this.link(cursor.id, At.next) : this.first;
+      id !== NONE;
+      id = this.link(id, At.next)
+    ) {
+      const serial = this.serialOf(id);
+      if (serial > cursor.lastSerial) break;
+      if (serial <= cursor.serial) continue;
+      cursor.id = id;
+      cursor.serial = serial;
+      return id;
+    }
+    return NONE;
+  }
+
+  nameOf(id: number): Span {
+    const record = this.store.records.open(id);
+    return record.move(record.at + At.name, record.view.getInt32(record.at + At.nameBytes, true));
+  }
+
+  /** Empty for a node that stays an object. */
+  packedOf(id: number): Span {
+    const record = this.store.records.open(id);
+    const before = At.name + record.view.getInt32(record.at + At.nameBytes, true);
+    return record.move(record.at + before, record.length - before);
+  }
+
+  nodeOf(id: number): DataNode {
+    const packed = this.packedOf(id);
+    return packed.length > 0 ? unpack(packed) : (this.store.objects.get(id) as DataNode);
+  }
+
+  private hashOf(name: Span): number {
+    return keyedHash(this.store.hashKey, this.family, name);
+  }
+
+  private find(name: Span, hash = this.hashOf(name)): number {
+    const { index } = this;
+    const { records } = this.store;
+    for (let id = index.find(hash); id !== NONE; id = index.find(hash, id)) {
+      const record = records.open(id);
+      const { view, at } = record;
+      if (view.getFloat64(at + At.family, true) !== this.family) continue;
+      if (view.getInt32(at + At.nameBytes, true) === name.length && name.isAt(record, at + At.name))
+        return id;
+    }
+    return NONE;
+  }
+
+  /** Gives the room for the packed node; undefined when the name is taken. */
+  private append(name: Span, roomBytes: number): Span | undefined {
+    const { store, last } = this;
+    const hash = this.hashOf(name);
+    if (this.find(name, hash) !== NONE) return undefined;
+    const id = store.records.allocate(At.name + name.length + roomBytes);
+    this.index.add(hash, id);
+    if (last === NONE) this.first = id;
+    else this.setLink(last, At.next, id);
+    this.last = id;
+    if (this.wasListed) store.listings.added(this.family, name);
+    this.size++;
+    const record = store.records.open(id);
+    const { view, at } = record;
+    view.setInt32(at + At.previous, last, true);
+    view.setInt32(at + At.next, NONE, true);
+    view.setFloat64(at + At.family, this.family, true);
+    view.setFloat64(at + At.serial, ++store.lastSerial, true);
+    view.setInt32(at + At.nameBytes, name.length, true);
+    return record.move(name.copyTo(record, at + At.name), roomBytes);
+  }
+
+  private serialOf(id: number): number {
+    const { view, at } = this.store.records.open(id);
+    return view.getFloat64(at + At.serial, true);
+  }
+
+  private link(id: number, field: number): number {
+    const { view, at } = this.store.records.open(id);
+    return view.getInt32(at + field, true);
+  }
+
+  private setLink(id: number, field: number, to: number): void {
+    const { view, at } = this.store.records.open(id);
+    view.setInt32(at + field, to, true);
+  }
+}

@@ -1,0 +1,42 @@
+import type { Span } from './span.ts';
+
+const MOST_BYTES = 8 * 1024 * 1024;
+/** About what a set takes, and a name in it beside its characters. */
+const SET_BYTES = 256;
+const NAME_BYTES = 64;
+
+/**
+ * The names of children that were listed lately, by family: locks and queues list theirs again and again, and decoding takes
+ * longer than answering. All are forgotten whenever some megabytes have come in.
+ */
+export class Listings {
+  private readonly byFamily = new Map<number, Set<string>>();
+  private bytes = 0;
+
+  get(family: number): string[] | undefined {
+    const names = this.byFamily.get(family);
+    return names === undefined ? undefined : [...names];
+  }
+
+  remember(family: number, names: readonly string[]): void {
+    const bytes = names.reduce((sum, name) => sum + NAME_BYTES + name.length, SET_BYTES);
+    if (bytes > MOST_BYTES) return;
+    this.makeRoom(bytes);
+    this.byFamily.set(family, new Set(names));
+  }
+
+  added(family: number, name: Span): void {
+    if (this.byFamily.get(family)?.add(name.decode())) this.makeRoom(NAME_BYTES + name.length);
+  }
+
+  deleted(family: number, name: string): void {
+    this.byFamily.get(family)?.delete(name);
+  }
+
+  private makeRoom(bytes: number): void {
+    this.bytes += bytes;
+    if (this.bytes <= MOST_BYTES) return;
+    this.byFamily.clear();
+    this.bytes = bytes;
+  }
+}
