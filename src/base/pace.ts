@@ -1,4 +1,5 @@
 import type { Timers } from '../env/timers.ts';
+import { MUCH_MEMORY } from './steps.ts';
 
 /** What long work may take of one turn of the event loop, in microseconds: whoever comes meanwhile waits no longer. */
 const SHARE_US = 3000;
@@ -13,6 +14,8 @@ export class Pace {
   private leftUs: number;
   private isRenewing = false;
   private readonly waiting: (() => void)[] = [];
+  /** Until the last work that has asked for much memory is over. */
+  private memoryTaken = Promise.resolve();
 
   constructor(timers: Pick<Timers, 'soon'>, shareUs = SHARE_US) {
     this.timers = timers;
@@ -36,15 +39,28 @@ export class Pace {
    * say that nobody wants the rest, which gives undefined.
    */
   async run<T>(steps: Iterator<number, T>, isWanted: () => boolean): Promise<T | undefined> {
-    for (;;) {
-      if (this.isSpent) {
-        await this.nextTurn();
-        if (!isWanted()) return undefined;
+    let giveBack: (() => void) | undefined;
+    try {
+      for (;;) {
+        if (this.isSpent) {
+          await this.nextTurn();
+          if (!isWanted()) return undefined;
+        }
+        const step = steps.next();
+        if (step.done === true) return step.value;
+        if (step.value === MUCH_MEMORY) giveBack ??= await this.takeMemory();
+        else this.spend(step.value);
       }
-      const step = steps.next();
-      if (step.done === true) return step.value;
-      this.spend(step.value);
+    } finally {
+      giveBack?.();
     }
+  }
+
+  /** Resolves when all who asked before have called what they got. */
+  private takeMemory(): Promise<() => void> {
+    return new Promise((grant) => {
+      this.memoryTaken = this.memoryTaken.then(() => new Promise<void>(grant));
+    });
   }
 
   /** Does what could not be done in this turn in a later one: one thing a turn, in the order in which they have come. */

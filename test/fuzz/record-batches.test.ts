@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { MalformedError } from '../../src/base/malformed-error.ts';
+import { atOnce } from '../../src/base/steps.ts';
 import { batchesIn, COMPRESSION_NAMES } from '../../src/wire/kafka/records/batch.ts';
 import { decompress } from '../../src/wire/kafka/records/compression.ts';
 import { downConvert } from '../../src/wire/kafka/records/convert.ts';
@@ -57,7 +58,7 @@ test('damaged batches are read or refused, never worse', () => {
         for (const batch of batchesIn(bytes)) {
           mayRefuse(name, () => batch.ensureValid());
           mayRefuse(name, () => [...readBatch(batch, LIMIT_BYTES)]);
-          mayRefuse(name, () => downConvert([batch], 0, 0));
+          mayRefuse(name, () => atOnce(downConvert([batch], 0, 0)));
         }
       });
     }

@@ -7,6 +7,7 @@ import { toInt64 } from '../../src/base/int64.ts';
 import { javaAbs, javaStringHash } from '../../src/base/java-string-hash.ts';
 import { MalformedError } from '../../src/base/malformed-error.ts';
 import { murmur2, positive } from '../../src/base/murmur2.ts';
+import { atOnce } from '../../src/base/steps.ts';
 import { batchesIn, type RecordBatch } from '../../src/wire/kafka/records/batch.ts';
 import { RecordBatchBuilder } from '../../src/wire/kafka/records/builder.ts';
 import { controlTypeOf, readEndTransactionMarker } from '../../src/wire/kafka/records/control.ts';
@@ -196,7 +197,7 @@ interface DownConvertLine {
 /** A line of `downconvert.jsonl.gz`. */
 function checkDownConvert(line: DownConvertLine): void {
   const input = batchesIn(Buffer.from(line.inHex, 'hex'));
-  const output = Buffer.concat(downConvert(input, line.toMagic, line.firstOffset));
+  const output = Buffer.concat(atOnce(downConvert(input, line.toMagic, line.firstOffset)));
   if (line.out.every(({ compression }) => compression === 'none')) {
     same(output.toString('hex'), line.outHex);
     return;

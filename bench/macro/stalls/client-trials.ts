@@ -44,8 +44,9 @@ export const packedBatches: Trial = {
       // Snappy makes no small batch of so much.
       const batches = (['gzip', 'zstd', 'lz4'] as const).map((codec) => batchOf(megabytes * 1e6, codec));
       const rows: Row[] = [];
-      for (const type of ['producer', 'gzip', 'zstd']) {
-        await bed.createTopic({ name: type, partitions: 1, configs: { 'compression.type': type } });
+      for (const type of ['producer', 'gzip', 'zstd', 'lz4', 'snappy']) {
+        const configs = { 'compression.type': type, 'max.message.bytes': String(20e6) };
+        await bed.createTopic({ name: type, partitions: 1, configs });
         const waitMs = await bed.watch(async () => {
           for (const batch of batches) await line.produce(produceFrame(type, [0], batch));
         });

@@ -1,4 +1,6 @@
 import { MalformedError } from '../../base/malformed-error.ts';
+import { Pace } from '../../base/pace.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../wire/kafka/messages/01-fetch.ts';
@@ -17,7 +19,7 @@ import { type Handler, handler } from './handler.ts';
 import { LeaderHints } from './leader-hints.ts';
 
 export interface FetchDependencies {
-  readonly env: Pick<Env, 'log'>;
+  readonly env: Pick<Env, 'log' | 'timers'>;
   readonly replicas: Pick<ReplicaManager, 'fetch'>;
   readonly metadata: MetadataCache;
   readonly sessions: FetchSessions;
@@ -64,9 +66,15 @@ interface Target {
   readonly refused: ErrorCode | undefined;
 }
 
+interface Answer {
+  readonly target: Target;
+  readonly result: PartitionFetched;
+}
+
 /** Fetch: hands out slices of the logs, for old versions rewritten to what they understand. */
 export function fetchHandler(dependencies: FetchDependencies): Handler {
   const { replicas, metadata, sessions } = dependencies;
+  const pace = new Pace(dependencies.env.timers);
   return handler({
     request: FetchRequest,
     response: FetchResponse,
@@ -95,9 +103,14 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
         room: magicOf(version) === 2 ? room : undefined,
         ...fetchParams(request, { version, replicaId, listenerName }),
       };
-      const finish = (results: readonly PartitionFetched[]): Response => {
+      const finish = (results: readonly PartitionFetched[]): Response | Promise<Response> => {
         const hints = new LeaderHints(metadata, listenerName, version >= LEADER_HINT_VERSION);
-        return respond(session, merge(targets, results), { version, hints });
+        const answers = merge(targets, results);
+        const magic = magicOf(version);
+        if (magic === 2) return respond(session, answers, hints);
+        return pace
+          .run(convertAll(answers, magic), () => true)
+          .then((converted = []) => respond(session, converted, hints));
       };
       const results = replicas.fetch(params, requests);
       return results instanceof Promise ? results.then(finish) : finish(results);
@@ -129,18 +142,10 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     };
   }
 
-  function respond(
-    session: FetchContext,
-    answers: readonly { target: Target; result: PartitionFetched }[],
-    { version, hints }: { version: number; hints: LeaderHints },
-  ): Response {
-    const converted = answers.map(({ target, result }) => ({
-      target,
-      result: convert(target, result, version),
-    }));
-    const { sessionId, included, error } = session.finish(converted.map(({ result }) => result));
+  function respond(session: FetchContext, answers: readonly Answer[], hints: LeaderHints): Response {
+    const { sessionId, included, error } = session.finish(answers.map(({ result }) => result));
     const responses: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
-    for (const [index, { target, result }] of converted.entries()) {
+    for (const [index, { target, result }] of answers.entries()) {
       if (!included(index)) continue;
       const { topic, topicId } = target.asked;
       let last = responses[responses.length - 1];
@@ -160,9 +165,15 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   }
 
   /** Rewrites records for versions that do not know magic 2 or 1. */
-  function convert(target: Target, result: PartitionFetched, version: number): PartitionFetched {
-    const magic = magicOf(version);
-    if (magic === 2 || result.bytes === 0) return result;
+  function* convertAll(answers: readonly Answer[], magic: LegacyMagic): Steps<Answer[]> {
+    const converted: Answer[] = [];
+    for (const { target, result } of answers)
+      converted.push({ target, result: yield* convert(target, result, magic) });
+    return converted;
+  }
+
+  function* convert(target: Target, result: PartitionFetched, magic: LegacyMagic): Steps<PartitionFetched> {
+    if (result.bytes === 0) return result;
     const bytes = Buffer.concat(result.chunks);
     const batches = wholeBatches(bytes);
     // What is not even one batch cannot be rewritten, nor be told from old records by the client.
@@ -172,7 +183,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       return failedFetch(ErrorCode.UNSUPPORTED_VERSION);
     }
     try {
-      const chunks = downConvert(batches, magic, target.asked.fetchOffset, bytes.length);
+      const chunks = yield* downConvert(batches, magic, target.asked.fetchOffset, bytes.length);
       return { ...result, chunks, bytes: chunks.reduce((sum, chunk) => sum + chunk.length, 0) };
     } catch (error) {
       if (error instanceof UnsupportedCompressionError) {

@@ -1,5 +1,6 @@
 import { addInt64, type Int64, subtractInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { atOnce, type Steps } from '../../base/steps.ts';
 import type { ErrorName } from '../../wire/kafka/errors.ts';
 import {
   batchesIn,
@@ -9,16 +10,17 @@ import {
   type RecordBatch,
 } from '../../wire/kafka/records/batch.ts';
 import { RecordBatchBuilder } from '../../wire/kafka/records/builder.ts';
+import { AT_ONCE_BYTES, REPACKED_BYTES_PER_US } from '../../wire/kafka/records/compression-steps.ts';
 import {
   CorruptBatchError,
   DecompressionError,
   DecompressionLimitError,
   UnsupportedCompressionError,
 } from '../../wire/kafka/records/errors.ts';
-import { buildLegacySet, unwrap } from '../../wire/kafka/records/legacy.ts';
+import { buildLegacySet } from '../../wire/kafka/records/legacy.ts';
+import { readInSteps } from '../../wire/kafka/records/read-in-steps.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
-import { readBatch } from '../../wire/kafka/records/records.ts';
-import { type BlockwiseCodec, repack } from '../../wire/kafka/records/repack.ts';
+import { repack } from '../../wire/kafka/records/repack.ts';
 import { scanRecords } from '../../wire/kafka/records/scan-records.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
@@ -66,12 +68,6 @@ export interface ValidatedRecords {
   readonly tookUs: number;
 }
 
-/** Records that are packed anew: so many of their bytes in a microsecond, counted before and after. */
-const REBUILT_BYTES_PER_US = 30;
-
-/** A batch that unpacks to more gets another codec in steps. */
-const REBUILT_AT_ONCE_BYTES = 2 * 1024 * 1024;
-
 const MAX_SHOWN_ERRORS = 3;
 /** A packed batch may have many millions of records, all of them wrong: the rest is not looked at. */
 const MAX_RECORD_ERRORS = 10_000;
@@ -88,10 +84,7 @@ const OLD_FORMAT_FACTOR = 5;
  * {@link RecordsRejectedError}. Small batches take one step, others several, each of which yields how many microseconds
  * it took, about.
  */
-export function* validateRecords(
-  records: Buffer,
-  options: ValidationOptions,
-): Generator<number, ValidatedRecords> {
+export function* validateRecords(records: Buffer, options: ValidationOptions): Steps<ValidatedRecords> {
   try {
     return yield* validate(records, options);
   } catch (error) {
@@ -111,7 +104,7 @@ function errorNameOf(error: MalformedError): ErrorName {
   return 'INVALID_RECORD';
 }
 
-function* validate(records: Buffer, options: ValidationOptions): Generator<number, ValidatedRecords> {
+function* validate(records: Buffer, options: ValidationOptions): Steps<ValidatedRecords> {
   const batches = [...batchesIn(records)];
   const [first] = batches;
   if (first === undefined) throw invalid('there is no batch');
@@ -125,14 +118,14 @@ function* validate(records: Buffer, options: ValidationOptions): Generator<numbe
   const wanted = options.settings.compressionType;
   const target = wanted === 'producer' ? source : wanted;
   if (options.magic < 2) return rebuildLegacy(batches, target, options);
-  if (first.magic < 2) return rebuild(batches, target, options);
+  if (first.magic < 2) return yield* rebuild(batches, target, options);
   if (target !== source) {
-    if (target === 'none' || target === 'zstd') return rebuild(batches, target, options);
-    return rebuildSmall(first, target, options) ?? (yield* repackLarge(first, target, options));
+    if (target === 'none') return yield* rebuild(batches, target, options);
+    return (yield* rebuildSmall(first, target, options)) ?? (yield* repackLarge(first, target, options));
   }
   const { maxTimestamp, sequential, tookUs } = yield* scan(first, options);
   // Some old clients number the records of a compressed batch wrongly; they are numbered anew, not refused.
-  if (source !== 'none' && !sequential) return rebuild(batches, target, options);
+  if (source !== 'none' && !sequential) return yield* rebuild(batches, target, options);
   const logAppendTimeMs = stamp(first, maxTimestamp, options);
   // Bytes after the last whole batch are dropped, as Apache's `trimInvalidBytes` does.
   return { records: records.subarray(0, first.end), logAppendTimeMs, tookUs };
@@ -236,7 +229,7 @@ class RecordErrors {
 function* scan(
   batch: RecordBatch,
   options: ValidationOptions,
-): Generator<number, { maxTimestamp: Int64; sequential: boolean; tookUs: number }> {
+): Steps<{ maxTimestamp: Int64; sequential: boolean; tookUs: number }> {
   const { baseTimestamp } = batch;
   const errors = new RecordErrors(batch, options);
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
@@ -268,16 +261,16 @@ function conversionLimit(target: CompressionName, options: ValidationOptions): n
     : uncompressedLimitBytes;
 }
 
-/** Undefined for a batch that is too large for one step. */
-function rebuildSmall(
+/** Undefined for a batch that is too large to be unpacked at once. */
+function* rebuildSmall(
   batch: RecordBatch,
   target: CompressionName,
   options: ValidationOptions,
-): ValidatedRecords | undefined {
-  if (batch.sizeInBytes > REBUILT_AT_ONCE_BYTES) return undefined;
-  const uncompressedLimitBytes = Math.min(options.uncompressedLimitBytes, REBUILT_AT_ONCE_BYTES);
+): Steps<ValidatedRecords | undefined> {
+  if (batch.sizeInBytes > AT_ONCE_BYTES) return undefined;
+  const uncompressedLimitBytes = Math.min(options.uncompressedLimitBytes, AT_ONCE_BYTES);
   try {
-    return rebuild([batch], target, { ...options, uncompressedLimitBytes });
+    return yield* rebuild([batch], target, { ...options, uncompressedLimitBytes });
   } catch (error) {
     if (error instanceof DecompressionLimitError) return undefined;
     throw error;
@@ -287,11 +280,11 @@ function rebuildSmall(
 /** Walks over the records twice: to check them, and to pack their bytes as they are. */
 function* repackLarge(
   batch: RecordBatch,
-  codec: BlockwiseCodec,
+  codec: CompressionName,
   options: ValidationOptions,
-): Generator<number, ValidatedRecords> {
+): Steps<ValidatedRecords> {
   const { maxTimestamp, sequential, tookUs } = yield* scan(batch, options);
-  if (!sequential) return rebuild([batch], codec, options);
+  if (!sequential) return yield* rebuild([batch], codec, options);
   const repacked = yield* repack(batch, {
     codec,
     level: options.settings.compressionLevel,
@@ -306,11 +299,11 @@ function* repackLarge(
 }
 
 /** Writes all records into one new batch of the target codec. */
-function rebuild(
+function* rebuild(
   batches: readonly RecordBatch[],
   target: CompressionName,
   options: ValidationOptions,
-): ValidatedRecords {
+): Steps<ValidatedRecords> {
   const [first] = batches;
   if (first === undefined) throw invalid('there is no batch');
   const appendTime = options.settings.timestampType === 'LogAppendTime';
@@ -323,8 +316,8 @@ function rebuild(
     transactional: first.isTransactional,
     ...(appendTime ? { logAppendTimeMs: options.nowMs } : {}),
   });
-  for (const record of checkedRecords(batches, target, options)) builder.append(record);
-  const records = builder.build();
+  yield* checkRecords(batches, target, options, (record) => builder.append(record));
+  const records = yield* builder.buildInSteps();
   checkConverted(records, options);
   return rebuilt(batches, records, appendTime ? options.nowMs : -1);
 }
@@ -335,7 +328,7 @@ function rebuilt(
   logAppendTimeMs: number,
 ): ValidatedRecords {
   const bytes = batches.reduce((sum, { sizeInBytes }) => sum + sizeInBytes, records.length);
-  return { records, logAppendTimeMs, tookUs: bytes / REBUILT_BYTES_PER_US };
+  return { records, logAppendTimeMs, tookUs: bytes / REPACKED_BYTES_PER_US };
 }
 
 /** Writes all records as messages of an old format, under the offsets that they will have. */
@@ -350,15 +343,18 @@ function rebuildLegacy(
   }
   const { timestampType } = options.settings;
   const appendTime = timestampType === 'LogAppendTime' && magic > 0;
-  const drafts = Array.from(checkedRecords(batches, target, options), (record, index) => {
+  const drafts: LogRecord[] = [];
+  const checking = checkRecords(batches, target, options, (record) => {
     if (record.headers.length > 0) {
       throw new RecordsRejectedError(
         'UNKNOWN_SERVER_ERROR',
         `magic ${magic} does not support record headers`,
       );
     }
-    return { ...record, offset: options.nextOffset + index };
+    drafts.push({ ...record, offset: options.nextOffset + drafts.length });
   });
+  // The offsets hold for this turn only.
+  atOnce(checking);
   const records = buildLegacySet(drafts, {
     magic,
     compression: target,
@@ -368,21 +364,23 @@ function rebuildLegacy(
   return rebuilt(batches, records, appendTime ? options.nowMs : -1);
 }
 
-/** All records, each checked by the rules of the topic; those of one batch are judged together at its end. */
-function* checkedRecords(
+/** Visits all records, each checked by the rules of the topic; those of one batch are judged together at its end. */
+function* checkRecords(
   batches: readonly RecordBatch[],
   target: CompressionName,
   options: ValidationOptions,
-): Generator<LogRecord, void> {
+  visit: (record: LogRecord) => void,
+): Steps<void> {
   const limitBytes = conversionLimit(target, options);
   for (const batch of batches) {
-    if (batch.magic < 2 && batch.isCompressed) checkInner(batch, limitBytes);
     const errors = new RecordErrors(batch, options);
     let index = 0;
-    for (const record of readBatch(batch, limitBytes)) {
-      errors.check(index, record.key !== null, record.timestamp);
-      yield record;
-      index++;
+    for (const read of readInSteps(batch, { limitBytes, checksInner: true })) {
+      if (typeof read === 'number') yield read;
+      else {
+        errors.check(index++, read.key !== null, read.timestamp);
+        visit(read);
+      }
     }
     errors.throwAny();
   }
@@ -396,9 +394,4 @@ function checkConverted(records: Buffer, options: ValidationOptions): void {
       `a batch of ${sizeInBytes} bytes after conversion, max.message.bytes is ${options.maxMessageBytes}`,
     );
   }
-}
-
-/** Messages inside a wrapper of magic 0 or 1 have checksums of their own. */
-function checkInner(wrapper: RecordBatch, limitBytes: number): void {
-  for (const message of unwrap(wrapper, limitBytes)) message.ensureValid();
 }

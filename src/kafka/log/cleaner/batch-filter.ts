@@ -1,10 +1,14 @@
 import { assert } from '../../../base/assert.ts';
-import { addInt64, type Int64 } from '../../../base/int64.ts';
+import { addInt64 } from '../../../base/int64.ts';
+import type { Steps } from '../../../base/steps.ts';
 import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { type BatchOptions, RecordBatchBuilder } from '../../../wire/kafka/records/builder.ts';
-import { buildLegacySet } from '../../../wire/kafka/records/legacy.ts';
-import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
-import { batchBody, readBatch } from '../../../wire/kafka/records/records.ts';
+import { REPACKED_BYTES_PER_US } from '../../../wire/kafka/records/compression-steps.ts';
+import { LegacySetBuilder } from '../../../wire/kafka/records/legacy.ts';
+import { readInSteps } from '../../../wire/kafka/records/read-in-steps.ts';
+import type { LogRecord } from '../../../wire/kafka/records/record.ts';
+import type { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
+import { bodyOf, everyRecord } from './batch-reading.ts';
 import type { CleanedTransactions } from './cleaned-transactions.ts';
 import type { CleaningStats } from './cleaning-stats.ts';
 import type { OffsetMap } from './offset-map.ts';
@@ -50,7 +54,7 @@ export class BatchFilter {
    * What is kept of a batch: the batch itself, the bytes of a new one in its place, or undefined. Throws
    * MalformedError for a damaged batch, which must not become a sound one.
    */
-  filter(batch: RecordBatch): Buffer | undefined {
+  *filter(batch: RecordBatch): Steps<Buffer | undefined> {
     batch.ensureValid();
     const { transactions, stats, nowMs } = this.options;
     const isUnneeded = batch.isControl ? transactions.passControl(batch) : transactions.passData(batch);
@@ -59,7 +63,7 @@ export class BatchFilter {
     const ifEmpty = this.isKeptEmpty(batch) ? 'keep' : 'drop';
     const kept = dropsRecords
       ? emptied(batch, ifEmpty)
-      : this.keepNeeded(batch, { ifEmpty, setsHorizon: batch.isControl && isUnneeded });
+      : yield* this.keepNeeded(batch, { ifEmpty, setsHorizon: batch.isControl && isUnneeded });
     stats.bytesRead += batch.sizeInBytes;
     if (dropsRecords) stats.messagesRead += batch.count ?? 0;
     stats.bytesWritten += kept?.length ?? 0;
@@ -77,31 +81,31 @@ export class BatchFilter {
       : batch.isControl && batch.producerEpoch === last.producerEpoch;
   }
 
-  private keepNeeded(
+  private *keepNeeded(
     batch: RecordBatch,
     how: { readonly ifEmpty: EmptyBatch; readonly setsHorizon: boolean },
-  ): Buffer | undefined {
-    if (batch.magic < 2) return this.keepLegacy(batch);
+  ): Steps<Buffer | undefined> {
+    if (batch.magic < 2) return yield* this.keepLegacy(batch);
     const { stats } = this.options;
     const { count = 0, baseOffset, baseTimestamp } = batch;
     if (count === 0) return emptied(batch, how.ifEmpty);
-    const body = batchBody(batch);
-    const scanner = new RecordScanner(body, count);
-    const kept: { timestamp: Int64; offset: number; content: Buffer }[] = [];
+    const body = yield* bodyOf(batch);
+    const isKept = Buffer.allocUnsafe(Math.max(0, Math.min(count, body.length)));
     const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
+    let kept = 0;
     let hasTombstones = false;
-    while (scanner.next()) {
-      const offset = baseOffset + scanner.offsetDelta;
-      if (!batch.isControl && !this.isNeeded(batch, body, scanner, offset)) continue;
-      if (!scanner.hasValue) hasTombstones = true;
-      const timestamp = appendTime ?? addInt64(baseTimestamp, scanner.timestampDelta);
-      kept.push({ timestamp, offset, content: body.subarray(scanner.content.start, scanner.content.end) });
-    }
+    yield* everyRecord(body, count, (record, index) => {
+      const isNeeded = batch.isControl || this.isNeeded(batch, body, record, baseOffset + record.offsetDelta);
+      isKept[index] = Number(isNeeded);
+      if (isNeeded) kept++;
+      if (isNeeded && !record.hasValue) hasTombstones = true;
+      return true;
+    });
     stats.messagesRead += count;
-    stats.messagesWritten += kept.length;
-    if (kept.length === 0) return emptied(batch, how.ifEmpty);
+    stats.messagesWritten += kept;
+    if (kept === 0) return emptied(batch, how.ifEmpty);
     const setsHorizon = (hasTombstones || how.setsHorizon) && batch.deleteHorizonMs === undefined;
-    if (kept.length === count && !setsHorizon) return batch.bytes();
+    if (kept === count && !setsHorizon) return batch.bytes();
     const { nowMs, deleteRetentionMs } = this.options;
     const deleteHorizonMs = setsHorizon ? nowMs + deleteRetentionMs : batch.deleteHorizonMs;
     const builder = new RecordBatchBuilder({
@@ -110,8 +114,13 @@ export class BatchFilter {
       ...(appendTime === undefined ? {} : { logAppendTimeMs: appendTime }),
       ...(deleteHorizonMs === undefined ? {} : { deleteHorizonMs }),
     });
-    for (const { timestamp, offset, content } of kept) builder.appendContent(timestamp, offset, content);
-    return builder.build();
+    yield* everyRecord(body, count, ({ timestampDelta, offsetDelta, content }, index) => {
+      if (isKept[index] === 0) return true;
+      const timestamp = appendTime ?? addInt64(baseTimestamp, timestampDelta);
+      builder.appendContent(timestamp, baseOffset + offsetDelta, body.subarray(content.start, content.end));
+      return true;
+    });
+    return yield* builder.buildInSteps();
   }
 
   private isNeeded(batch: RecordBatch, body: Buffer, scanner: RecordScanner, offset: number): boolean {
@@ -127,29 +136,44 @@ export class BatchFilter {
   }
 
   /** Of magic 0 and 1: one message, or a wrapper around several. */
-  private keepLegacy(batch: RecordBatch): Buffer | undefined {
-    const { map, stats, keepLegacyTombstones } = this.options;
+  private *keepLegacy(batch: RecordBatch): Steps<Buffer | undefined> {
+    const { stats } = this.options;
     assert(batch.magic < 2, 'records of an old format');
-    const records = [...readBatch(batch)];
-    const kept = records.filter((record) => {
-      if (record.offset > map.latestOffset) return true;
-      if (record.key === null) {
-        stats.invalidMessages += 1;
-        return false;
-      }
-      const isLatest = record.offset >= map.get(record.key, { start: 0, end: record.key.length });
-      return isLatest && (record.value !== null || keepLegacyTombstones);
-    });
-    stats.messagesRead += records.length;
-    stats.messagesWritten += kept.length;
-    if (kept.length === records.length) return batch.bytes();
-    if (kept.length === 0) return undefined;
     const appendTime = batch.timestampType === 'LogAppendTime';
-    return buildLegacySet(kept, {
-      magic: batch.magic === 0 ? 0 : 1,
-      compression: batch.compression,
-      ...(appendTime ? { timestampType: 'LogAppendTime', logAppendTimeMs: batch.maxTimestamp } : {}),
-    });
+    let builder: LegacySetBuilder | undefined;
+    let isWhole = true;
+    for (const read of readInSteps(batch)) {
+      if (typeof read === 'number') {
+        yield read;
+        continue;
+      }
+      stats.messagesRead += 1;
+      if (!this.isLegacyNeeded(read)) {
+        isWhole = false;
+        continue;
+      }
+      stats.messagesWritten += 1;
+      builder ??= new LegacySetBuilder({
+        magic: batch.magic === 0 ? 0 : 1,
+        compression: batch.compression,
+        ...(appendTime ? { timestampType: 'LogAppendTime', logAppendTimeMs: batch.maxTimestamp } : {}),
+      });
+      yield* builder.append(read);
+    }
+    if (builder === undefined) return undefined;
+    yield builder.uncompressedBytes / REPACKED_BYTES_PER_US;
+    return isWhole ? batch.bytes() : yield* builder.build();
+  }
+
+  private isLegacyNeeded(record: LogRecord): boolean {
+    const { map, stats, keepLegacyTombstones } = this.options;
+    if (record.offset > map.latestOffset) return true;
+    if (record.key === null) {
+      stats.invalidMessages += 1;
+      return false;
+    }
+    const isLatest = record.offset >= map.get(record.key, { start: 0, end: record.key.length });
+    return isLatest && (record.value !== null || keepLegacyTombstones);
   }
 }
 

@@ -1,11 +1,12 @@
+import { MUCH_MEMORY, type Steps } from '../../../base/steps.ts';
 import { BatchField, batchesIn, LOG_OVERHEAD, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
-import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
-import { batchBody, readBatch } from '../../../wire/kafka/records/records.ts';
+import { readInSteps } from '../../../wire/kafka/records/read-in-steps.ts';
 import { readAt } from '../file-io.ts';
 import type { LogSegment } from '../segment.ts';
 import { SegmentOverflowError } from '../segment-errors.ts';
 import { BatchFilter } from './batch-filter.ts';
+import { bodyOf, everyRecord } from './batch-reading.ts';
 import { type CleanableLog, CleaningAbortedError } from './cleanable-log.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
 import { type Cleaning, RECORDS_PER_TURN } from './cleaning.ts';
@@ -94,7 +95,7 @@ export class LogCleaning {
         batch.ensureValid();
         stats.mapBytesRead += batch.sizeInBytes;
         const isSkipped = batch.isControl ? transactions.passControl(batch) : transactions.passData(batch);
-        if (!batch.isControl && !isSkipped) isFull = !self.mapRecords(batch, start);
+        if (!batch.isControl && !isSkipped) isFull = !(yield* self.inTurns(self.mapRecords(batch, start)));
         if (isFull) return false;
         if (batch.lastOffset >= start) map.latestOffset = batch.lastOffset;
         yield* self.passed(batch.count ?? 1);
@@ -105,12 +106,17 @@ export class LogCleaning {
   }
 
   /** Returns false when the map has no room for a key. */
-  private mapRecords(batch: RecordBatch, start: number): boolean {
+  private *mapRecords(batch: RecordBatch, start: number): Steps<boolean> {
     const { map } = this;
     const { stats } = this.options;
     const { count, baseOffset } = batch;
     if (count === undefined) {
-      for (const { key, offset } of readBatch(batch)) {
+      for (const read of readInSteps(batch)) {
+        if (typeof read === 'number') {
+          yield read;
+          continue;
+        }
+        const { key, offset } = read;
         if (key === null || offset < start) continue;
         if (!map.put(key, { start: 0, end: key.length }, offset)) return false;
         stats.mapMessagesRead += 1;
@@ -118,14 +124,13 @@ export class LogCleaning {
       return true;
     }
     if (count === 0) return true;
-    const body = batchBody(batch);
-    const scanner = new RecordScanner(body, count);
-    while (scanner.next()) {
+    const body = yield* bodyOf(batch);
+    return yield* everyRecord(body, count, (scanner) => {
       const offset = baseOffset + scanner.offsetDelta;
       if (scanner.hasKey && offset >= start && !map.put(body, scanner.key, offset)) return false;
       stats.mapMessagesRead += 1;
-    }
-    return true;
+      return true;
+    });
   }
 
   private *cleanGroup(
@@ -183,7 +188,7 @@ export class LogCleaning {
     yield* this.eachChunk(segment, 0, function* (chunk): Cleaning<boolean> {
       const kept: Buffer[] = [];
       for (const batch of batchesIn(chunk)) {
-        const bytes = filter.filter(batch);
+        const bytes = yield* self.inTurns(filter.filter(batch));
         if (bytes !== undefined) kept.push(bytes);
         yield* self.passed(batch.count ?? 1);
       }
@@ -221,6 +226,15 @@ export class LogCleaning {
       if (!(yield* visit(buffer.subarray(0, end)))) return;
       position += end;
       wanted = chunkBytes;
+    }
+  }
+
+  /** A microsecond counts as a record. Memory is not waited for: there are no more cleanings than `log.cleaner.threads`. */
+  private *inTurns<T>(steps: Steps<T>): Cleaning<T> {
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      if (step.value !== MUCH_MEMORY) yield* this.passed(step.value);
     }
   }
 

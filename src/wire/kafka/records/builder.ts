@@ -1,6 +1,6 @@
 import { assert } from '../../../base/assert.ts';
-import { ByteWriter } from '../../../base/byte-writer.ts';
 import { type Int64, subtractInt64, writeInt64 } from '../../../base/int64.ts';
+import type { Steps } from '../../../base/steps.ts';
 import {
   BATCH_OVERHEAD,
   BatchField,
@@ -18,7 +18,9 @@ import {
   TIMESTAMP_TYPE_BIT,
   TRANSACTIONAL_BIT,
 } from './batch.ts';
+import { BodyWriter } from './body-writer.ts';
 import { compress } from './compression.ts';
+import { compressInSteps, joinInSteps } from './compression-steps.ts';
 import { type RecordDraft, writeRecord, writeRecordContent } from './record.ts';
 
 export interface BatchOptions {
@@ -48,7 +50,7 @@ export interface BatchOptions {
 export class RecordBatchBuilder {
   private readonly options: BatchOptions;
   private readonly baseOffset: number;
-  private readonly body = new ByteWriter();
+  private readonly body = new BodyWriter();
   private baseTimestamp: Int64 | undefined;
   private maxTimestamp: Int64 = NO_TIMESTAMP;
   private lastOffset: number;
@@ -72,14 +74,14 @@ export class RecordBatchBuilder {
 
   append(draft: RecordDraft, offset = this.lastOffset + 1): this {
     const timestampDelta = this.add(draft.timestamp, offset);
-    writeRecord(this.body, timestampDelta, offset - this.baseOffset, draft);
+    writeRecord(this.body.next(), timestampDelta, offset - this.baseOffset, draft);
     return this;
   }
 
   /** Appends a record of another batch: `content` is its key, value and headers as they were written there. */
   appendContent(timestamp: Int64, offset: number, content: Uint8Array): void {
     const timestampDelta = this.add(timestamp, offset);
-    writeRecordContent(this.body, timestampDelta, offset - this.baseOffset, content);
+    writeRecordContent(this.body.next(), timestampDelta, offset - this.baseOffset, content);
   }
 
   /** Returns the timestamp relative to the batch's. */
@@ -97,6 +99,15 @@ export class RecordBatchBuilder {
     const packed = compress(compression, this.body.toBuffer(), 2, compressionLevel);
     const batch = Buffer.allocUnsafe(BATCH_OVERHEAD + packed.length);
     packed.copy(batch, BATCH_OVERHEAD);
+    this.writeHeader(batch);
+    return batch;
+  }
+
+  /** As {@link build}, with pauses where the batch is large. */
+  *buildInSteps(): Steps<Buffer> {
+    const { compression: codec = 'none', compressionLevel: level } = this.options;
+    const packed = yield* compressInSteps(this.body.parts(), { codec, magic: 2, level });
+    const batch = yield* joinInSteps([Buffer.allocUnsafe(BATCH_OVERHEAD), ...packed]);
     this.writeHeader(batch);
     return batch;
   }

@@ -1,6 +1,7 @@
 import { crc32 } from '@node-rs/crc32';
 import { assert } from '../../../base/assert.ts';
 import { type Int64, writeInt64 } from '../../../base/int64.ts';
+import { atOnce, type Steps } from '../../../base/steps.ts';
 import {
   batchAt,
   Compression,
@@ -12,7 +13,9 @@ import {
   type RecordBatch,
   TIMESTAMP_TYPE_BIT,
 } from './batch.ts';
-import { compress, DEFAULT_UNCOMPRESSED_LIMIT_BYTES, decompress } from './compression.ts';
+import { BodyWriter } from './body-writer.ts';
+import { DEFAULT_UNCOMPRESSED_LIMIT_BYTES, decompress } from './compression.ts';
+import { AT_ONCE_BYTES, compressInSteps, eachSlice, joinInSteps } from './compression-steps.ts';
 import { InvalidRecordError } from './errors.ts';
 import type { LogRecord } from './record.ts';
 
@@ -63,7 +66,16 @@ export function* readLegacy(
     return;
   }
   const inner = unwrap(message, limitBytes);
-  const base = message.magic === 0 ? 0 : absoluteBase(message, inner);
+  yield* readInner(message, inner, inner.at(-1) ?? inner[0]);
+}
+
+/** The records of the messages inside a wrapper, whose offsets follow from that of the last. */
+export function* readInner(
+  message: RecordBatch,
+  inner: Iterable<RecordBatch>,
+  last: RecordBatch,
+): Generator<LogRecord, void> {
+  const base = absoluteBase(message, last);
   const appendTime = message.timestampType === 'LogAppendTime' ? message.maxTimestamp : undefined;
   for (const entry of inner) {
     if (entry.isCompressed) throw new InvalidRecordError('a message inside a wrapper is compressed');
@@ -81,31 +93,38 @@ export function unwrap(
   wrapper: RecordBatch,
   limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
 ): [RecordBatch, ...RecordBatch[]] {
-  const codec = wrapper.compression;
-  if (codec === 'zstd') throw new InvalidRecordError('zstd does not exist in magic 0 and 1');
-  const { value } = readLegacyFields(wrapper);
-  if (value === null) throw new InvalidRecordError('a compressed message has no value');
-  const bytes = decompress(codec, value, wrapper.magic, limitBytes);
-  const entries: RecordBatch[] = [];
-  for (let at = 0; ; ) {
-    const entry = batchAt(bytes, at);
-    if (entry === undefined) break;
-    if (entry.magic !== wrapper.magic) {
-      throw new InvalidRecordError(`magic ${entry.magic} inside a wrapper of magic ${wrapper.magic}`);
-    }
-    entries.push(entry);
-    at = entry.end;
-  }
-  const [first, ...rest] = entries;
-  if (first === undefined) throw new InvalidRecordError('a compressed message holds no messages');
+  const bytes = decompress(wrapper.compression, packedMessages(wrapper), wrapper.magic, limitBytes);
+  const [first, ...rest] = messagesIn(wrapper, bytes);
+  assert(first !== undefined, 'a wrapper has messages');
   return [first, ...rest];
 }
 
-function absoluteBase(wrapper: RecordBatch, inner: readonly [RecordBatch, ...RecordBatch[]]): number {
+/** The value of a wrapper, as it lies there. */
+export function packedMessages(wrapper: RecordBatch): Buffer {
+  if (wrapper.compression === 'zstd') throw new InvalidRecordError('zstd does not exist in magic 0 and 1');
+  const { value } = readLegacyFields(wrapper);
+  if (value === null) throw new InvalidRecordError('a compressed message has no value');
+  return value;
+}
+
+/** As {@link unwrap}, of the unpacked value. */
+export function* messagesIn(wrapper: RecordBatch, bytes: Buffer): Generator<RecordBatch, void> {
+  let entry = batchAt(bytes, 0);
+  if (entry === undefined) throw new InvalidRecordError('a compressed message holds no messages');
+  for (; entry !== undefined; entry = batchAt(bytes, entry.end)) {
+    if (entry.magic !== wrapper.magic) {
+      throw new InvalidRecordError(`magic ${entry.magic} inside a wrapper of magic ${wrapper.magic}`);
+    }
+    yield entry;
+  }
+}
+
+function absoluteBase(wrapper: RecordBatch, last: RecordBatch): number {
+  if (wrapper.magic === 0) return 0;
   const wrapperOffset = wrapper.lastOffset;
   // Some versions of librdkafka produce wrappers at offset 0 whose inner offsets are right already.
   if (wrapperOffset === 0) return 0;
-  const lastInner = (inner[inner.length - 1] ?? inner[0]).lastOffset;
+  const lastInner = last.lastOffset;
   if (wrapperOffset < lastInner) {
     throw new InvalidRecordError(`wrapper offset ${wrapperOffset} is below its last inner one, ${lastInner}`);
   }
@@ -130,32 +149,83 @@ export interface LegacySetOptions {
 }
 
 /** Writes a message set: one message per record, or one wrapper around all of them. */
+export class LegacySetBuilder {
+  private readonly options: LegacySetOptions;
+  private readonly appendTime: Int64 | undefined;
+  private readonly typeBit: number;
+  private readonly body = new BodyWriter();
+  private relativeTo: number | undefined;
+  private lastOffset = 0;
+  private maxTimestamp: Int64 = NO_TIMESTAMP;
+
+  constructor(options: LegacySetOptions) {
+    const { magic, compression, timestampType } = options;
+    assert(compression !== 'zstd', 'zstd does not exist in magic 0 and 1');
+    this.options = options;
+    this.appendTime = timestampType === 'LogAppendTime' ? options.logAppendTimeMs : undefined;
+    this.typeBit = magic > 0 && timestampType === 'LogAppendTime' ? TIMESTAMP_TYPE_BIT : 0;
+    this.relativeTo = magic === 1 && compression !== 'none' ? options.baseOffset : 0;
+  }
+
+  get uncompressedBytes(): number {
+    return this.body.length;
+  }
+
+  *append({ offset, timestamp, key, value }: LegacyDraft): Steps<void> {
+    this.relativeTo ??= offset;
+    this.lastOffset = offset;
+    if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp;
+    const inner = { offset: offset - this.relativeTo, timestamp: this.appendTime ?? timestamp, key, value };
+    const writer = this.body.next();
+    for (const part of yield* messageParts(this.options.magic, this.typeBit, inner)) writer.bytes(part);
+  }
+
+  /** Empty without records. */
+  *build(): Steps<Buffer> {
+    const { magic, compression: codec } = this.options;
+    if (this.body.length === 0) return Buffer.alloc(0);
+    const value = yield* joinInSteps(yield* compressInSteps(this.body.parts(), { codec, magic }));
+    if (codec === 'none') return value;
+    const wrapper = {
+      offset: this.lastOffset,
+      timestamp: this.appendTime ?? this.maxTimestamp,
+      key: null,
+      value,
+    };
+    return yield* joinInSteps(yield* messageParts(magic, this.typeBit | Compression[codec], wrapper));
+  }
+}
+
+/** One message set of these records. */
 export function buildLegacySet(drafts: readonly LegacyDraft[], options: LegacySetOptions): Buffer {
-  const { magic, compression } = options;
-  assert(compression !== 'zstd', 'zstd does not exist in magic 0 and 1');
-  const first = drafts[0];
-  const last = drafts[drafts.length - 1];
-  if (first === undefined || last === undefined) return Buffer.alloc(0);
-  const appendTime = options.timestampType === 'LogAppendTime' ? options.logAppendTimeMs : undefined;
-  const typeBit = magic > 0 && options.timestampType === 'LogAppendTime' ? TIMESTAMP_TYPE_BIT : 0;
-  const relativeTo = magic === 1 && compression !== 'none' ? (options.baseOffset ?? first.offset) : 0;
-  const messages = drafts.map((draft) =>
-    message(magic, typeBit, {
-      ...draft,
-      offset: draft.offset - relativeTo,
-      timestamp: appendTime ?? draft.timestamp,
-    }),
+  const builder = new LegacySetBuilder(options);
+  for (const draft of drafts) atOnce(builder.append(draft));
+  return atOnce(builder.build());
+}
+
+/** One message; key and value of a large one are not copied. */
+function* messageParts(magic: LegacyMagic, attributes: number, draft: LegacyDraft): Steps<Uint8Array[]> {
+  const { key, value } = draft;
+  const contentBytes = (key?.length ?? 0) + (value?.length ?? 0);
+  if (contentBytes <= AT_ONCE_BYTES) return [message(magic, attributes, draft)];
+  const empty = message(magic, attributes, { ...draft, key: null, value: null });
+  empty.writeInt32BE(recordOverhead(magic) + contentBytes, LegacyField.size);
+  empty.writeInt32BE(key?.length ?? -1, empty.length - 8);
+  empty.writeInt32BE(value?.length ?? -1, empty.length - 4);
+  const covered = [empty.subarray(LegacyField.magic, -4), key, empty.subarray(-4), value].filter(
+    (part) => part !== null,
   );
-  const set = Buffer.concat(messages);
-  if (compression === 'none') return set;
-  let maxTimestamp: Int64 = NO_TIMESTAMP;
-  for (const { timestamp } of drafts) if (timestamp > maxTimestamp) maxTimestamp = timestamp;
-  return message(magic, typeBit | Compression[compression], {
-    offset: last.offset,
-    timestamp: appendTime ?? maxTimestamp,
-    key: null,
-    value: compress(compression, set, magic),
+  empty.writeUInt32BE(yield* checksumOf(covered), LegacyField.crc);
+  return [empty.subarray(0, LegacyField.magic), ...covered];
+}
+
+/** Of a message, from its magic on. */
+export function* checksumOf(parts: readonly Uint8Array[]): Steps<number> {
+  let checksum = 0;
+  yield* eachSlice(parts, (slice) => {
+    checksum = crc32(slice, checksum);
   });
+  return checksum;
 }
 
 function message(magic: LegacyMagic, attributes: number, draft: LegacyDraft): Buffer {
@@ -182,5 +252,5 @@ function message(magic: LegacyMagic, attributes: number, draft: LegacyDraft): Bu
 export function legacyFirstOffset(message: RecordBatch): number {
   if (!message.isCompressed) return message.lastOffset;
   const inner = unwrap(message);
-  return (message.magic === 0 ? 0 : absoluteBase(message, inner)) + inner[0].lastOffset;
+  return absoluteBase(message, inner.at(-1) ?? inner[0]) + inner[0].lastOffset;
 }

@@ -37,8 +37,10 @@ export function compressLz4(bytes: Buffer, historicHeaderChecksum: boolean): Buf
 }
 
 /** Of a frame of independent blocks of up to 64 KiB, as Java's clients write it. Four zeros end the frame. */
-export function lz4FrameHeader(): Buffer {
-  return Buffer.from('04224d18604082', 'hex');
+export function lz4FrameHeader(historicHeaderChecksum: boolean): Buffer {
+  const header = Buffer.from('04224d18604000', 'hex');
+  header[6] = headerChecksum(header.subarray(historicHeaderChecksum ? 0 : 4, 6));
+  return header;
 }
 
 /** One block of such a frame. */

@@ -31,7 +31,13 @@ export function* readBatch(
   }
   if (count < 0) throw new InvalidRecordError(`a batch announces ${count} records`);
   if (count === 0) return;
-  const reader = new ByteReader(batchBody(batch, limitBytes));
+  yield* readBody(batch, batchBody(batch, limitBytes));
+}
+
+/** The records in the unpacked body of a magic 2 batch. */
+export function* readBody(batch: RecordBatch, body: Buffer): Generator<LogRecord, void> {
+  const { count = 0 } = batch;
+  const reader = new ByteReader(body);
   const { baseOffset, baseTimestamp, baseSequence } = batch;
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
   for (let index = 1; index <= count; index++) {

@@ -2,6 +2,7 @@ import { DecompressionError } from './errors.ts';
 
 const FRAME_MAGIC = 0xfd2f_b528;
 const SKIPPABLE_MAGIC = 0x184d_2a50;
+const SIZE_IN_FOUR_BYTES = 0x80;
 /** No block holds more, packed or not. */
 export const MAX_BLOCK_BYTES = 128 * 1024;
 
@@ -89,6 +90,22 @@ export function readBlockHeader(bytes: Buffer, at: number): BlockHeader {
   const start = at + 3;
   need(bytes, start, stored);
   return { type, size, isLast: (header & 1) !== 0, start, end: start + stored };
+}
+
+export function blockHeader(type: number, size: number, isLast = false): Buffer {
+  const header = Buffer.allocUnsafe(3);
+  header.writeUIntLE((size << 3) | (type << 1) | Number(isLast), 0, 3);
+  return header;
+}
+
+/** Of a frame without a checksum. It tells the size: kafka-python unpacks no more than 1 MiB of one that does not. */
+export function frameHeader(windowBytes: number, contentBytes: number): Buffer {
+  const header = Buffer.allocUnsafe(10);
+  header.writeUInt32LE(FRAME_MAGIC);
+  header[4] = SIZE_IN_FOUR_BYTES;
+  header[5] = (Math.ceil(Math.log2(windowBytes)) - 10) << 3;
+  header.writeUInt32LE(contentBytes, 6);
+  return header;
 }
 
 function readContentSize(bytes: Buffer, at: number, length: number): number | undefined {

@@ -89,6 +89,12 @@ export class ZstdLiterals {
   }
 }
 
+/** The index after the literals of a block. */
+export function endOfLiterals(block: Buffer): number {
+  const { start, packedSize } = readHeader(block);
+  return start + packedSize;
+}
+
 function readHeader(block: Buffer): LiteralsHeader {
   const [b0 = 0, b1 = 0, b2 = 0, b3 = 0, b4 = 0] = block;
   const type = b0 & 3;

@@ -16,6 +16,7 @@ const DESTINATION_TOO_SMALL = /code (-70|4294967226)$/;
 
 /** `ZSTD_c_compressionLevel` */
 const LEVEL_PARAMETER = 100;
+const DICTIONARY_MAGIC = Buffer.from('37a430ec', 'hex');
 
 export function compressZstd(bytes: Buffer, level?: number): Buffer {
   if (native.zstdCompressSync !== undefined) {
@@ -25,6 +26,21 @@ export function compressZstd(bytes: Buffer, level?: number): Buffer {
     );
   }
   const result = useZstd((library) => library.compress(bytes, level));
+  return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
+}
+
+/** A frame that may refer to `history` as to what came before it. By WebAssembly: not every `node:zlib` takes a dictionary. */
+export function compressZstdBehind(history: Buffer, bytes: Buffer, level: number): Buffer {
+  // What begins like a trained dictionary would be read as one.
+  const content = history.subarray(0, 4).equals(DICTIONARY_MAGIC) ? history.subarray(1) : history;
+  const result = useZstd((library) => {
+    const context = library.createCCtx();
+    try {
+      return library.compressUsingDict(context, bytes, content, level);
+    } finally {
+      library.freeCCtx(context);
+    }
+  });
   return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
 }
 

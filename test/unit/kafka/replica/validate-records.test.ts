@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { atOnce } from '../../../../src/base/steps.ts';
 import {
   RecordsRejectedError,
   type ValidatedRecords,
@@ -36,11 +37,7 @@ function options(magic: Magic, changes: object = {}, nextOffset = 0) {
 }
 
 function validateRecords(records: Buffer, how: ValidationOptions): ValidatedRecords {
-  const steps = validationOf(records, how);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
+  return atOnce(validationOf(records, how));
 }
 
 function rejectedAs(error: string, action: () => unknown): void {
@@ -163,6 +160,7 @@ describe('a batch that unpacks to much and gets another codec', () => {
     ['none', 'gzip'],
     ['lz4', 'snappy'],
     ['gzip', 'lz4'],
+    ['gzip', 'zstd'],
   ] as const) {
     it(`goes from ${compression} to ${compressionType} in steps, and stays the same otherwise`, () => {
       const sent = buildBatch(drafts, { ...producer, compression });
@@ -188,5 +186,15 @@ describe('a batch that unpacks to much and gets another codec', () => {
       rejectedAs('MESSAGE_TOO_LARGE', () =>
         validateRecords(sent, { ...roomy({ compressionType: 'snappy' }), ...limit }),
       );
+  });
+
+  it('comes from an old format in steps', () => {
+    const sent = buildLegacySet(
+      drafts.map((draft, offset) => ({ offset, ...draft })),
+      { magic: 1, compression: 'gzip' },
+    );
+    const how = roomy({ compressionType: 'zstd' });
+    assert.ok([...validationOf(sent, how)].length > 20);
+    assert.deepEqual([...readAll(validateRecords(sent, how).records)], [...readAll(sent)]);
   });
 });

@@ -167,6 +167,27 @@ describe('log cleaner', () => {
     assert.deepEqual(dataOf(log), ['1 a=1']);
   });
 
+  it('lets others have turns within a batch that unpacks to much', async () => {
+    const { env, log, append } = await openTable();
+    const large = 'x'.repeat(5_000_000);
+    append(
+      [
+        ['a', '1'],
+        ['b', large],
+        ['a', '2'],
+      ],
+      { compression: 'zstd' },
+    );
+    log.roll();
+    let turns = 0;
+    for (; batchesOf(log)[0]?.count === 3 && turns < 1000; turns++) {
+      env.time.advance(turns === 0 ? 15_000 : 0);
+      await settle();
+    }
+    assert.ok(turns > 25, `${turns} turns`);
+    assert.ok(dataOf(log).join() === `1 b=${large},2 a=2`);
+  });
+
   it('keeps compression, and the offsets, sequences and epoch of batches that lose records', async () => {
     for (const compression of ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const) {
       const { log, append, clean } = await openTable();

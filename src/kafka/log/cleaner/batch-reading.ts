@@ -1,0 +1,27 @@
+import type { Steps } from '../../../base/steps.ts';
+import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import { REPACKED_BYTES_PER_US } from '../../../wire/kafka/records/compression-steps.ts';
+import { bodyInSteps, RecordTally } from '../../../wire/kafka/records/read-in-steps.ts';
+import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
+
+/** Of a magic 2 batch. What is unpacked at once counts too: a single read may bring thousands of such batches. */
+export function* bodyOf(batch: RecordBatch): Steps<Buffer> {
+  const body = yield* bodyInSteps(batch);
+  if (batch.isCompressed) yield body.length / REPACKED_BYTES_PER_US;
+  return body;
+}
+
+/** Visits records as long as the visitor returns true; gives whether it always did. */
+export function* everyRecord(
+  body: Buffer,
+  count: number,
+  visit: (record: RecordScanner, index: number) => boolean,
+): Steps<boolean> {
+  const scanner = new RecordScanner(body, count);
+  const tally = new RecordTally();
+  for (let index = 0; scanner.next(); index++) {
+    if (!visit(scanner, index)) return false;
+    if (tally.add(scanner.content.end - scanner.content.start)) yield tally.take();
+  }
+  return true;
+}

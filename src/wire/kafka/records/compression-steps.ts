@@ -1,0 +1,104 @@
+import { MUCH_MEMORY, type Steps } from '../../../base/steps.ts';
+import type { CompressionName, Magic } from './batch.ts';
+import { compress, decompress, decompressInPieces, hasManyBlocks } from './compression.ts';
+import { DecompressionLimitError } from './errors.ts';
+import { type Packing, packerOf } from './packers.ts';
+
+/** So much is packed, unpacked or copied without a pause: what producers send as a rule, and soon done. */
+export const AT_ONCE_BYTES = 2 * 1024 * 1024;
+/** About as many bytes are unpacked and packed again in a microsecond. */
+export const REPACKED_BYTES_PER_US = 30;
+const UNPACKED_BYTES_PER_US = 100;
+/** Into memory that has not been touched yet. */
+const COPIED_BYTES_PER_US = 1000;
+/** What a piece takes besides, which may be a block of next to nothing. */
+const PIECE_US = 20;
+
+/** As {@link decompress}. */
+export function* decompressInSteps(
+  codec: CompressionName,
+  bytes: Buffer,
+  magic: Magic,
+  limitBytes: number,
+): Steps<Buffer> {
+  try {
+    if (!hasManyBlocks(codec, bytes))
+      return decompress(codec, bytes, magic, Math.min(limitBytes, AT_ONCE_BYTES));
+  } catch (error) {
+    if (!(error instanceof DecompressionLimitError) || limitBytes <= AT_ONCE_BYTES) throw error;
+  }
+  const parts: Buffer[] = [];
+  let total = 0;
+  for (const piece of decompressInPieces(codec, bytes, magic, limitBytes)) {
+    parts.push(Buffer.from(piece));
+    yield PIECE_US + piece.length / UNPACKED_BYTES_PER_US;
+    if (total <= AT_ONCE_BYTES && total + piece.length > AT_ONCE_BYTES) yield MUCH_MEMORY;
+    total += piece.length;
+  }
+  return yield* joinInSteps(parts);
+}
+
+/** As {@link compress}, of parts and to parts. */
+export function* compressInSteps(parts: readonly Buffer[], packing: Packing): Steps<readonly Buffer[]> {
+  const { codec, magic, level } = packing;
+  if (codec === 'none') return parts;
+  if (lengthOf(parts) <= AT_ONCE_BYTES) return [compress(codec, Buffer.concat(parts), magic, level)];
+  return yield* packPieces(parts, packing, Number.POSITIVE_INFINITY);
+}
+
+/** The parts of one stream, which is broken off once it is longer than the limit. A piece need only be good until the next. */
+export function* packPieces(pieces: Iterable<Buffer>, packing: Packing, limitBytes: number): Steps<Buffer[]> {
+  const packer = packerOf(packing);
+  const parts: Buffer[] = [];
+  const block = Buffer.allocUnsafe(packer.blockBytes);
+  let filled = 0;
+  let packedBytes = 0;
+  for (const piece of pieces) {
+    for (let at = 0; at < piece.length; ) {
+      const count = piece.copy(block, filled, at);
+      at += count;
+      filled = (filled + count) % block.length;
+      if (filled > 0) break;
+      const packed = packer.pack(block);
+      parts.push(packed);
+      packedBytes += packed.length;
+      if (packedBytes > limitBytes) return parts;
+      yield block.length / REPACKED_BYTES_PER_US;
+    }
+    yield PIECE_US + Math.min(piece.length, block.length) / UNPACKED_BYTES_PER_US;
+  }
+  if (filled > 0) parts.push(packer.pack(block.subarray(0, filled)));
+  const [head, tail] = packer.ends();
+  return [head, ...parts, tail];
+}
+
+/** As `Buffer.concat`. */
+export function* joinInSteps(parts: readonly Uint8Array[]): Steps<Buffer> {
+  const whole = Buffer.allocUnsafe(lengthOf(parts));
+  let at = 0;
+  yield* eachSlice(parts, (slice) => {
+    whole.set(slice, at);
+    at += slice.length;
+  });
+  return whole;
+}
+
+/** Shows all bytes, in order, to something that is as quick as copying. */
+export function* eachSlice(parts: readonly Uint8Array[], visit: (slice: Uint8Array) => void): Steps<void> {
+  let ofStep = 0;
+  for (const part of parts) {
+    for (let at = 0; at < part.length; at += AT_ONCE_BYTES) {
+      if (ofStep >= AT_ONCE_BYTES) {
+        yield ofStep / COPIED_BYTES_PER_US;
+        ofStep = 0;
+      }
+      const slice = part.subarray(at, at + AT_ONCE_BYTES);
+      visit(slice);
+      ofStep += slice.length;
+    }
+  }
+}
+
+function lengthOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}

@@ -1,0 +1,81 @@
+import type { Steps } from '../../../base/steps.ts';
+import { LegacyField, type RecordBatch } from './batch.ts';
+import { DEFAULT_UNCOMPRESSED_LIMIT_BYTES } from './compression.ts';
+import { AT_ONCE_BYTES, decompressInSteps } from './compression-steps.ts';
+import { CorruptBatchError } from './errors.ts';
+import { checksumOf, messagesIn, packedMessages, readInner } from './legacy.ts';
+import type { LogRecord } from './record.ts';
+import { packedBody, readBatch, readBody } from './records.ts';
+
+/** About what it takes to read a record and write it anew, and how many of its bytes take a microsecond more. */
+const RECORD_US = 1;
+const BYTES_PER_US = 500;
+const STEP_US = 3000;
+
+/** Tells who goes through records when they come to a step. */
+export class RecordTally {
+  private us = 0;
+
+  /** Counts a record; true when {@link take} is due. */
+  add(bytes: number): boolean {
+    this.us += RECORD_US + bytes / BYTES_PER_US;
+    return this.us >= STEP_US;
+  }
+
+  /** What to yield. */
+  take(): number {
+    const { us } = this;
+    this.us = 0;
+    return us;
+  }
+}
+
+/** The records part of a magic 2 batch or the messages of a wrapper, unpacked. */
+export function bodyInSteps(
+  batch: RecordBatch,
+  limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
+): Steps<Buffer> {
+  const packed = batch.magic === 2 ? packedBody(batch) : packedMessages(batch);
+  return decompressInSteps(batch.compression, packed, batch.magic, limitBytes);
+}
+
+interface ReadOptions {
+  readonly limitBytes?: number;
+  /** Looks at the checksums that messages inside a wrapper have of their own. */
+  readonly checksInner?: boolean;
+}
+
+/** As {@link readBatch}. Between the records of a large batch come numbers: {@link Steps} for the caller to yield. */
+export function* readInSteps(
+  batch: RecordBatch,
+  options: ReadOptions = {},
+): Generator<LogRecord | number, void> {
+  const tally = new RecordTally();
+  for (const record of yield* unpacked(batch, options)) {
+    yield record;
+    const { key, value, headers } = record;
+    const headerBytes = headers.reduce((sum, header) => sum + BYTES_PER_US + header.key.length, 0);
+    if (tally.add((key?.length ?? 0) + (value?.length ?? 0) + headerBytes)) yield tally.take();
+  }
+}
+
+function* unpacked(batch: RecordBatch, { limitBytes, checksInner }: ReadOptions): Steps<Iterable<LogRecord>> {
+  if (!batch.isCompressed || (batch.count ?? 1) <= 0) return readBatch(batch);
+  const body = yield* bodyInSteps(batch, limitBytes);
+  if (batch.magic === 2) return readBody(batch, body);
+  const tally = new RecordTally();
+  let last = batch;
+  for (const message of messagesIn(batch, body)) {
+    if (checksInner === true) yield* ensureValid(message);
+    if (tally.add(message.sizeInBytes)) yield tally.take();
+    last = message;
+  }
+  return readInner(batch, messagesIn(batch, body), last);
+}
+
+function* ensureValid(message: RecordBatch): Steps<void> {
+  if (message.sizeInBytes <= AT_ONCE_BYTES) message.ensureValid();
+  else if ((yield* checksumOf([message.bytes().subarray(LegacyField.magic)])) !== message.crc) {
+    throw new CorruptBatchError('a message inside a wrapper has a wrong checksum');
+  }
+}

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Pace } from '../../../src/base/pace.ts';
+import { MUCH_MEMORY, type Steps } from '../../../src/base/steps.ts';
+import { logEnv } from '../../support/log-env.ts';
+import { inTurns } from '../../support/virtual-time.ts';
+
+it('does work that takes much memory one at a time, however each ends, and other work beside it', async () => {
+  const { time } = logEnv();
+  const pace = new Pace(time, 1);
+  const seen: string[] = [];
+  function* work(name: string): Steps<void> {
+    yield 1;
+    if (name !== 'small') yield* [MUCH_MEMORY, MUCH_MEMORY];
+    seen.push(name);
+    yield* [1, 1, 1, 1, 1];
+    if (name === 'failing') throw new Error(name);
+    if (name !== 'small') seen.push(`${name} ends`);
+  }
+  const runs = ['first', 'failing', 'unwanted', 'last', 'small'].map((name) =>
+    pace.run(work(name), () => name !== 'unwanted' || !seen.includes(name)),
+  );
+  await inTurns(time, Promise.allSettled(runs));
+  assert.deepEqual(seen, ['small', 'first', 'first ends', 'failing', 'unwanted', 'last', 'last ends']);
+});
