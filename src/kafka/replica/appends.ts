@@ -8,6 +8,7 @@ import type { TopicPartition } from '../log/topic-partition.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import type { PartitionAppend, PartitionAppended, PartitionSource } from './delayed-produce.ts';
 import { failedAppend, failureOf } from './failed-append.ts';
+import type { ReplicationGuards } from './guards.ts';
 import { isRefused, type Partition } from './partition.ts';
 import { findRepeated, isOvertaken } from './repeated-batch.ts';
 import type { TopicSettings } from './topic-settings.ts';
@@ -15,6 +16,7 @@ import { type ValidatedRecords, validateRecords } from './validate-records.ts';
 
 export interface AppendsOptions {
   readonly clock: Clock;
+  readonly guards: ReplicationGuards;
   /** Of validating what is large. */
   readonly pace: Pace;
   readonly partitions: PartitionSource;
@@ -70,6 +72,7 @@ export class Appends {
   /** A batch that is out of order because it is in the log already is answered with its offsets. Nobody waits behind the search. */
   private unlessRepeated(partition: Partition, records: Buffer, result: PartitionAppended): Appended {
     if (result.error !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return result;
+    if (!this.options.guards.findsRepeatedBatches) return result;
     const log = partition.logFor(-1, true);
     const sent = batchAt(records, 0);
     if (isRefused(log) || sent === undefined || !isOvertaken(log, sent)) return result;

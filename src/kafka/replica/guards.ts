@@ -25,6 +25,8 @@ export interface ReplicationGuards {
   readonly setsStrayLogsAside: boolean;
   /** A new controller takes those out of ISRs whose restart the one before it has not dealt with. */
   readonly remembersRestarts: boolean;
+  /** A leader looks in its log for a batch that comes again and is older than those it remembers. */
+  readonly findsRepeatedBatches: boolean;
 }
 
 export const REPLICATION_GUARDS: ReplicationGuards = {
@@ -39,4 +41,5 @@ export const REPLICATION_GUARDS: ReplicationGuards = {
   noticesLostRecords: true,
   setsStrayLogsAside: true,
   remembersRestarts: true,
+  findsRepeatedBatches: true,
 };

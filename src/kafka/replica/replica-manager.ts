@@ -115,6 +115,7 @@ export class ReplicaManager {
     this.options = options;
     this.appends = new Appends({
       clock: env.clock,
+      guards,
       // Of their own: they do not wait behind what a controller has to have done.
       pace: new Pace(env.timers),
       partitions: this,

@@ -104,3 +104,19 @@ describe('the simulation of programs that move records in transactions', () => {
     assert.ok(rules.includes(broken ?? ''), `broken: ${broken}`);
   });
 });
+
+describe('the simulation of a batch that many later ones overtake', () => {
+  it('finds out leaders that do not look for it in their log', async () => {
+    const system = kafkaCluster({ guards: { findsRepeatedBatches: false } });
+    // These draw that trouble, which does not come about in every run.
+    for (const seed of [5, 25, 53, 188]) {
+      const { failure } = await runSeed(system, { seed, steps: RULE_STEPS });
+      if (failure === undefined) continue;
+      assert.equal(failure.invariant, 'producer state is kept');
+      const kept = await runSeed(kafkaCluster(), { seed, steps: RULE_STEPS });
+      assert.equal(kept.failure, undefined, kept.failure?.text);
+      return;
+    }
+    assert.fail('no seed found out');
+  });
+});

@@ -12,6 +12,7 @@ import * as clientRules from '../invariants.ts';
 import { formerMembersCommitNothing, setOffsetsStay } from '../kept-offsets.ts';
 import { KafkaHistory } from '../observation.ts';
 import { OffsetKeeper } from '../offset-keeper.ts';
+import { OVERTAKING_HOST, OvertakingProducer } from '../overtaking-producer.ts';
 import { SwarmProducer } from '../producer.ts';
 import { SwarmReader } from '../reader.ts';
 import type { Route } from '../route.ts';
@@ -37,7 +38,13 @@ import {
   type TopicShape,
 } from './shape.ts';
 import { Stage } from './troubles/stage.ts';
-import { drawTrouble, drawTroubleOfStreams, shapeFor, type Trouble } from './troubles/troubles.ts';
+import {
+  drawOvertaking,
+  drawTrouble,
+  drawTroubleOfStreams,
+  shapeFor,
+  type Trouble,
+} from './troubles/troubles.ts';
 import { ZooKeeperTap } from './zookeeper-tap.ts';
 
 const GROUP = 'readers';
@@ -98,7 +105,10 @@ class ClusterRun implements SystemRun {
     const streams = sim.random.branch('streams');
     const hasStreams = streams.chance(0.4);
     const ofStreams = sim.random.branch('troubles of streams');
-    const trouble = drawTrouble(troubles) ?? (hasStreams ? drawTroubleOfStreams(ofStreams) : undefined);
+    const trouble =
+      drawTrouble(troubles) ??
+      (hasStreams ? drawTroubleOfStreams(ofStreams) : undefined) ??
+      drawOvertaking(sim.random.branch('overtaking'));
     this.shape = { ...(trouble === undefined ? drawn : shapeFor(trouble, drawn)), ...fixed };
     this.history = new KafkaHistory<Observation>(this.makeRules(), (...args) => this.standing(...args));
     const names = new PartitionNames();
@@ -215,6 +225,13 @@ class ClusterRun implements SystemRun {
       tap,
       brokers,
       committed,
+      makeProducer: () =>
+        new OvertakingProducer({
+          number: shape.producers + 2,
+          route: this.routeOf(OVERTAKING_HOST),
+          history: this.history,
+          wallMs: () => sim.host(OVERTAKING_HOST).env.clock.nowMs(),
+        }),
       zooKeepers: this.zooKeepers.servers.map(({ name }) => name),
       powerLost: (broker) => this.saw({ kind: 'power lost', broker }),
     });

@@ -3,6 +3,7 @@ import { type Simulation, SimulationError } from '../../../../../src/env/sim/sim
 import type { TopicPartition } from '../../../../../src/kafka/log/topic-partition.ts';
 import { settledEpochsPath } from '../../../../../src/kafka/zk/znodes/settled-epochs.ts';
 import { isDeath, type SupervisedServer } from '../../../supervised-server.ts';
+import type { OvertakingProducer } from '../../overtaking-producer.ts';
 import { STREAMING_HOST } from '../../streaming-producer.ts';
 import type { AdminRequests } from '../admin-requests.ts';
 import type { CommittedLogs } from '../committed-logs.ts';
@@ -35,6 +36,7 @@ export class Stage {
   readonly admin: AdminRequests;
   readonly shape: ClusterShape;
   readonly tap: ZooKeeperTap;
+  readonly makeProducer: () => OvertakingProducer;
   private readonly sim: Simulation;
   private readonly brokers: Brokers;
   private readonly committed: CommittedLogs;
@@ -48,6 +50,7 @@ export class Stage {
     admin: AdminRequests;
     shape: ClusterShape;
     tap: ZooKeeperTap;
+    makeProducer: () => OvertakingProducer;
     brokers: Brokers;
     committed: CommittedLogs;
     zooKeepers: readonly string[];
@@ -58,6 +61,7 @@ export class Stage {
     this.random = parts.random;
     this.admin = parts.admin;
     this.shape = parts.shape;
+    this.makeProducer = parts.makeProducer;
     this.tap = parts.tap;
     this.brokers = parts.brokers;
     this.committed = parts.committed;
@@ -170,9 +174,9 @@ export class Stage {
     return release;
   }
 
-  /** The program that sends on without waiting hears nothing from a broker. */
-  silence(broker: number): void {
-    const path = [this.nameOf(broker), STREAMING_HOST] as const;
+  /** A program that sends on without waiting hears nothing from a broker. */
+  silence(broker: number, host = STREAMING_HOST): void {
+    const path = [this.nameOf(broker), host] as const;
     this.sim.network.setLink(...path, { blocked: true });
     this.cures.add(() => this.sim.network.setLink(...path, { blocked: false }));
   }

@@ -1,4 +1,5 @@
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
+import { OVERTAKING_HOST } from '../../overtaking-producer.ts';
 import { CHURNED_TOPICS } from '../operator.ts';
 import type { ClusterShape, TopicShape } from '../shape.ts';
 import type { Stage } from './stage.ts';
@@ -282,6 +283,39 @@ const unwrittenRecords: Trouble = {
   },
 };
 
+/**
+ * A request waits at a former leader while the new one acknowledges later batches, mostly more than it remembers. Then the
+ * old batch comes again: to that leader, to its next life, or to a third.
+ */
+const overtakenBatch: Trouble = {
+  name: 'a batch that many later ones overtake',
+  shape: { sessionTimeoutMs: 1500 },
+  topics: { replicationFactor: 3 },
+  async play(stage) {
+    const { random } = stage;
+    const { target, replicas } = await stage.cast(3, 'anybody');
+    const [first = 0, second = 0, third = 0] = replicas;
+    const producer = stage.makeProducer();
+    const next = () => producer.next(target, 1 + random.below(4));
+    const leader = () => stage.stateOf(target).leader;
+    if (!(await producer.init(first)) || !(await producer.deliver(next(), leader))) return;
+    stage.silence(first, OVERTAKING_HOST);
+    const old = next();
+    void producer.send(old, first);
+    await stage.pause(0, 50);
+    await stage.lead(target, [second, third, first]);
+    const later = 15 + random.below(60);
+    for (let sent = 0; sent < later; sent++) if (!(await producer.deliver(next(), leader, sent === 0))) break;
+    if (random.chance(0.3)) {
+      await stage.stop(second);
+      await stage.start(second);
+      await stage.until(() => stage.isInSync(second, target));
+      await stage.lead(target, [second, third, first]);
+    } else if (random.chance(0.4)) await stage.lead(target, [third, second, first]);
+    await producer.deliver(old, leader);
+  },
+};
+
 const TROUBLES: readonly Trouble[] = [
   lonelyLeader,
   lateCommands,
@@ -302,6 +336,11 @@ export function drawTrouble(random: SimRandom): Trouble | undefined {
 /** One for runs with a program that sends on without waiting. */
 export function drawTroubleOfStreams(random: SimRandom): Trouble | undefined {
   return random.chance(PROBABILITY) ? silentLeaders : undefined;
+}
+
+/** One for runs that have no other. It is drawn by itself, so that seeds with another keep theirs. */
+export function drawOvertaking(random: SimRandom): Trouble | undefined {
+  return random.chance(0.08) ? overtakenBatch : undefined;
 }
 
 /** The cluster that was drawn, as the trouble needs it. */
