@@ -64,6 +64,12 @@ export function parseProperties(text: string, name: string): Property[] {
   });
 }
 
+/** Without the lines that a later one of the same key replaces. */
+export function lastOfEachKey(properties: readonly Property[]): Property[] {
+  const last = new Map(properties.map((property) => [property.key, property]));
+  return properties.filter((property) => last.get(property.key) === property);
+}
+
 /**
  * Parses the content of a file, which is ISO 8859-1 as java.util.Properties reads it from a stream, also behind the
  * mark of UTF-8 (see {@link encodingWarnings}); behind that of UTF-16 it is UTF-16. The mark is dropped: Java takes it for

@@ -1,5 +1,5 @@
 import type { WatcherTypeName } from '../../clients/index.ts';
-import { parseProperties } from '../../storage/properties.ts';
+import { lastOfEachKey, parseProperties } from '../../storage/properties.ts';
 import { textOfFile } from '../../storage/text-file.ts';
 import { type Command, flag, usageOf, valued, wordAt } from './command.ts';
 import type { CommandLine } from './command-line.ts';
@@ -149,7 +149,9 @@ function changeOf(line: CommandLine, read: (path: string) => string) {
 /** The members that a dynamic configuration file lists, each line checked. */
 function membersOf(path: string, read: (path: string) => string): string {
   try {
-    const lines = parseProperties(read(path), path).filter(({ key }) => /^(server|group|weight)\./.test(key));
+    const lines = lastOfEachKey(parseProperties(read(path), path)).filter(({ key }) =>
+      /^(server|group|weight)\./.test(key),
+    );
     for (const { key, value } of lines) {
       if (key.startsWith('server.') && !/^\S+:\d+:\d+/.test(value))
         throw new Error(`: ${key}=${value} is no server`);

@@ -1,5 +1,5 @@
 import { BadValue } from '../../base/bad-value.ts';
-import { PropertiesError, parseProperties } from '../../storage/properties.ts';
+import { lastOfEachKey, PropertiesError, parseProperties } from '../../storage/properties.ts';
 import { isServerId, type PeerSpec, parsePeer, serverIdOf } from './peer-spec.ts';
 import { QuorumConfigError, type QuorumVerifier, quorumVerifierOf } from './quorum-verifier.ts';
 
@@ -42,7 +42,7 @@ export function parseQuorumConfig(text: string, name: string): QuorumVerifier {
   const lines = new QuorumLines();
   let version = 0;
   try {
-    for (const { key, value, line } of parseProperties(text, name)) {
+    for (const { key, value, line } of lastOfEachKey(parseProperties(text, name))) {
       const where = `${name}, line ${line}: ${key}=${value}`;
       try {
         if (lines.add(key.trim(), value.trim())) continue;

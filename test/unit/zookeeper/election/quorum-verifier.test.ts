@@ -190,3 +190,10 @@ describe('agreement', () => {
     assert.equal(tracker.hasAllQuorums(), false);
   });
 });
+
+it('does not judge a line that a later one of its key replaces', () => {
+  const good = 'server.1=a:2888:3888\nversion=1f\n';
+  const bad = 'server.1=nonsense\nversion=none\n';
+  assert.deepEqual(parseQuorumConfig(bad + good, 'text'), parseQuorumConfig(good, 'text'));
+  assert.throws(() => parseQuorumConfig(good + bad, 'text'), /line 3: server\.1=nonsense/);
+});
