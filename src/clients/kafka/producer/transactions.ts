@@ -47,6 +47,8 @@ export class Transactions {
   private unheard: Call | undefined;
   /** The commit that {@link commitWork} has stopped waiting for. */
   private abandoned: Call | undefined;
+  /** The last call has committed a transaction. */
+  private isCommitted = false;
   private isAdding = false;
 
   constructor(options: TransactionsOptions) {
@@ -160,14 +162,14 @@ export class Transactions {
   /** Ends what {@link isUnsettled} tells of, so that the next transaction can begin. Rejects when that takes too long. */
   async settle(): Promise<void> {
     await this.pendingOver();
-    if (this.state.phase === 'abortable') await this.abort();
     // Whether the work that comes now is the same again, only the caller knows.
-    if (this.isInDoubt && this.state.phase === 'ready') {
+    if (this.isInDoubt && this.isCommitted) {
       throw new KafkaError(
         'INVALID_STATE',
         `the transaction that timed out has been committed since: ${ASK_FOR_OUTCOME}`,
       );
     }
+    if (this.state.phase === 'abortable') await this.abort();
   }
 
   /** Waits for what is under way, and aborts a transaction that is open. */
@@ -240,7 +242,17 @@ export class Transactions {
     // The broker learns of the new kind with the epoch.
     if (this.state.isNew && !wasNew) this.state.needsBump = true;
     this.state.ended();
-    if (this.state.phase === 'initializing') await this.initialize();
+    this.isCommitted = isCommit;
+    if (this.state.phase !== 'initializing') return;
+    try {
+      await this.initialize();
+    } catch (error) {
+      if (!isCommit) throw error;
+      // Who is told that a commit has failed does its work again. The state keeps the next transaction from beginning.
+      this.options.env.log.warn('the transaction is committed, but there is no epoch for the next', {
+        error,
+      });
+    }
   }
 
   private lookForNewTransactions(): void {
@@ -265,6 +277,7 @@ export class Transactions {
   private start(operation: string, phase: TransactionPhase, action: () => Promise<void>): Call {
     this.throwIfPending(operation);
     this.state.to(phase, operation);
+    this.isCommitted = false;
     const call = { operation, done: action() };
     this.pending = call;
     this.unheard = call;

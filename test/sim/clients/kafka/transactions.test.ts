@@ -537,3 +537,36 @@ describe('a call that takes too long', () => {
     });
   }
 });
+
+describe('a commit after which brokers know new transactions, and refuse the next epoch', () => {
+  function upgrade(coordinator: Coordinator, ...bumps: Mishap[]): void {
+    coordinator.brokers.features = { 'transaction.version': 2 };
+    // A new connection tells of the feature.
+    coordinator.script('end', 'hang up');
+    coordinator.script('init', ...bumps);
+  }
+
+  for (const code of ['PRODUCER_FENCED', 'TRANSACTION_ABORTABLE'] as const) {
+    it(`succeeds, and leaves ${code} to the next transaction`, async () => {
+      await tell(false, async ({ coordinator, producer, send }) => {
+        upgrade(coordinator, ErrorCode[code]);
+        await producer.transaction(send);
+        assert.deepEqual(coordinator.seen.slice(-2), ['commit 0', 'bump 0']);
+        assert.throws(() => producer.beginTransaction(), withCode(code));
+      });
+    });
+  }
+
+  it('is not done again when it has timed out before', async () => {
+    const story = async ({ coordinator, producer, send }: Story) => {
+      const slow = Array<Mishap>(8).fill(ErrorCode.CONCURRENT_TRANSACTIONS);
+      upgrade(coordinator, ...slow, ErrorCode.TRANSACTION_ABORTABLE);
+      await assert.rejects(producer.transaction(send), withCode('TIMED_OUT'));
+      await coordinator.brokers.sim.advance(20_000);
+      await assert.rejects(producer.transaction(send), /has been committed since/);
+      await producer.commitTransaction();
+      await producer.transaction(send);
+    };
+    await tell(false, story, { maxBlockMs: 1000, transactionTimeoutMs: 1000 });
+  });
+});
