@@ -420,7 +420,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     const { maxRequestBytes, bufferBytes } = this.settings;
     if (size <= maxRequestBytes && size <= bufferBytes) return prepared;
     const limit = size > maxRequestBytes ? 'maxRequestBytes' : 'bufferBytes';
-    const error = tooLarge(size, limit, this.settings[limit]);
+    const error = tooLarge(topic, size, limit, this.settings[limit]);
     // What is malformed or cannot be serialized never was a record: its transaction goes on, as with Apache's producer.
     this.recordRefused(error);
     throw error;
@@ -472,10 +472,15 @@ function invalid(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message);
 }
 
-function tooLarge(size: number, option: 'maxRequestBytes' | 'bufferBytes', limit: number): KafkaError {
+function tooLarge(
+  topic: string,
+  size: number,
+  option: 'maxRequestBytes' | 'bufferBytes',
+  limit: number,
+): KafkaError {
   const keys =
     option === 'maxRequestBytes' ? 'max.request.size, and max.message.bytes of the topic' : 'buffer.memory';
-  const text = `a record of ${size} bytes, more than ${option} (${limit}): raise it (${keys})`;
+  const text = `a record of ${size} bytes for topic ${topic}, more than ${option} (${limit}): raise it (${keys})`;
   return new KafkaError('MESSAGE_TOO_LARGE', text);
 }
 

@@ -291,6 +291,7 @@ describe('a producer', () => {
         for (const [record, code] of wrong) {
           await assert.rejects(producer.send(record), (error) => isKafkaError(error, code), code);
         }
+        await assert.rejects(producer.send({ topic: 'orders', value: 'x'.repeat(1000) }), /for topic orders/);
         const ofKafkajs = { topic: 'orders', messages: [{ value: 'x' }] } as unknown as [];
         await assert.rejects(producer.sendMany(ofKafkajs), /sendMany takes a list of records/);
         assert.equal((await producer.send({ topic: 'orders', value: 'x' })).offset, 0);
