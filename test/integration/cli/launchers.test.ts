@@ -409,6 +409,13 @@ describe('the launchers', { timeout: 120_000 }, () => {
       assert.match(lastLine(stderr), /cannot read .*secret\.cfg: EACCES/);
     });
 
+    it('the broker warns of a line that was saved as UTF-8, before it judges any', async () => {
+      const { stdout, stderr } = await broker(
+        write('marked.properties', '\ufeffbroker.id=none', 'broker.rack=Zürich'),
+      );
+      assert.match(stdout + stderr, /marked\.properties, line 2: saved as UTF-8, but read as ISO 8859-1/);
+    });
+
     for (const [what, args] of [
       ['no file', []],
       ['an override without a value', ['--override']],
