@@ -47,6 +47,8 @@ export class Leadership {
   private partitionEpoch: number;
   /** Where this leader's epoch begins. */
   private epochStart: number;
+  /** What has been logged since the ISR was last set. */
+  private readonly told = new Set<string>();
 
   constructor(parts: LeadershipParts, log: UnifiedLog, state: LeaderAndIsrPartition) {
     this.parts = parts;
@@ -95,6 +97,7 @@ export class Leadership {
     this.state = state;
     this.partitionEpoch = state.partitionEpoch;
     this.current = committedIsr(state.isr);
+    this.told.clear();
     for (const id of this.followers.keys()) if (!state.replicas.includes(id)) this.followers.delete(id);
     for (const id of state.replicas) {
       if (id !== context.brokerId && !this.followers.has(id)) this.followers.set(id, new FollowerState());
@@ -223,7 +226,7 @@ export class Leadership {
   }
 
   private change(isr: readonly number[]): void {
-    const { topicPartition, topicId, context } = this.parts;
+    const { topicPartition, topicId } = this.parts;
     const change: IsrChange = {
       ...topicPartition,
       topicId: topicId(),
@@ -233,12 +236,18 @@ export class Leadership {
       partitionEpoch: this.partitionEpoch,
       controllerEpoch: this.state.controllerEpoch,
     };
-    context.log.info(
+    this.tellOnce(
       `ISR of ${topicPartition.topic}-${topicPartition.partition}: asking for ${isr} instead of ${[...this.current.isr]}`,
     );
     const pending = pendingIsr(this.current, change);
     this.current = pending;
     this.submit(pending, change);
+  }
+
+  /** A change that is not applied is asked for again with every fetch. */
+  private tellOnce(line: string): void {
+    if (!this.told.has(line)) this.parts.context.log.info(line);
+    this.told.add(line);
   }
 
   /** The life of the broker in which it was in sync. Of one that has not fetched yet there is nothing to say. */
@@ -263,7 +272,7 @@ export class Leadership {
     }
     const { error } = outcome;
     const { topic, partition } = change;
-    this.parts.context.log.info(`The ISR of ${topic}-${partition} is not changed: ${errorOf(error).name}`);
+    this.tellOnce(`The ISR of ${topic}-${partition} is not changed: ${errorOf(error).name}`);
     if (NOT_APPLIED.has(error)) {
       this.current = committedIsr(pending.isr);
       this.parts.onChange();
@@ -275,6 +284,7 @@ export class Leadership {
   private granted(state: LeaderAndIsr): void {
     if (state.leaderEpoch !== this.state.leaderEpoch || state.partitionEpoch < this.partitionEpoch) return;
     this.current = committedIsr(state.isr);
+    this.told.clear();
     this.partitionEpoch = state.partitionEpoch;
     this.parts.onChange();
   }

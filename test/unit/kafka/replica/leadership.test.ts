@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { REPLICATION_GUARDS } from '../../../../src/kafka/replica/guards.ts';
+import { Leadership } from '../../../../src/kafka/replica/leadership.ts';
+import type { PartitionContext } from '../../../../src/kafka/replica/partition-context.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { A, ME, state, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
+import { loadedManager, logEnv } from '../../../support/log-env.ts';
+
+it('a leader asks again and again for an ISR that cannot be sent, and logs that once', async () => {
+  const env = logEnv();
+  const lines: string[] = [];
+  let asked = 0;
+  const context: PartitionContext = {
+    ...env,
+    log: { ...env.log, info: (line) => lines.push(line) },
+    brokerId: ME,
+    guards: REPLICATION_GUARDS,
+    isrChanges: {
+      submit(_, done) {
+        asked++;
+        done({ error: ErrorCode.OPERATION_NOT_ATTEMPTED });
+      },
+    },
+    replicaLagTimeMaxMs: 10,
+    brokerEpoch: () => 1,
+    liveBrokerEpoch: () => 1,
+    minInsyncReplicas: () => 1,
+  };
+  const log = (await loadedManager(env)).getOrCreate(A, { isNew: true, topicId: undefined });
+  const both = state({ replicas: [ME, 2], isr: [ME, 2] });
+  const leadership = new Leadership(
+    { context, topicPartition: A, topicId: () => TOPIC_ID, onChange: () => undefined },
+    log,
+    both,
+  );
+  for (const round of [1, 2]) {
+    env.time.advance(100);
+    for (let times = 0; times < 5; times++) leadership.maybeShrink();
+    assert.deepEqual([asked, lines.length], [5 * round, 2 * round]);
+    leadership.reelected({ ...both, leaderEpoch: both.leaderEpoch + round });
+  }
+});
