@@ -6,7 +6,13 @@ import { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { compress, decompress } from '../../../../../src/wire/kafka/records/compression.ts';
 import { compressInSteps } from '../../../../../src/wire/kafka/records/compression-steps.ts';
 import { packerOf } from '../../../../../src/wire/kafka/records/packers.ts';
-import { measureFrame } from '../../../../../src/wire/kafka/records/zstd-frame.ts';
+import {
+  BlockType,
+  blockHeader,
+  frameHeader,
+  measureFrame,
+} from '../../../../../src/wire/kafka/records/zstd-frame.ts';
+import { splicedBlocks } from '../../../../../src/wire/kafka/records/zstd-splice.ts';
 
 const noise = createHash('shake256', { outputLength: 300_000 }).digest();
 
@@ -43,6 +49,23 @@ describe('packing block by block', () => {
         level,
       );
     }
+  });
+
+  it('splices blocks of zstd that use the tables of one that is written anew', () => {
+    const random = new SimRandom(2);
+    const word = () => noise.subarray(40 * random.below(20)).subarray(0, 40);
+    const contents = Array.from({ length: 4 }, () =>
+      Buffer.concat(Array.from({ length: 7000 }, word)).fill(0, 1, 50),
+    );
+    // Only higher levels use tables again.
+    const blocks = contents.map((content) => splicedBlocks(compress('zstd', content, 2, 9), content));
+    const whole = Buffer.concat(contents);
+    const frame = Buffer.concat([
+      frameHeader(300_000, whole.length),
+      ...blocks,
+      blockHeader(BlockType.raw, 0, true),
+    ]);
+    assert.ok(decompress('zstd', frame, 2).equals(whole));
   });
 
   it('takes content that begins like a dictionary of zstd', () => {
