@@ -76,7 +76,7 @@ export class Appends {
     const log = partition.logFor(-1, true);
     const sent = batchAt(records, 0);
     if (isRefused(log) || sent === undefined || !isOvertaken(log, sent)) return result;
-    return findRepeated(log, sent).then(
+    return findRepeated(log, sent, this.options.pace).then(
       (found) => {
         if (found === undefined) return result;
         const { baseOffset, nextOffset, maxTimestamp: logAppendTimeMs } = found;

@@ -1,10 +1,13 @@
+import type { Pace } from '../../base/pace.ts';
 import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 
-/** As much as Java's producer has room for by default: one request makes the broker read no more. */
-const MAX_SEARCHED_BYTES = 32 * 1024 * 1024;
+/** As much as Java's producer has room for by default. */
+const SEARCHED_BYTES = 32 * 1024 * 1024;
+/** A stretch is read from its old end, and so has to be finished; one request makes the broker read no more than this. */
+const MAX_READ_BYTES = 4 * SEARCHED_BYTES;
+const BATCH_US = 2;
 const READ_BYTES = 256 * 1024;
-const FIRST_STRETCH_OFFSETS = 64;
 
 /** Whether the log has later records of the batch's producer: it may be one that is sent again. */
 export function isOvertaken(
@@ -20,18 +23,30 @@ export function isOvertaken(
  * Java's producer sends any number of later batches to the new one, so no count of remembered ones is enough. That later
  * sequences are there does not prove that this one is: a producer that a log does not know may begin with any.
  */
-export async function findRepeated(log: UnifiedLog, sent: RecordBatch): Promise<RecordBatch | undefined> {
+export async function findRepeated(
+  log: UnifiedLog,
+  sent: RecordBatch,
+  pace: Pace,
+): Promise<RecordBatch | undefined> {
   const { crc, producerId, baseSequence } = sent;
   let searchedBytes = 0;
-  for (let to = log.logEndOffset, stretch = FIRST_STRETCH_OFFSETS; to > log.logStartOffset; stretch *= 2) {
+  for (
+    let to = log.logEndOffset, stretch = 1;
+    to > log.logStartOffset && searchedBytes < SEARCHED_BYTES;
+    stretch *= 2
+  ) {
     const from = Math.max(log.logStartOffset, to - stretch);
+    let reached = from;
     for await (const batch of batchesBetween(log, from, to)) {
       if (batch.crc === crc && batch.producerId === producerId && batch.baseSequence === baseSequence)
         return batch;
       searchedBytes += batch.sizeInBytes;
-      if (searchedBytes > MAX_SEARCHED_BYTES) return undefined;
+      if (searchedBytes > MAX_READ_BYTES) return undefined;
+      reached = Math.min(reached, batch.baseOffset);
+      pace.spend(BATCH_US);
+      if (pace.isSpent) await pace.nextTurn();
     }
-    to = from;
+    to = reached;
   }
   return undefined;
 }

@@ -257,7 +257,7 @@ export class ReplicaManager {
     const appended = requests.map((request) => this.appends.append(params.acks, request));
     if (areThere(appended)) return this.awaitOthers(params, requests, appended);
     // Nobody watches the partitions meanwhile: one that follows and leads again may have cut off what its result names.
-    const areLedStill = requests.map(({ topicPartition }) => this.watchEpoch(topicPartition));
+    const areLedStill = requests.map(({ topicPartition }) => this.watchLead(topicPartition));
     return Promise.all(appended).then((results) => {
       const checked = results.map((result, at) =>
         areLedStill[at]?.() === false ? failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER) : result,
@@ -266,14 +266,14 @@ export class ReplicaManager {
     });
   }
 
-  /** Tells later whether the replica and its leader epoch are those of now; undefined where there is none. */
-  private watchEpoch(topicPartition: TopicPartition): (() => boolean) | undefined {
+  /** Tells later whether the replica has led ever since; undefined where there is none. */
+  private watchLead(topicPartition: TopicPartition): (() => boolean) | undefined {
     const partition = this.lookup(topicPartition);
     if (isRefused(partition)) return undefined;
-    const { leaderEpoch } = partition;
+    const { leadership } = partition;
     return () =>
       this.partitions.get(topicPartitionKey(topicPartition)) === partition &&
-      partition.leaderEpoch === leaderEpoch;
+      partition.leadership === leadership;
   }
 
   private awaitOthers(

@@ -105,7 +105,7 @@ describe('large batches for many partitions in one request', () => {
     );
   });
 
-  it('are not acknowledged where another leader epoch began while their request waited for the others', async () => {
+  it('are not acknowledged where another broker has led while their request waited for the others', async () => {
     const { env, replicas, lead } = await start();
     await lead({}, { partition: 1 });
     const batchOf = (bytes: number) =>
@@ -115,7 +115,8 @@ describe('large batches for many partitions in one request', () => {
       { topicPartition: B, records: batchOf(9_000_000) },
     ];
     const outcome = new Outcome(replicas.append({ acks: 1, timeoutMs: 1000 }, requests));
-    await lead({ leaderEpoch: 6 });
+    await lead({ leaderEpoch: 6, leader: -1 });
+    await lead({ leaderEpoch: 7 }, { partition: 1, leaderEpoch: 7 });
     while (outcome.value === 'waiting') {
       env.time.advance(0);
       await settle();
