@@ -80,6 +80,8 @@ export interface Disk {
    * as happens to one that stood still: from then on nothing in there may be changed.
    */
   lock(path: string, onLost?: () => void): DiskLock | undefined;
+  /** From now on `writeAsync` leaves the main thread always, on the device that holds `path`, however quick that is. */
+  distrust?(path: string): void;
   /** Bytes of the volume that holds `path`. */
   volume(path: string): { totalBytes: number; usableBytes: number };
 }

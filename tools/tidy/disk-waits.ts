@@ -52,6 +52,7 @@ const SERVING: readonly Allowance[] = [
   ['kafka/log/producer-snapshot-files', 'list stat open remove rename', NAMES],
   ['storage/replace-file', 'open remove rename', NAMES],
   ['kafka/log/unified-log', 'runBlocking', CUTS],
+  ['kafka/log/log-reader', 'runBlocking', '`read` is for the hot tail, and for logs that are not served'],
   ['kafka/log/local-log', 'open runBlocking', CUTS],
   ['kafka/log/file-io', 'read', CUTS],
   ['kafka/log/record-file', 'read', CUTS],

@@ -10,7 +10,7 @@ const REMEMBERED_MS = 30_000;
  * Whether small writes to a device may be made on the main thread. The page cache takes one in microseconds, and handing
  * it to another thread costs more; but behind a device that has stalled it may take seconds. So they go to another thread
  * while anybody has been waiting for the device for some time, and for a while after a write that was slow. A stall that
- * comes without such a sign is waited for once.
+ * comes without such a sign is waited for once, unless the device is distrusted.
  */
 export class DiskPace {
   private readonly now: () => number;
@@ -28,6 +28,11 @@ export class DiskPace {
     if (nowMs < this.slowUntilMs) return false;
     const [oldest] = this.underWay.values();
     return oldest === undefined || nowMs - oldest < WAITING_MS;
+  }
+
+  /** No write is quick any more. */
+  distrust(): void {
+    this.slowUntilMs = Number.POSITIVE_INFINITY;
   }
 
   /** Another thread makes a call that may wait for the device; the function returned ends it. */

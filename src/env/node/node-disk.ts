@@ -158,6 +158,10 @@ export class NodeDisk implements Disk {
     return lockDirectory(path, onLost);
   }
 
+  distrust(path: string): void {
+    this.paceOf(fs.statSync(path).dev).distrust();
+  }
+
   volume(path: string): { totalBytes: number; usableBytes: number } {
     const volume = fs.statfsSync(path);
     return { totalBytes: volume.blocks * volume.bsize, usableBytes: volume.bavail * volume.bsize };

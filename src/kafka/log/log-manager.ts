@@ -163,14 +163,16 @@ export class LogManager {
 
   private async loadDirectory(directory: LogDirectory): Promise<void> {
     try {
-      await this.context.failures.guardAsync(directory.path, 'load logs', () =>
-        directory.load({
+      await this.context.failures.guardAsync(directory.path, 'load logs', () => {
+        // With one directory a stall stops all partitions anyway; with several it must not stop the others.
+        if (this.directories.size > 1) this.env.disk.distrust?.(directory.path);
+        return directory.load({
           configFor: this.options.configFor,
           onLoaded: (log, isFuture) => this.addLoaded(log, isFuture ? this.futures : this.logs),
           onUnreadable: (log) => this.unreadable.add(log),
           concurrency: this.options.recoveryThreadsPerDataDir,
-        }),
-      );
+        });
+      });
     } catch (error) {
       if (!(error instanceof LogError)) throw error;
       this.env.log.error(`Cannot load log directory ${directory.path}: ${error.message}`);

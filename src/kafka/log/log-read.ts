@@ -86,7 +86,11 @@ function* sliceSegment(
   const { startOffset, limitOffset, maxBytes, minOneMessage } = options;
   const { cuts, sizeBytes } = segment;
   const limit = position + maxBytes;
-  const from = Math.max(position, segment.offsetIndex.lastPosition(limit, limitOffset - 1));
+  const index = segment.offsetIndex;
+  const indexed = yield* index.file.paged(() =>
+    index.lastPosition(Math.min(limit, sizeBytes - 1), limitOffset - 1),
+  );
+  const from = Math.max(position, indexed);
   let end = from;
   let lastOffset: number | undefined;
   let firstEntryIncomplete = false;

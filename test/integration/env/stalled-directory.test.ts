@@ -7,6 +7,8 @@ import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import { writeAsync } from '../../../src/env/off-thread.ts';
 import { replaceFileAsync } from '../../../src/storage/replace-file.ts';
 import { Workspace } from '../../../tools/workspace.ts';
+import { testBatch } from '../../support/log-batches.ts';
+import { loadedManager, logEnv } from '../../support/log-env.ts';
 
 describe('a directory whose disk has stalled', () => {
   let workspace: Workspace;
@@ -73,6 +75,19 @@ describe('a directory whose disk has stalled', () => {
     file.close();
     assert.equal(inTurn.mock.callCount(), 0);
     assert.equal(String(disk.readFile(checkpoint)), 'b');
+  });
+
+  it('needs no sign of it where a broker has several directories', async () => {
+    const logDirs = [workspace.dir('logs'), workspace.dir('logs-2')];
+    const manager = await loadedManager({ ...logEnv(), disk }, { logDirs });
+    const log = manager.getOrCreate({ topic: 't', partition: 0 }, { isNew: true, topicId: undefined });
+    const inTurn = mock.method(fs, 'writevSync');
+    syncBuiltinESMExports();
+    log.appendAsLeader(testBatch(), 0);
+    await log.writes.settled();
+    const calls = inTurn.mock.callCount();
+    await manager.shutdown();
+    assert.deepEqual([calls, log.writes.end.messageOffset], [0, 1]);
   });
 
   it('has its lock renewed by the main thread only when that cannot wait any longer', async (test) => {
