@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { ByteReader } from '../../base/byte-reader.ts';
 import type { DataNode, LeafSink } from './data-node.ts';
 import { type RunAccounts, readRun, writeRun } from './leaf-runs.ts';
@@ -118,7 +119,8 @@ export class Nodes {
     const { store } = this;
     const first = this.get(top);
     if (first !== undefined) yield enter(prefixOf(top), first);
-    for (let last = open.at(-1); last !== undefined && store === this.store; last = open.at(-1)) {
+    for (let last = open.at(-1); last !== undefined; last = open.at(-1)) {
+      assert(store === this.store, 'the tree was emptied under a walk, which must not pass for whole');
       const { prefix, children, cursor } = last;
       const id = sink === undefined ? children.advance(cursor) : writeRun(sink, prefix, children, cursor);
       if (id === NONE) open.pop();

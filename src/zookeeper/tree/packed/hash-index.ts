@@ -6,12 +6,16 @@ const SHARD_BITS = 4;
 const EMPTY: Int32Array = new Int32Array(2);
 
 /**
- * Numbers of records by hashes of 32 bits. Each shard is a table of pairs (hash, number) with linear probing, and grows by
- * itself: no insertion moves more than about a sixteenth of all.
+ * Numbers of records by hashes of 32 bits. Each shard is a table of pairs (hash, number) with linear probing, and grows and
+ * shrinks by itself: no insertion moves more than about a sixteenth of all.
  */
 export class HashIndex {
   private readonly shards = new Array<Int32Array>(1 << SHARD_BITS).fill(EMPTY);
   private readonly counts = new Int32Array(1 << SHARD_BITS);
+
+  get heldBytes(): number {
+    return this.shards.reduce((sum, { byteLength }) => sum + byteLength, 0);
+  }
 
   /** The first with that hash, or the next behind one that was found; NONE at the end. */
   find(hash: number, behind = NONE): number {
@@ -26,7 +30,7 @@ export class HashIndex {
     const shard = shardOf(hash);
     const count = ++(this.counts[shard] as number);
     const table = this.shards[shard] as Int32Array;
-    if (2 * count > 0.75 * table.length) this.shards[shard] = doubled(table);
+    if (2 * count > 0.75 * table.length) this.shards[shard] = resized(table, 2 * table.length);
     insert(this.shards[shard] as Int32Array, hash, id);
   }
 
@@ -43,7 +47,9 @@ export class HashIndex {
       hole = slot;
     }
     table[hole + 1] = NONE;
-    (this.counts[shardOf(hash)] as number)--;
+    const count = --(this.counts[shardOf(hash)] as number);
+    if (table.length > 64 && 16 * count < table.length)
+      this.shards[shardOf(hash)] = resized(table, table.length / 2);
   }
 }
 
@@ -64,12 +70,12 @@ function insert(table: Int32Array, hash: number, id: number): void {
   table[slot + 1] = id;
 }
 
-function doubled(table: Int32Array): Int32Array {
-  const larger = new Int32Array(2 * table.length);
+function resized(table: Int32Array, length: number): Int32Array {
+  const next = new Int32Array(length);
   for (let slot = 0; slot < table.length; slot += 2) {
-    if (table[slot + 1] !== NONE) insert(larger, table[slot] as number, table[slot + 1] as number);
+    if (table[slot + 1] !== NONE) insert(next, table[slot] as number, table[slot + 1] as number);
   }
-  return larger;
+  return next;
 }
 
 /** Of a word and some bytes, with the rounds of HalfSipHash-1-3: who lacks the 8 bytes of the key cannot choose names that collide. */

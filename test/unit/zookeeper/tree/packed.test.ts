@@ -51,6 +51,17 @@ describe('slabs', () => {
 });
 
 describe('the hash index', () => {
+  it('gives its memory back as it is emptied', () => {
+    const index = new HashIndex();
+    const hashOf = (id: number): number => Math.imul(id, 0x9e37_79b1);
+    for (let id = 1; id <= 20_000; id++) index.add(hashOf(id), id);
+    for (let id = 1; id <= 20_000; id++) {
+      assert.equal(index.find(hashOf(id)), id);
+      index.delete(hashOf(id), id);
+    }
+    assert.ok(index.heldBytes <= 4096, `${index.heldBytes} bytes`);
+  });
+
   it('finds all that have a hash, however they collide', () => {
     const step = fc.tuple(fc.integer({ min: 1, max: 60 }), fc.integer({ min: -20, max: 20 }));
     fc.assert(
