@@ -373,7 +373,9 @@ export class LocalLog {
    * Makes the log durable up to an offset and moves the recovery point there. With `force` an active segment that
    * begins at the offset is synced too, empty as it is.
    */
-  async flush(upTo: number, force: boolean): Promise<void> {
+  async flush(offset: number, force: boolean): Promise<void> {
+    // The log may have been cut since the offset was its end; what is appended during the sync is not covered by it.
+    const upTo = Math.min(offset, this.logEndOffset);
     const from = this.recoveryOffset;
     const end = force ? upTo + 1 : upTo;
     if (end <= from) return;
@@ -388,7 +390,7 @@ export class LocalLog {
       await Promise.all([this.companions(), ...segments.map(async (segment) => segment.sync()), names]);
     });
     if (truncations === this.truncationCount) {
-      this.raiseRecoveryPoint(Math.min(upTo, this.logEndOffset));
+      this.raiseRecoveryPoint(upTo);
       this.lastFlush = this.context.env.clock.nowMs();
     }
   }

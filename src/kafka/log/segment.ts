@@ -464,6 +464,10 @@ export class LogSegment {
     for (const index of this.indexFiles) index.syncNow();
   }
 
+  syncIndexesNow(): void {
+    for (const index of this.indexFiles) if (index.entries > 0) index.syncNow();
+  }
+
   /** Closes in good order, as {@link seal} does. */
   close(): void {
     this.seal();

@@ -49,8 +49,8 @@ async function openBed(sim: Simulation, config: LogConfig) {
     );
     return { manager, log: manager.getOrCreate(TOPIC, { isNew: true, topicId: undefined }) };
   };
-  const restart = () => {
-    host.kill();
+  const restart = (how: 'kill' | 'crash' = 'kill') => {
+    host[how]();
     host.restart();
     return load();
   };
@@ -59,8 +59,8 @@ async function openBed(sim: Simulation, config: LogConfig) {
 
 type Bed = Awaited<ReturnType<typeof openBed>>;
 
-function play(config: LogConfig, story: (bed: Bed) => Promise<void>): Promise<void> {
-  const sim = new Simulation({ seed: 1 });
+function play(config: LogConfig, story: (bed: Bed) => Promise<void>, seed = 1): Promise<void> {
+  const sim = new Simulation({ seed });
   return sim.run(async () => story(await openBed(sim, config)));
 }
 
@@ -162,4 +162,42 @@ describe('what another thread does for a log', () => {
       await log.flush();
       assert.deepEqual(dataOf((await restart()).log), ['1 a=1', '2 d=1']);
     }));
+});
+
+describe('the recovery point', () => {
+  it('does not pass records that came during the flush for a roll which was cut off', async () => {
+    await play(INDEXED, async ({ sim, log }) => {
+      fill(log, 1000);
+      await log.writes.settled();
+      log.roll();
+      log.truncateTo(10);
+      let [before, last] = [10, 10];
+      while (log.recoveryPoint === 0 && last < 900) {
+        before = last;
+        fill(log, 1);
+        last = log.logEndOffset;
+        await sim.advance(0.04);
+      }
+      assert.ok(log.recoveryPoint > 0 && log.recoveryPoint <= before, `${log.recoveryPoint} of ${last}`);
+    });
+  });
+
+  it('has no index below it that a recovery rebuilt and a power loss can take', async () => {
+    const story = async ({ sim, log, restart }: Bed): Promise<void> => {
+      log.appendAsLeader(testBatch({ producerId: 1n, baseSequence: 0, transactional: true }), 0);
+      log.appendAsLeader(endMarker('ABORT', 1n), 0, 'coordinator');
+      await log.flush();
+      await sim.advance(300);
+      const recovered = (await restart()).log;
+      recovered.roll();
+      fill(recovered, 1);
+      await recovered.flush();
+      await sim.advance(300);
+      const again = (await restart('crash')).log;
+      fill(again, 1);
+      const { abortedTransactions } = await again.readAsync({ startOffset: 0, ...COMMITTED });
+      assert.deepEqual(abortedTransactions, [{ producerId: 1n, firstOffset: 0 }]);
+    };
+    for (let seed = 1; seed <= 20; seed++) await play(INDEXED, story, seed);
+  });
 });
