@@ -144,6 +144,8 @@ export class LogLoader {
 
   private *openSegments(): FileComputation<void> {
     const names = new Set(this.names);
+    const bases = basesOf(names).sort((a, b) => a - b);
+    const nextBases = new Map(bases.map((base, at) => [base, bases[at + 1]]));
     const checkedFrom = this.firstToCheck([...names]);
     for (const name of names) {
       const offset = offsetOfFileName(name);
@@ -152,7 +154,8 @@ export class LogLoader {
         this.options.log.warn(`Removing index ${this.pathOf(name)}, which has no segment`);
         this.remove(name);
       }
-      if (name.endsWith(FileSuffix.log)) yield* this.openSegment(offset, names, offset >= checkedFrom);
+      if (name.endsWith(FileSuffix.log))
+        yield* this.openSegment(offset, nextBases.get(offset), names, offset >= checkedFrom);
     }
     yield* this.findLostEpochs();
   }
@@ -166,6 +169,7 @@ export class LogLoader {
 
   private *openSegment(
     baseOffset: number,
+    nextBaseOffset: number | undefined,
     names: ReadonlySet<string>,
     checkedLater: boolean,
   ): FileComputation<void> {
@@ -175,14 +179,14 @@ export class LogLoader {
     let damage = missing.length > 0 && !checkedLater ? `${missing.join(' and ')} missing` : undefined;
     if (damage === undefined) {
       const segment = this.open(baseOffset);
-      if (!checkedLater) damage = segment.indexDamage();
+      if (!checkedLater) damage = segment.indexDamage(nextBaseOffset);
       if (damage === undefined) {
         this.segments.add(segment);
         return;
       }
       segment.release();
     }
-    const isLast = baseOffset === Math.max(...basesOf(names));
+    const isLast = nextBaseOffset === undefined;
     yield* this.rebuildIndexes(baseOffset, { why: damage, cuts: isLast ? 'end' : 'nothing' });
   }
 

@@ -373,12 +373,15 @@ export class LogSegment {
   }
 
   /** What is wrong with an index, as far as their lengths and ends show; undefined when nothing is. */
-  indexDamage(): string | undefined {
+  indexDamage(nextBaseOffset = Number.POSITIVE_INFINITY): string | undefined {
     const offset = this.offsetIndex.damage();
     if (offset !== undefined) return `the offset index is damaged, ${offset}`;
     const time = this.timeIndex.damage();
     if (time !== undefined) return `the time index is damaged, ${time}`;
-    const transaction = this.transactionIndex.damage();
+    // A write that a truncation overtook leaves such entries, if the broker is killed before it hears of its end.
+    if (Math.max(this.offsetIndex.lastOffset, this.timeIndex.lastEntry.offset) >= nextBaseOffset)
+      return 'an index has entries beyond its segment';
+    const transaction = this.transactionIndex.damage(nextBaseOffset);
     return transaction === undefined ? undefined : `the transaction index is damaged, ${transaction}`;
   }
 

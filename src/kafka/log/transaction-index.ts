@@ -92,11 +92,12 @@ export class TransactionIndex {
   }
 
   /** What is wrong with the entries; undefined when nothing is. */
-  damage(): string | undefined {
+  damage(nextBaseOffset = Number.POSITIVE_INFINITY): string | undefined {
     if (this.index?.hasPartialEntry === true) return 'its length is no multiple of its entries';
     try {
       for (const entry of this.all()) {
         if (entry.lastOffset < this.baseOffset) return 'a transaction ends before its base';
+        if (entry.lastOffset >= nextBaseOffset) return 'a transaction ends beyond its segment';
       }
     } catch (error) {
       if (error instanceof MalformedError) return error.message;

@@ -182,6 +182,20 @@ describe('the recovery point', () => {
     });
   });
 
+  it('has no index below it with entries that were cut off', () =>
+    play(INDEXED, async ({ host, manager, log, restart }) => {
+      const path = `${log.directory}/${'0'.repeat(20)}.index`;
+      fill(log, 20);
+      await log.flush();
+      const late = host.env.disk.readFile(path);
+      log.truncateTo(10);
+      log.roll();
+      await manager.shutdown();
+      host.env.disk.open(path, 'write').write([late], 0);
+      await restart();
+      assert.equal(host.env.disk.stat(path)?.size, 9 * 8);
+    }));
+
   it('has no index below it that a recovery rebuilt and a power loss can take', async () => {
     const story = async ({ sim, log, restart }: Bed): Promise<void> => {
       log.appendAsLeader(testBatch({ producerId: 1n, baseSequence: 0, transactional: true }), 0);
