@@ -54,7 +54,14 @@ export class LogReader {
     reading: FileComputation<LogReadResult>,
   ): Promise<LogReadResult> {
     const { truncations } = this.local;
-    const result = await this.local.compute('read', reading, () => this.readAsync(options));
+    const result = await this.local
+      .compute('read', reading, () => this.readAsync(options))
+      .catch((error: unknown) => {
+        // Other batches may lie where it began: that is no damage.
+        if (error instanceof LogError && truncations !== this.local.truncations) return undefined;
+        throw error;
+      });
+    if (result === undefined) return this.readAsync(options);
     // With segments that retention has taken meanwhile it is forgotten which transactions were aborted.
     const tellsAborted =
       options.isolation !== 'last-stable-offset' || options.startOffset >= this.offsets.logStart;

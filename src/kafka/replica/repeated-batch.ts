@@ -4,7 +4,9 @@ import type { UnifiedLog } from '../log/unified-log.ts';
 
 /** As much as Java's producer has room for by default. */
 const SEARCHED_BYTES = 32 * 1024 * 1024;
-/** A stretch is read from its old end, and so has to be finished; one request makes the broker read no more than this. */
+/** A stretch is read from its old end: a longer one is given up for its newer part. */
+const MAX_STRETCH_BYTES = 4 * 1024 * 1024;
+/** One request makes the broker read no more than this. */
 const MAX_READ_BYTES = 4 * SEARCHED_BYTES;
 const BATCH_US = 2;
 const READ_BYTES = 256 * 1024;
@@ -19,7 +21,7 @@ export function isOvertaken(
 }
 
 /**
- * Looks for the very same batch near the end of the log, in stretches that double. While one request waits at a former leader,
+ * Looks for the very same batch near the end of the log, a stretch of offsets at a time. While one request waits at a former leader,
  * Java's producer sends any number of later batches to the new one, so no count of remembered ones is enough. That later
  * sequences are there does not prove that this one is: a producer that a log does not know may begin with any.
  */
@@ -29,24 +31,28 @@ export async function findRepeated(
   pace: Pace,
 ): Promise<RecordBatch | undefined> {
   const { crc, producerId, baseSequence } = sent;
-  let searchedBytes = 0;
-  for (
-    let to = log.logEndOffset, stretch = 1;
-    to > log.logStartOffset && searchedBytes < SEARCHED_BYTES;
-    stretch *= 2
-  ) {
-    const from = Math.max(log.logStartOffset, to - stretch);
-    let reached = from;
+  let [searchedBytes, readBytes] = [0, 0];
+  let [to, offsets] = [log.logEndOffset, 1];
+  while (to > log.logStartOffset && searchedBytes < SEARCHED_BYTES && readBytes < MAX_READ_BYTES) {
+    let from = Math.max(log.logStartOffset, to - offsets);
+    let bytes = 0;
+    const isTooLong = (): boolean => offsets > 1 && bytes > MAX_STRETCH_BYTES;
     for await (const batch of batchesBetween(log, from, to)) {
       if (batch.crc === crc && batch.producerId === producerId && batch.baseSequence === baseSequence)
         return batch;
-      searchedBytes += batch.sizeInBytes;
-      if (searchedBytes > MAX_READ_BYTES) return undefined;
-      reached = Math.min(reached, batch.baseOffset);
+      bytes += batch.sizeInBytes;
+      if (isTooLong()) break;
+      from = Math.min(from, batch.baseOffset);
       pace.spend(BATCH_US);
       if (pace.isSpent) await pace.nextTurn();
     }
-    to = reached;
+    readBytes += bytes;
+    if (isTooLong()) offsets = Math.ceil(offsets / 8);
+    else {
+      searchedBytes += bytes;
+      to = from;
+      if (bytes < MAX_STRETCH_BYTES / 4) offsets *= 2;
+    }
   }
   return undefined;
 }

@@ -16,7 +16,7 @@ async function logWith({ hits = 0, hotTailBytes = 0 }) {
     if (!file.path.endsWith('.log')) return file;
     const read = file.read.bind(file);
     file.readCached = (target, position) => calls.hits-- > 0 && read(target, position) === target.length;
-    file.readAsync = async (target, position) => read(target, position);
+    file.readAsync = (target, position) => Promise.resolve().then(() => read(target, position));
     file.read = (target, position) => {
       calls.blocking += 1;
       return read(target, position);
@@ -42,6 +42,15 @@ describe('a read that must not wait for the disk', () => {
       assert.deepEqual(result, log.read(options));
     });
   }
+
+  it('begins anew when a truncation has put other batches where it was', async () => {
+    const { log } = await logWith({});
+    const later = { ...options, startOffset: 100 };
+    const reading = log.readSoon(later);
+    log.truncateTo(1);
+    for (let count = 0; count < 200; count++) log.appendAsLeader(testBatch({ valueBytes: 777 }), 0);
+    assert.deepEqual(await reading, log.read(later));
+  });
 
   it('leaves much to another thread', async () => {
     const { log } = await logWith({ hits: 100 });

@@ -7,12 +7,15 @@ import { testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logEnv } from '../../../support/log-env.ts';
 
 /** Looks for one of so many batches, which differs from the others by its size. */
-async function search(batches: number, valueBytes: number, wanted: number) {
+async function search(batches: number, valueBytes: number, wanted: number, laterBytes = valueBytes) {
   const manager = await loadedManager(logEnv());
   const log = manager.getOrCreate({ topic: 't', partition: 0 }, { isNew: true, topicId: undefined });
   const records = testBatch({ valueBytes: valueBytes + 1 });
   for (let at = 0; at < batches; at++)
-    log.appendAsLeader(at === wanted ? records : testBatch({ valueBytes }), 0);
+    log.appendAsLeader(
+      at === wanted ? records : testBatch({ valueBytes: at < wanted ? valueBytes : laterBytes }),
+      0,
+    );
   const sent = batchAt(records, 0);
   assert.ok(sent !== undefined);
   let turns = 0;
@@ -27,6 +30,10 @@ async function search(batches: number, valueBytes: number, wanted: number) {
 describe('the search for a batch that is sent again', () => {
   it('finds it among large ones', async () => {
     assert.equal((await search(70, 900_000, 44)).offset, 44);
+  });
+
+  it('finds it between large ones and small ones', async () => {
+    assert.equal((await search(421, 900_000, 160, 1)).offset, 160);
   });
 
   it('gives others their turns among many small ones', async () => {
