@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { KafkaCluster, type PartitionState } from '../../../tools/peers/kafka-cluster.ts';
 import { Daemon } from '../../../tools/peers/process.ts';
@@ -300,12 +300,9 @@ async function verification(context: Context, cluster: KafkaCluster): Promise<vo
   const ours = new Daemon(process.execPath, [script, ...args], { logFile: logFile('ours') });
   const reported: string[] = [];
   try {
-    for (const [side, tool] of [
-      ['apache', apache],
-      ['ours', ours],
-    ] as const) {
-      await tool.shows(/max lag is 0 for partition .* partitions/, 60_000);
-      const text = readFileSync(logFile(side), 'utf8');
+    for (const tool of [apache, ours]) {
+      // Not from its log file, which is written later.
+      const { input: text = '' } = await tool.shows(/max lag is 0 for partition .* partitions/, 60_000);
       assert.match(text, /^[-\d]{10} [:\d]{8},\d{3}: verification process is started$/m);
       assert.doesNotMatch(text, /match/);
       reported.push(/max lag is 0 for partition .*/.exec(text)?.[0] ?? '');
