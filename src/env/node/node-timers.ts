@@ -3,14 +3,26 @@ import type { Timer, TimerOptions, Timers } from '../timers.ts';
 
 /** The longest delay that the runtime counts right; a longer one it would take for 1 ms. */
 const LONGEST_DELAY_MS = 0x7fff_ffff;
+/** The runtime counts whole milliseconds, so its timers come up to so much early. Those that a test has faked come far earlier. */
+const MOST_EARLY_MS = 2;
 
 function after(delayMs: number, action: () => void, { inBackground }: TimerOptions = {}): Timer {
   assert(delayMs >= 0, `timer delay ${delayMs} must not be negative`);
   let handle: NodeJS.Timeout;
   const arm = (restMs: number): void => {
     const stepMs = Math.min(restMs, LONGEST_DELAY_MS);
-    handle = setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : action()), stepMs);
+    handle = setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : come()), stepMs);
     if (inBackground === true) handle.unref();
+  };
+  const dueMs = performance.now() + delayMs;
+  let earlyMs = Math.min(delayMs, MOST_EARLY_MS);
+  // Who finds by the clock that it is not time yet would wait for another timer, which nobody has set.
+  const come = (): void => {
+    const leftMs = dueMs - performance.now();
+    if (leftMs > 0 && leftMs < earlyMs) {
+      earlyMs = leftMs;
+      arm(1);
+    } else action();
   };
   arm(delayMs);
   return { cancel: () => clearTimeout(handle) };

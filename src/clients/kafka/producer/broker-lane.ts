@@ -1,3 +1,4 @@
+import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { ProduceRequest, ProduceResponse } from '../../../wire/kafka/messages/00-produce.ts';
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
@@ -60,8 +61,8 @@ export class BrokerLane {
   private readonly options: LaneOptions;
   private open: OpenConnection | undefined;
   private isConnecting = false;
-  /** The broker asks not to be sent anything before (KIP-219), on the monotonic clock. */
-  private throttledUntilMs = 0;
+  /** Runs while the broker asks not to be sent anything (KIP-219). */
+  private throttled: Timer | undefined;
 
   constructor(nodeId: number, options: LaneOptions) {
     this.nodeId = nodeId;
@@ -70,7 +71,7 @@ export class BrokerLane {
 
   /** Whether requests can be sent; begins to connect when not. */
   isReady(): boolean {
-    if (this.throttledUntilMs > this.options.cluster.env.clock.monotonicMs()) return false;
+    if (this.throttled !== undefined) return false;
     if (this.open?.connection.isOpen === true) return true;
     if (!this.isConnecting) this.connect();
     return false;
@@ -136,8 +137,11 @@ export class BrokerLane {
 
   private throttle(forMs: number): void {
     const { cluster, onChange } = this.options;
-    this.throttledUntilMs = cluster.env.clock.monotonicMs() + forMs;
-    cluster.env.timers.after(forMs, onChange);
+    this.throttled?.cancel();
+    this.throttled = cluster.env.timers.after(forMs, () => {
+      this.throttled = undefined;
+      onChange();
+    });
   }
 
   private version({ versions }: OpenConnection, batches: readonly ProducerBatch[]): number {

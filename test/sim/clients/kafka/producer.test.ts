@@ -404,6 +404,29 @@ describe('a producer', () => {
     );
   });
 
+  it('goes on after a throttle whose timer comes before the clock says so', async () => {
+    const brokers = new ScriptedBrokers();
+    const partitionResponses = [{ index: 0, errorCode: 0, baseOffset: 8 }];
+    brokers.on(ProduceRequest, ProduceResponse, () => ({
+      responses: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partitionResponses }],
+      throttleTimeMs: 500,
+    }));
+    await brokers.sim.run(async () => {
+      await brokers.listen();
+      const { env } = brokers.sim.host('client');
+      const after: Env['timers']['after'] = (delayMs, ...rest) => env.timers.after(delayMs * 0.999, ...rest);
+      await using producer = new Producer(
+        { ...env, timers: { ...env.timers, after } },
+        { bootstrapServers: brokers.bootstrapServers, idempotence: false },
+      );
+      await producer.send({ topic: 'orders', value: 'v' });
+      const startMs = env.clock.monotonicMs();
+      await producer.send({ topic: 'orders', value: 'v' });
+      const tookMs = env.clock.monotonicMs() - startMs;
+      assert.ok(tookMs > 490 && tookMs < 600, `${tookMs} ms`);
+    });
+  });
+
   it('goes to the leader that the former one names, before others know of it', async () => {
     const brokers = new ScriptedBrokers();
     const topicId = 'AAAAAAAAAAAAAAAAAAAAAQ';

@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { nodeTimers } from '../../../src/env/node/node-timers.ts';
+
+it('a real timer does not come before the monotonic clock says so, and can be cancelled until then', (test) => {
+  let nowMs = 0.9;
+  test.mock.method(performance, 'now', () => nowMs);
+  test.mock.timers.enable({ apis: ['setTimeout'] });
+  const came: string[] = [];
+  nodeTimers.after(10, () => came.push('kept'));
+  const cancelled = nodeTimers.after(10, () => came.push('cancelled'));
+  nowMs = 10.1;
+  test.mock.timers.tick(10);
+  assert.equal(came.length, 0);
+  cancelled.cancel();
+  nowMs = 12.1;
+  test.mock.timers.tick(2);
+  assert.deepEqual(came, ['kept']);
+});
