@@ -10,7 +10,7 @@ function after(delayMs: number, action: () => void, { inBackground }: TimerOptio
   assert(delayMs >= 0, `timer delay ${delayMs} must not be negative`);
   let handle: NodeJS.Timeout;
   const arm = (restMs: number): void => {
-    const stepMs = Math.min(restMs, LONGEST_DELAY_MS);
+    const stepMs = Math.min(Math.ceil(restMs), LONGEST_DELAY_MS);
     handle = setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : come()), stepMs);
     if (inBackground === true) handle.unref();
   };

@@ -1,4 +1,3 @@
-import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { ProduceRequest, ProduceResponse } from '../../../wire/kafka/messages/00-produce.ts';
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
@@ -61,8 +60,8 @@ export class BrokerLane {
   private readonly options: LaneOptions;
   private open: OpenConnection | undefined;
   private isConnecting = false;
-  /** Runs while the broker asks not to be sent anything (KIP-219). */
-  private throttled: Timer | undefined;
+  /** Pauses that the broker has asked for, and that are not over (KIP-219). */
+  private throttles = 0;
 
   constructor(nodeId: number, options: LaneOptions) {
     this.nodeId = nodeId;
@@ -71,7 +70,7 @@ export class BrokerLane {
 
   /** Whether requests can be sent; begins to connect when not. */
   isReady(): boolean {
-    if (this.throttled !== undefined) return false;
+    if (this.throttles > 0) return false;
     if (this.open?.connection.isOpen === true) return true;
     if (!this.isConnecting) this.connect();
     return false;
@@ -137,11 +136,13 @@ export class BrokerLane {
 
   private throttle(forMs: number): void {
     const { cluster, onChange } = this.options;
-    this.throttled?.cancel();
-    this.throttled = cluster.env.timers.after(forMs, () => {
-      this.throttled = undefined;
+    this.throttles++;
+    const end = (): void => {
+      this.throttles--;
       onChange();
-    });
+    };
+    // Records that wait keep the process by the timer of their expiry.
+    cluster.env.timers.after(forMs, end, { inBackground: true });
   }
 
   private version({ versions }: OpenConnection, batches: readonly ProducerBatch[]): number {

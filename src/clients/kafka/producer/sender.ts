@@ -278,9 +278,13 @@ export class Sender {
   }
 
   private afterPause(failures: number): number {
+    return this.options.env.clock.monotonicMs() + this.pauseMs(failures);
+  }
+
+  private pauseMs(failures: number): number {
     const { env, cluster } = this.options;
     const { retryBackoffMs, retryBackoffMaxMs } = cluster.settings;
-    return env.clock.monotonicMs() + backoffMs(env.random, retryBackoffMs, retryBackoffMaxMs, failures);
+    return backoffMs(env.random, retryBackoffMs, retryBackoffMaxMs, failures);
   }
 
   private isExpired(batch: ProducerBatch): boolean {
@@ -343,8 +347,7 @@ export class Sender {
       .finally(() => {
         if (this.closed) return;
         // A leader that is elected anew is not known at once: one question after another, not all the time.
-        const waitMs = this.afterPause(1 + this.refreshFailures) - env.clock.monotonicMs();
-        this.refreshPause = env.timers.after(waitMs, () => {
+        this.refreshPause = env.timers.after(this.pauseMs(1 + this.refreshFailures), () => {
           this.isRefreshing = false;
           this.wake();
         });

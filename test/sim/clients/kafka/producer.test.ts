@@ -427,6 +427,53 @@ describe('a producer', () => {
     });
   });
 
+  it('keeps a long throttle that a short one follows, and does not keep the process for it', async (test) => {
+    const brokers = new ScriptedBrokers();
+    const throttles = [777, 10];
+    const partitionResponses = [{ index: 0, errorCode: 0, baseOffset: 8 }];
+    brokers.on(ProduceRequest, ProduceResponse, () => ({
+      responses: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partitionResponses }],
+      throttleTimeMs: throttles.shift() ?? 0,
+    }));
+    await brokers.sim.run(async () => {
+      await brokers.listen();
+      const { env } = brokers.sim.host('client');
+      const after = test.mock.method(env.timers, 'after');
+      const { bootstrapServers } = brokers;
+      await using producer = new Producer(env, { bootstrapServers, idempotence: false, batchBytes: 1 });
+      const send = () => producer.send({ topic: 'orders', value: 'v' });
+      await Promise.all([send(), send()]);
+      const startMs = env.clock.monotonicMs();
+      await send();
+      assert.ok(env.clock.monotonicMs() - startMs > 700);
+      const long = after.mock.calls.find((call) => call.arguments[0] === 777);
+      assert.deepEqual(long?.arguments[2], { inBackground: true });
+    });
+  });
+
+  it('waits for a leader without any back-off, by a clock that goes on within a turn', async () => {
+    const brokers = new ScriptedBrokers();
+    brokers.leaders = [-1];
+    const partitionResponses = [{ index: 0, errorCode: 0, baseOffset: 8 }];
+    brokers.on(ProduceRequest, ProduceResponse, () => ({
+      responses: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partitionResponses }],
+    }));
+    await brokers.sim.run(async () => {
+      await brokers.listen();
+      const { env } = brokers.sim.host('client');
+      let readings = 0;
+      const clock = { ...env.clock, monotonicMs: () => env.clock.monotonicMs() + readings++ / 1000 };
+      await using producer = new Producer(
+        { ...env, clock },
+        { bootstrapServers: brokers.bootstrapServers, idempotence: false, retryBackoffMs: 0 },
+      );
+      env.timers.after(100, () => {
+        brokers.leaders = [1];
+      });
+      assert.equal((await producer.send({ topic: 'orders', value: 'v' })).offset, 8);
+    });
+  });
+
   it('goes to the leader that the former one names, before others know of it', async () => {
     const brokers = new ScriptedBrokers();
     const topicId = 'AAAAAAAAAAAAAAAAAAAAAQ';
