@@ -1,4 +1,5 @@
-import { hasUtf8Mark, textOfFile } from './text-file.ts';
+import { isUtf8 } from 'node:buffer';
+import { textOfFile } from './text-file.ts';
 
 /** A properties file that cannot be parsed. Names the file and the line. */
 export class PropertiesError extends Error {
@@ -64,6 +65,17 @@ export function parseProperties(text: string, name: string): Property[] {
   });
 }
 
+/** A setting as a line of ISO 8859-1 that is read as the same. */
+export function propertyLine(key: string, value: string): string {
+  return `${encodeEscapes(key).replace(/[=: ]|^[#!]/g, '\\$&')}=${encodeEscapes(value).replace(/^ /, '\\ ')}`;
+}
+
+function encodeEscapes(text: string): string {
+  return text
+    .replaceAll('\\', '\\\\')
+    .replace(/[^ -\xff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
 /** Without the lines that a later one of the same key replaces. */
 export function lastOfEachKey(properties: readonly Property[]): Property[] {
   const last = new Map(properties.map((property) => [property.key, property]));
@@ -81,7 +93,7 @@ export function parsePropertiesFile(content: Buffer, name: string): Property[] {
 
 /** One for each setting that is not read as its editor has shown it. Without the value, which may be a secret. */
 export function encodingWarnings(content: Buffer, name: string): string[] {
-  if (!hasUtf8Mark(content)) return [];
+  if (!isUtf8(content)) return [];
   return logicalLines(textOfFile(content, 'latin1'))
     .filter(({ text }) => /[\x80-\xff]/.test(text))
     .map(

@@ -4,15 +4,11 @@
  * that of UTF-8 `encoding` holds all the same.
  */
 export function textOfFile(content: Buffer, encoding: 'utf8' | 'latin1' = 'utf8'): string {
-  if (hasUtf8Mark(content)) return content.toString(encoding, 3);
+  if (content.toString('hex', 0, 3) === 'efbbbf') return content.toString(encoding, 3);
   const mark = content.toString('hex', 0, 2);
   if (mark === 'fffe') return content.toString('utf16le', 2);
   if (mark !== 'feff') return content.toString(encoding);
   return Buffer.from(content.subarray(2, content.length & ~1))
     .swap16()
     .toString('utf16le');
-}
-
-export function hasUtf8Mark(content: Buffer): boolean {
-  return content.toString('hex', 0, 3) === 'efbbbf';
 }

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
 import { removeAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
-import { parsePropertiesFile } from '../../storage/properties.ts';
+import { parsePropertiesFile, propertyLine } from '../../storage/properties.ts';
 import { replaceFileAsync } from '../../storage/replace-file.ts';
 import type { QuorumVerifier } from '../election/quorum-verifier.ts';
 
@@ -51,7 +51,7 @@ export class DynamicConfigFiles {
 
   /** Writes a committed configuration, then points the zoo.cfg to it. The version is in the name alone. */
   async writeCommitted(
-    config: QuorumVerifier,
+    config: Pick<QuorumVerifier, 'version' | 'toText'>,
     options: { readonly withoutClientPort: boolean },
   ): Promise<void> {
     const dynamicPath = `${this.path}.dynamic.${config.version.toString(16)}`;
@@ -62,8 +62,8 @@ export class DynamicConfigFiles {
     const moved = options.withoutClientPort ? [...MOVED_KEYS, 'clientPort'] : MOVED_KEYS;
     const kept = parsePropertiesFile(await this.read(), this.path)
       .filter(({ key }) => !moved.some((beginning) => key.startsWith(beginning)))
-      .map(({ key, value }) => `${key}=${value.trim().replaceAll('\\', '\\\\')}`);
-    await this.write(this.path, [...kept, `dynamicConfigFile=${dynamicPath}`, '']);
+      .map(({ key, value }) => propertyLine(key, value.trim()));
+    await this.write(this.path, [...kept, propertyLine('dynamicConfigFile', dynamicPath), '']);
   }
 
   private async read(): Promise<Buffer> {
@@ -82,6 +82,6 @@ export class DynamicConfigFiles {
   }
 }
 
-function sortedLines(config: QuorumVerifier): string[] {
+function sortedLines(config: Pick<QuorumVerifier, 'toText'>): string[] {
   return config.toText().split('\n').sort();
 }

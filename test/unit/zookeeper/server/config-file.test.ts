@@ -519,10 +519,11 @@ it('a value that a later line of zoo.cfg replaces need not be valid', () => {
   assert.throws(() => load([...lines, 'clientPort=']), /line 6: clientPort/);
 });
 
-it('a zoo.cfg with the mark of UTF-8 is read as Java does, with a warning where that differs', () => {
+it('a zoo.cfg saved as UTF-8 is read as Java does, with a warning where that differs', () => {
   const saved = Buffer.from('\uFEFF# café\ndataDir=/café\ndataLogDir=/caf\\u00e9');
   const { options, warnings } = load([saved.toString('latin1')]);
   assert.deepEqual([options.dataDir, options.dataLogDir], ['/cafÃ©', '/café']);
   assert.match(warnings.join('\n'), /^zoo\.cfg, line 2: saved as UTF-8, but read as ISO 8859-1.*$/);
+  assert.deepEqual(load([saved.toString('latin1', 3)]).warnings, warnings);
   assert.deepEqual(load(['dataDir=/café']).warnings, []);
 });
