@@ -83,7 +83,8 @@ export class HotTailBudget {
  */
 export class HotTail {
   private readonly budget: HotTailBudget;
-  private chunks: HotChunk[] = [];
+  /** Undefined before `head`: what the budget does not count any more must not be held. */
+  private chunks: (HotChunk | undefined)[] = [];
   private head = 0;
   /** Queue entries whose chunks are gone already, for the budget's count of one entry a chunk. */
   private forgotten = 0;
@@ -131,6 +132,7 @@ export class HotTail {
     }
     const chunk = this.chunks[this.head];
     if (chunk === undefined) return;
+    this.chunks[this.head] = undefined;
     this.head += 1;
     this.budget.released(costOf(chunk));
     if (this.head > 64 && this.head * 2 > this.chunks.length) {
@@ -141,7 +143,8 @@ export class HotTail {
 
   clear(): void {
     if (this.chunks.length === 0) return;
-    for (const chunk of this.chunks.slice(this.head)) {
+    for (const chunk of this.chunks) {
+      if (chunk === undefined) continue;
       this.forgotten += 1;
       this.budget.released(costOf(chunk));
     }
@@ -192,7 +195,7 @@ class HotReader {
     this.position = first.position;
   }
 
-  readFrom(chunks: readonly HotChunk[], first: number): HotRead {
+  readFrom(chunks: readonly (HotChunk | undefined)[], first: number): HotRead {
     for (let index = first; index < chunks.length; index++) {
       const chunk = chunks[index];
       // As reads of files do: a follower's segments begin where the leader's do.

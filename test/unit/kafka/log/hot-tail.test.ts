@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { serialize } from 'node:v8';
 import { HotTail, HotTailBudget } from '../../../../src/kafka/log/hot-tail.ts';
 
 const MEGABYTE = 1024 * 1024;
@@ -23,6 +24,13 @@ describe('hot tail', () => {
     const tail = new HotTail(new HotTailBudget(4.5 * MEGABYTE));
     fill(tail, 0, 6);
     assert.equal(tail.startOffset, 2);
+  });
+
+  it('holds on to no more than the budget, however many logs have had their turn', () => {
+    const budget = new HotTailBudget(2.5 * MEGABYTE);
+    const tails = Array.from({ length: 5 }, () => new HotTail(budget));
+    for (const tail of tails) fill(tail, 0, 3);
+    assert.ok(serialize(tails).length < 2.5 * MEGABYTE);
   });
 
   it('keeps nothing of a log that nobody reads, until somebody does', () => {
