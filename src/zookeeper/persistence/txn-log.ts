@@ -30,6 +30,8 @@ const PADDING_MARGIN_BYTES = 4096;
  * as the data alone, and all files of the disk wait for each other in that.
  */
 const ZEROS_AHEAD_BYTES = 1024 * 1024;
+/** Linux keeps what one call writes as one piece of its cache, and goes through all of that piece for each record and sync. */
+const ZEROS = Buffer.alloc(64 * 1024);
 
 /** One log file: the records that wait for being written, and the file once it exists. */
 interface OpenLog {
@@ -230,7 +232,8 @@ export class TxnLog {
     if (padded > Math.max(end, log.fileBytes)) await this.put(file, Buffer.alloc(1), padded - 1);
     if (end > log.blockBytes) {
       log.blockBytes = Math.max(end, Math.min(end + ZEROS_AHEAD_BYTES, padded));
-      if (log.blockBytes > end) await this.put(file, Buffer.alloc(log.blockBytes - end), end);
+      for (let from = end; from < log.blockBytes; from += ZEROS.length)
+        await this.put(file, ZEROS.subarray(0, log.blockBytes - from), from);
     }
     // One chunk, so that a crash can only tear it where pages end.
     await this.put(file, batch, log.position);

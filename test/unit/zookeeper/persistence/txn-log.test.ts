@@ -97,7 +97,7 @@ describe('the transaction log', () => {
     });
   });
 
-  it('writes zeros ahead of the records, a megabyte at a time and never beyond what is allocated', async () => {
+  it('writes zeros ahead of the records, a megabyte in small pieces and never beyond what is allocated', async () => {
     await onMachine(async ({ env }) => {
       const zeros: [from: number, to: number][] = [];
       const disk = Object.create(env.disk, {
@@ -108,8 +108,12 @@ describe('the transaction log', () => {
             const write = file.writeAsync.bind(file);
             file.writeAsync = (chunks, position) => {
               const bytes = Buffer.concat(chunks);
-              if (bytes.length > 1 && bytes.every((byte) => byte === 0))
-                zeros.push([position, position + bytes.length]);
+              if (bytes.length > 1 && bytes.every((byte) => byte === 0)) {
+                assert.ok(bytes.length <= 64 * 1024);
+                const last = zeros.at(-1);
+                if (last?.[1] === position) last[1] += bytes.length;
+                else zeros.push([position, position + bytes.length]);
+              }
               return write(chunks, position);
             };
             return file;
