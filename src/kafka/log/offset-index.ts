@@ -80,11 +80,11 @@ export class OffsetIndex {
 
   /** Throws OffsetOrderError when the offset does not follow the last: the segment holds disordered batches. */
   append(offset: number, position: number): void {
-    assert(!this.isFull, `the offset index of segment ${this.baseOffset} is full`);
+    assert(!this.isFull, () => `the offset index of segment ${this.baseOffset} is full`);
     if (this.index.entries > 0 && offset <= this.lastOffset) {
       throw new OffsetOrderError(`offset ${offset} after ${this.lastOffset} in segment ${this.baseOffset}`);
     }
-    assert(this.fits(offset), `offset ${offset} is too far from its segment ${this.baseOffset}`);
+    assert(this.fits(offset), () => `offset ${offset} is too far from its segment ${this.baseOffset}`);
     const { buffer, at } = this.index.append();
     buffer.writeInt32BE(offset - this.baseOffset, at);
     buffer.writeInt32BE(position, at + 4);

@@ -61,7 +61,7 @@ export class TimeIndex {
 
   /** Adds an entry unless the last one is as late already. `closing` may use the entry kept free. */
   maybeAppend(timestamp: Int64, offset: number, closing = false): void {
-    assert(closing || !this.isFull, `the time index of segment ${this.baseOffset} is full`);
+    assert(closing || !this.isFull, () => `the time index of segment ${this.baseOffset} is full`);
     const last = this.lastEntry;
     if (this.index.entries > 0 && offset < last.offset) {
       throw new OffsetOrderError(

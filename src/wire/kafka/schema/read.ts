@@ -28,19 +28,11 @@ export function structReader(type: StructType, place: Place): Read {
   const names: string[] = [];
   const reads: Read[] = [];
   const tagged = new Map<number, TaggedRead>();
-  // Cloning a template gives every struct its final shape in one step.
-  const template: Struct = {};
-  const fresh: (readonly [name: string, make: () => unknown])[] = [];
   for (const [name, field] of Object.entries(type.fields)) {
     const state = fieldState(name, field, place);
-    const { shared, make } = defaultOf(field);
-    template[name] = shared;
-    if (state.present && state.tag === undefined) {
-      names.push(name);
-      reads.push(fieldReader(field, state));
-    } else if (make !== undefined) {
-      fresh.push([name, make]);
-    }
+    const { shared, make = () => shared } = defaultOf(field);
+    names.push(name);
+    reads.push(state.present && state.tag === undefined ? fieldReader(field, state) : make);
     if (state.present && state.tag !== undefined) {
       tagged.set(state.tag, { name, read: fieldReader(field, state) });
     }
@@ -48,12 +40,12 @@ export function structReader(type: StructType, place: Place): Read {
   const count = names.length;
   const readTags = place.flexible ? tagReader(tagged, place) : undefined;
   return (reader) => {
-    const value: Struct = { ...template };
+    // No copy of a template: with so many shapes in one place the engine would set each field twice.
+    const value: Struct = {};
     for (let i = 0; i < count; i++) {
       // Both arrays have `count` entries.
       value[names[i] as string] = (reads[i] as Read)(reader);
     }
-    for (const [name, make] of fresh) value[name] = make();
     if (readTags !== undefined) readTags(reader, value);
     return value;
   };
