@@ -219,6 +219,7 @@ export class Fetch implements DelayedOperation {
         from.segmentBaseOffset === end.segmentBaseOffset;
       if (!comparable) return true;
       available += Math.min(end.positionInSegment - from.positionInSegment, request.maxBytes);
+      if (available >= this.params.minBytes) return true;
     }
     return available >= this.params.minBytes;
   }
@@ -247,7 +248,7 @@ export class Fetch implements DelayedOperation {
   }
 
   /**
-   * A partition's data has to come from the disk. Where there is room for whatever the ones behind it give, the next few
+   * A partition's data has to come from the disk. Where there is room for whatever the next few give, they
    * are read meanwhile, for the same results as one after the other.
    */
   private async readAside(
@@ -258,11 +259,9 @@ export class Fetch implements DelayedOperation {
     results: PartitionFetched[],
   ): Promise<PartitionFetched[]> {
     const ownBytes = this.requests[index]?.maxBytes ?? 0;
-    const behind = this.requests.slice(index + 1);
+    const behind = this.requests.slice(index + 1, index + 1 + MOST_READ_AHEAD);
     const hasRoom = behind.reduce((sum, { maxBytes }) => sum + maxBytes, ownBytes) <= roomBytes;
-    const ahead = hasRoom
-      ? behind.slice(0, MOST_READ_AHEAD).map((request) => this.readOne(request, roomBytes, false))
-      : [];
+    const ahead = hasRoom ? behind.map((request) => this.readOne(request, roomBytes, false)) : [];
     const [read, ...others] = await Promise.all([reading, ...ahead]);
     results.push(read);
     const asExpected = hasRoom && read.bytes <= ownBytes && (read.bytes > 0 || !minOneMessage);
