@@ -67,6 +67,11 @@ export class LogWrites {
     segment.holdWritesUntil(active.settled());
   }
 
+  /** What is appended until the callback under way has returned goes to the file in one call, at half the cost of five. */
+  gather(): void {
+    if (this.active?.isSettled === true) this.active.holdWritesUntil(Promise.resolve());
+  }
+
   /** Appends go to this segment from now on. */
   follow(segment: LogSegment): void {
     this.active = segment;

@@ -216,6 +216,8 @@ export class Partition {
     if (options.acks === -1 && this.leading?.isUnderMinIsr === true) {
       return { error: ErrorCode.NOT_ENOUGH_REPLICAS };
     }
+    // The answer waits for the followers anyway.
+    if (options.acks === -1 && (this.leading?.isr.size ?? 0) > 1) log.writes.gather();
     const info = log.appendAsLeader(records, this.leaderEpoch, options.origin, options.verified);
     if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
     this.advanceHighWatermark();

@@ -24,6 +24,7 @@ export class Purgatory {
   private readonly timers: Timers;
   private readonly watchers = new Map<string, Set<Watched>>();
   private count = 0;
+  private due = new Set<string>();
 
   constructor(timers: Timers) {
     this.timers = timers;
@@ -57,6 +58,19 @@ export class Purgatory {
     for (const watched of [...there]) {
       if (watched.operation.tryComplete()) this.remove(watched);
     }
+  }
+
+  /** As {@link Purgatory.check}, after the requests that have come in already: one answer has what all of them bring. */
+  checkSoon(key: string): void {
+    if (!this.watchers.has(key)) return;
+    if (this.due.size === 0) this.timers.soon(() => this.checkDue());
+    this.due.add(key);
+  }
+
+  private checkDue(): void {
+    const { due } = this;
+    this.due = new Set();
+    for (const key of due) this.check(key);
   }
 
   /** Looks again at every operation. */

@@ -122,7 +122,7 @@ export class ReplicaManager {
       settingsFor: options.settingsFor,
       uncompressedLimitBytes: options.uncompressedLimitBytes,
       verifiesTransactions: options.verifiesTransactions,
-      onAppended: (topicPartition) => this.fetches.check(topicPartitionKey(topicPartition)),
+      onAppended: (topicPartition) => this.fetches.checkSoon(topicPartitionKey(topicPartition)),
     });
     this.produces = new Purgatory(env.timers);
     this.fetches = new Purgatory(env.timers);

@@ -143,6 +143,23 @@ describe('appending with acks=all', () => {
     assert.deepEqual(replicas.waiting, { produces: 0, fetches: 0, deletes: 0 });
   });
 
+  it('sends a waiting follower all that came together, and writes it in one call', async (test) => {
+    const { env, replicas, lead } = await start();
+    await lead(both);
+    const log = logOf(replicas);
+    const file = env.disk.open('/any', 'create');
+    const write = test.mock.method(Object.getPrototypeOf(file) as typeof file, 'write');
+    const waiting = fetch(replicas, { replicaId: 2, isolation: 'log-end' });
+    for (let count = 0; count < 5; count++) append(replicas, -1);
+    assert.equal(log.writes.end.messageOffset, 0);
+    await settle();
+    assert.equal(log.writes.end.messageOffset, 5);
+    assert.ok(write.mock.calls.some((call) => call.arguments[0].length === 5));
+    env.time.advance(0);
+    await settle();
+    assert.equal(waiting.value !== 'waiting' && waiting.value[0]?.bytes, log.sizeBytes);
+  });
+
   it('is not waited for with acks=1', async () => {
     const { replicas, lead } = await start();
     await lead(both);
