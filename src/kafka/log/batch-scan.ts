@@ -30,9 +30,10 @@ export function* scanBatches(
   file: ReadableFile,
   range: ScanRange,
   visit: BatchVisitor,
+  chunkBytes = WHOLE_CHUNK_BYTES,
 ): FileComputation<number> {
   let position = range.from;
-  let wanted = WHOLE_CHUNK_BYTES;
+  let wanted = chunkBytes;
   while (position < range.to) {
     const length = Math.min(wanted, range.to - position);
     const buffer = yield* readAt(file, position, length);
@@ -46,7 +47,7 @@ export function* scanBatches(
       wanted = LOG_OVERHEAD + buffer.readInt32BE(BatchField.length);
       if (wanted > range.to - position) return position;
     } else {
-      wanted = WHOLE_CHUNK_BYTES;
+      wanted = chunkBytes;
     }
     position += at;
   }

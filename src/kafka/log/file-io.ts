@@ -37,6 +37,20 @@ export function* letOthersTurn(file: ReadableFile): FileComputation<void> {
   yield* readAt(file, 0, 1);
 }
 
+/** Gives a computation up, with undefined, when `holds` says no after a read. */
+export function* asLongAs<T>(
+  holds: () => boolean,
+  computation: FileComputation<T>,
+): FileComputation<T | undefined> {
+  let step = computation.next();
+  while (!step.done) {
+    const bytes = yield step.value;
+    if (!holds()) return undefined;
+    step = computation.next(bytes);
+  }
+  return step.value;
+}
+
 export function runBlocking<T>(computation: FileComputation<T>): T {
   let step = computation.next();
   while (!step.done) {

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import type { Log } from '../../env/log.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
-import { type FileComputation, runAsync, runBlocking } from './file-io.ts';
+import { type FileComputation, runAsync } from './file-io.ts';
 import { FileSuffix, offsetFileName } from './file-names.ts';
 import type { InBackground } from './index-file.ts';
 import type { LogConfig } from './log-config.ts';
@@ -11,7 +11,7 @@ import { damageAsLogError, isMissing, LogError } from './log-error.ts';
 import type { DroppedFiles } from './log-loader.ts';
 import type { LogOffsetMetadata } from './log-types.ts';
 import { LogWrites } from './log-writes.ts';
-import { type AppendedBatch, LogSegment } from './segment.ts';
+import { type AppendedBatch, LogSegment, type SegmentCut } from './segment.ts';
 import { SegmentGoneError } from './segment-errors.ts';
 import { markSwap, takePlaces } from './segment-swap.ts';
 import type { Segments } from './segments.ts';
@@ -347,13 +347,13 @@ export class LocalLog {
     });
   }
 
-  /** Drops everything from `offset` on; returns the segments dropped whole. */
-  truncateTo(offset: number): LogSegment[] {
-    this.finishSwap();
+  /** Drops everything from an offset on, after {@link LocalLog.finishSwap}; returns the segments dropped whole. */
+  truncate(cut: SegmentCut): LogSegment[] {
+    const { offset } = cut;
     this.truncationCount += 1;
     const dropped = this.segments.all.filter((segment) => segment.baseOffset > offset);
     this.discard(dropped);
-    runBlocking(this.segments.active.truncateTo(offset));
+    cut.segment.truncate(cut);
     this.setEnd(offset);
     this.writes.truncated(this.segments.active);
     return dropped;

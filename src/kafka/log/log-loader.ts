@@ -6,6 +6,7 @@ import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogContext } from './log-context.ts';
 import { replayProducers } from './producer-replay.ts';
+import { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
 import { ProducerStateManager } from './producer-state-manager.ts';
 import { LogSegment, type RecoveryCuts } from './segment.ts';
 import { SegmentOverflowError } from './segment-errors.ts';
@@ -82,7 +83,6 @@ export class LogLoader {
       lastOffset: end.logEndOffset,
       messageFormatMagic: options.config.messageFormatMagic,
       cleanShutdown: options.cleanShutdown,
-      sync: true,
     });
     return { segments, logStartOffset, ...end, dropped: this.dropped };
   }
@@ -238,7 +238,8 @@ export class LogLoader {
   /** Checks every batch and rebuilds the indexes; returns the bytes cut off. */
   private *recoverSegment(segment: LogSegment, cuts: RecoveryCuts): FileComputation<number> {
     const { options } = this;
-    const producers = new ProducerStateManager(this.context.env.disk, options.directory, {
+    const snapshots = new ProducerSnapshotFiles(this.context.env.disk, options.directory);
+    const producers = new ProducerStateManager(snapshots, {
       clock: this.context.env.clock,
       log: options.log,
       expirationMs: this.context.producerIdExpirationMs,
@@ -247,7 +248,6 @@ export class LogLoader {
       logStartOffset: options.logStartOffset,
       lastOffset: segment.baseOffset,
       messageFormatMagic: options.config.messageFormatMagic,
-      sync: true,
     });
     let next = segment.baseOffset;
     const cut = yield* segment.recover(

@@ -7,6 +7,7 @@ import type { LogContext } from './log-context.ts';
 import { LogError } from './log-error.ts';
 import { LogLoader } from './log-loader.ts';
 import { readPartitionMetadata, TopicIdOfLog } from './partition-metadata.ts';
+import { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
 import { ProducerStateManager } from './producer-state-manager.ts';
 import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
 import { UnifiedLog } from './unified-log.ts';
@@ -43,7 +44,7 @@ export function* openLog(context: LogContext, options: OpenLogOptions): FileComp
   const open = (current: LogConfig, path: string) =>
     openEpochs(context, { ...options, config: current, directory: path }, log);
   const epochs = open(config, directory);
-  const producers = new ProducerStateManager(disk, directory, {
+  const producers = new ProducerStateManager(new ProducerSnapshotFiles(disk, directory), {
     clock: context.env.clock,
     log,
     expirationMs: context.producerIdExpirationMs,

@@ -1,7 +1,7 @@
 import { encodeProducerSnapshot } from './producer-snapshot.ts';
 import type { ProducerStateEntry } from './producer-state-entry.ts';
 
-/** How much of a log is replayed at most, in the turn that cuts it. */
+/** How much of a log is replayed at most before it is cut. */
 const EVERY_BYTES = 32 * 1024 * 1024;
 /** Where so many producers write, a longer replay costs less than the memory. */
 const MAX_PRODUCERS = 2000;
@@ -28,11 +28,9 @@ export class ProducerKeepsakes {
     this.list.push({ offset, state: encodeProducerSnapshot(producers.values()) });
   }
 
-  /** The last one at or before an offset, and behind the last snapshot file; later ones are forgotten. */
-  cutTo(offset: number, fileOffset: number): Keepsake | undefined {
-    this.bytesSince = 0;
-    this.list = this.list.filter((each) => each.offset <= offset && each.offset > fileOffset);
-    return this.list.at(-1);
+  /** The last one at or before an offset. */
+  floor(offset: number): Keepsake | undefined {
+    return this.list.findLast((each) => each.offset <= offset);
   }
 
   clear(): void {

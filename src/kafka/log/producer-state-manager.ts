@@ -1,7 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Clock } from '../../env/clock.ts';
-import type { Disk } from '../../env/disk.ts';
 import type { Log } from '../../env/log.ts';
 import type { RecordBatch } from '../../wire/kafka/records/batch.ts';
 import { isOutOfDescriptors } from './log-error.ts';
@@ -9,7 +8,7 @@ import { type ActiveProducer, type AppendOrigin, type LogOffsetMetadata, offsetO
 import { type CompletedTransaction, ProducerAppend, type StartedTransaction } from './producer-append.ts';
 import { ProducerKeepsakes } from './producer-keepsakes.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
-import { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
+import type { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
 import { ProducerStateEntry } from './producer-state-entry.ts';
 
 /** Longer than clients try to deliver a batch. */
@@ -34,10 +33,10 @@ export class ProducerStateManager {
   private readonly clock: Clock;
   private readonly log: Log;
   private readonly expirationMs: () => number;
-  private readonly producers = new Map<bigint, ProducerStateEntry>();
+  private producers = new Map<bigint, ProducerStateEntry>();
   /** By first offset, which always grows, so that the first in order of insertion is the oldest. */
-  private readonly open = new Map<number, StartedTransaction>();
-  private readonly unreplicated = new Map<number, UnreplicatedTransaction>();
+  private open = new Map<number, StartedTransaction>();
+  private unreplicated = new Map<number, UnreplicatedTransaction>();
   readonly snapshots: ProducerSnapshotFiles;
   private readonly keepsakes = new ProducerKeepsakes();
   /** State covers the log up to here. */
@@ -47,14 +46,13 @@ export class ProducerStateManager {
   private loadedMs = 0;
 
   constructor(
-    disk: Disk,
-    directory: string,
+    snapshots: ProducerSnapshotFiles,
     options: { readonly clock: Clock; readonly log: Log; readonly expirationMs: () => number },
   ) {
     this.clock = options.clock;
     this.log = options.log;
     this.expirationMs = options.expirationMs;
-    this.snapshots = new ProducerSnapshotFiles(disk, directory);
+    this.snapshots = snapshots;
   }
 
   get mapEndOffset(): number {
@@ -224,22 +222,55 @@ export class ProducerStateManager {
 
   /** Goes back to the state of the last snapshot at or before `logEndOffset`; the caller replays the rest. */
   truncateAndReload(logStartOffset: number, logEndOffset: number): void {
-    for (const offset of [...this.snapshots.all]) {
-      if (offset > logEndOffset || offset <= logStartOffset) this.snapshots.remove(offset);
-    }
+    this.removeSnapshotsOutside(logStartOffset, logEndOffset);
     if (logEndOffset === this.endOffset) {
       this.onLogStartOffset(logStartOffset);
       return;
     }
     this.clear();
-    const keepsake = this.keepsakes.cutTo(logEndOffset, this.snapshots.latest ?? logStartOffset);
-    if (keepsake === undefined) {
-      this.loadLatestSnapshot(logStartOffset);
-      return;
+    this.loadLatestSnapshot(logStartOffset);
+  }
+
+  /**
+   * A state beside this one, as it was last noted at or before an offset. It is for a replay and {@link adopt}, and must take no
+   * snapshots: the files are this one's.
+   */
+  earlier(logStartOffset: number, offset: number): ProducerStateManager {
+    const { clock, log, expirationMs, snapshots } = this;
+    const state = new ProducerStateManager(snapshots, { clock, log, expirationMs });
+    const keepsake = this.keepsakes.floor(offset);
+    const noted = keepsake === undefined ? snapshots.all : [...snapshots.all, keepsake.offset];
+    state.endOffset = logStartOffset;
+    for (const at of noted.filter((each) => each > logStartOffset && each <= offset).sort((a, b) => b - a)) {
+      try {
+        state.load(decodeProducerSnapshot(at === keepsake?.offset ? keepsake.state : snapshots.read(at)));
+        state.endOffset = at;
+        break;
+      } catch (error) {
+        if (!(error instanceof MalformedError)) throw error;
+        log.warn(`Passing over damaged producer snapshot ${snapshots.path(at)}: ${error.message}`);
+      }
     }
-    this.load(decodeProducerSnapshot(keepsake.state));
+    return state;
+  }
+
+  /** The log is cut where `state` ends, which is of no use afterwards. */
+  adopt(state: ProducerStateManager, logStartOffset: number): void {
+    this.removeSnapshotsOutside(logStartOffset, state.endOffset);
+    this.keepsakes.clear();
+    this.producers = state.producers;
+    this.open = state.open;
+    this.unreplicated = state.unreplicated;
+    this.loadedMs = state.loadedMs;
+    this.endOffset = state.endOffset;
     this.lastSnapshotOffset = this.snapshots.latest ?? logStartOffset;
-    this.endOffset = keepsake.offset;
+    this.takeSnapshot(false);
+  }
+
+  private removeSnapshotsOutside(logStartOffset: number, logEndOffset: number): void {
+    for (const offset of [...this.snapshots.all]) {
+      if (offset > logEndOffset || offset <= logStartOffset) this.snapshots.remove(offset);
+    }
   }
 
   private clear(): void {

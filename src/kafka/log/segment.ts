@@ -62,6 +62,15 @@ export interface BatchPlace {
   readonly lastOffset: number;
 }
 
+/** What has to be read before a segment is cut. It holds until the next cut. */
+export interface SegmentCut {
+  readonly segment: LogSegment;
+  readonly offset: number;
+  readonly keptBytes: number;
+  /** Of the batches that stay. */
+  readonly largest: TimestampOffset;
+}
+
 const SUFFIXES = [
   FileSuffix.log,
   FileSuffix.offsetIndex,
@@ -397,33 +406,33 @@ export class LogSegment {
     this.timeIndex.maybeAppend(timestamp, offset, true);
   }
 
-  /** Drops the batches from the one that holds `offset` on; returns the bytes dropped. */
-  *truncateTo(offset: number): FileComputation<number> {
-    const place = yield* this.locate(offset);
+  /**
+   * Changes nothing. With each entry of the offset index the time index got the latest timestamp until there, so no batch
+   * before the last such entry that stays has to be looked at.
+   */
+  *planCut(offset: number): FileComputation<SegmentCut> {
+    const from = yield* this.positionBefore(offset - 1);
+    let largest = yield* this.timeIndex.file.paged(() => this.timeIndex.lastBefore(offset));
+    let keptBytes = this.sizeBytes;
+    yield* scanHeaders(this.file, { from, to: keptBytes }, ({ lastOffset, maxTimestamp }, position) => {
+      if (lastOffset >= offset) keptBytes = position;
+      else if (maxTimestamp > largest.timestamp) largest = { timestamp: maxTimestamp, offset: lastOffset };
+      return lastOffset < offset;
+    });
+    return { segment: this, offset, keptBytes, largest };
+  }
+
+  /** Drops the batches from the one that holds the offset on. */
+  truncate({ offset, keptBytes, largest }: SegmentCut): void {
     this.offsetIndex.truncateTo(offset);
     this.timeIndex.truncateTo(offset);
     this.transactionIndex.truncateTo(offset);
-    const dropped = place === undefined ? 0 : this.sizeBytes - place.position;
-    if (place !== undefined) this.cutTo(place.position);
+    if (keptBytes < this.sizeBytes) this.cutTo(keptBytes);
     if (this.sizeBytes === 0) {
       this.createdMs = this.context.clock.nowMs();
       this.firstBatchTimestamp = undefined;
     }
     this.bytesSinceIndexEntry = 0;
-    yield* this.findLargestTimestamp();
-    return dropped;
-  }
-
-  /** After a truncation: the latest of the last time index entry and the batches behind it. */
-  private *findLargestTimestamp(): FileComputation<void> {
-    let largest = this.timeIndex.lastEntry;
-    const from = this.offsetIndex.lookup(largest.offset).position;
-    yield* scanHeaders(this.file, { from, to: this.sizeBytes }, (batch) => {
-      if (batch.maxTimestamp > largest.timestamp) {
-        largest = { timestamp: batch.maxTimestamp, offset: batch.lastOffset };
-      }
-      return true;
-    });
     this.largest = largest;
   }
 

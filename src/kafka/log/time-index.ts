@@ -76,7 +76,17 @@ export class TimeIndex {
 
   /** Drops the entries for `offset` and later. */
   truncateTo(offset: number): void {
-    this.index.truncate(this.index.floor(offset - 1, (at) => this.entry(at).offset) + 1);
+    this.index.truncate(this.slotBefore(offset) + 1);
+  }
+
+  /** What {@link TimeIndex.lastEntry} is after a truncation to `offset`. */
+  lastBefore(offset: number): TimestampOffset {
+    const slot = this.slotBefore(offset);
+    return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(slot);
+  }
+
+  private slotBefore(offset: number): number {
+    return this.index.floor(offset - 1, (at) => this.entry(at).offset);
   }
 
   reset(): void {

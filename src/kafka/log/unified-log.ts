@@ -1,7 +1,7 @@
 import type { Int64 } from '../../base/int64.ts';
 import type { Log } from '../../env/log.ts';
 import { CleanableLog } from './cleaner/cleanable-log.ts';
-import { runBlocking } from './file-io.ts';
+import { CutPlanner } from './cut-planner.ts';
 import { HotTail } from './hot-tail.ts';
 import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 import { LocalLog } from './local-log.ts';
@@ -37,12 +37,14 @@ import type { LogWrites } from './log-writes.ts';
 import { offsetForTimestamp, segmentStartsBefore } from './offset-search.ts';
 import type { TopicIdOfLog } from './partition-metadata.ts';
 import { checkProducers } from './producer-check.ts';
-import { replayProducers } from './producer-replay.ts';
 import type { ProducerStateManager } from './producer-state-manager.ts';
 import { deletableSegments, type RetentionRule, retentionRules } from './retention.ts';
 import type { LogSegment } from './segment.ts';
 import type { TopicPartition } from './topic-partition.ts';
 import { Verifications, type Verified } from './verifications.ts';
+
+/** Each has four or five files to rename. */
+const QUICK_CUT_SEGMENTS = 20;
 
 export interface UnifiedLogParts {
   readonly context: LogContext;
@@ -81,6 +83,7 @@ export class UnifiedLog {
   private readonly openEpochs: UnifiedLogParts['openEpochs'];
   private readonly bounds: LogOffsets;
   private readonly reader: LogReader;
+  private readonly planner: CutPlanner;
   private closed = false;
   readonly writes: LogWrites;
   readonly verifications: Verifications;
@@ -102,6 +105,7 @@ export class UnifiedLog {
     this.local = new LocalLog(context, place, parts.config, loaded);
     this.writes = this.local.writes;
     this.bounds = new LogOffsets(this.local, this.producers, loaded.logStartOffset);
+    this.planner = new CutPlanner(this.local, this.producers, this.bounds);
     this.reader = new LogReader(this.local, this.hotTail, this.bounds, (action) =>
       this.guard('read', action, 'guardRepeatable'),
     );
@@ -408,6 +412,22 @@ export class UnifiedLog {
 
   // --- truncating and removing
 
+  /** A truncation to here drops as many segments as a turn has time for; undefined when the log has no more than that. */
+  get deepestQuickCut(): number | undefined {
+    return this.local.segments.all.at(-1 - QUICK_CUT_SEGMENTS)?.baseOffset;
+  }
+
+  /**
+   * Reads off the main thread what {@link truncateTo} needs; the log stays as it is. To be called until it returns undefined:
+   * in that turn the truncation is quick.
+   */
+  prepareTruncation(offset: number, isWanted: () => boolean): Promise<void> | undefined {
+    this.checkOpen();
+    const isWithin = offset >= this.firstSegmentBaseOffset && offset < this.logEndOffset;
+    if (!isWithin || this.planner.isPrepared(offset)) return undefined;
+    return this.planner.prepare(offset, () => !this.closed && isWanted());
+  }
+
   /** Drops the records from an offset on; false when there are none. */
   truncateTo(targetOffset: number): boolean {
     if (targetOffset >= this.logEndOffset) {
@@ -421,12 +441,13 @@ export class UnifiedLog {
     this.log.info(`Truncating ${this.directory} to offset ${targetOffset}`);
     this.guard('truncate', () => {
       this.local.checkDescriptors();
+      this.local.finishSwap();
+      const { cut, producers } = this.planner.take(targetOffset);
       this.hotTail.clear();
-      const dropped = this.local.truncateTo(targetOffset);
-      this.removeSnapshotsOf(dropped);
+      this.removeSnapshotsOf(this.local.truncate(cut));
       this.epochs?.truncateFromEnd(targetOffset);
       this.bounds.resetLogStart(Math.min(targetOffset, this.logStartOffset));
-      this.rebuildProducers(targetOffset);
+      this.producers.adopt(producers, this.logStartOffset);
       this.bounds.truncated();
     });
     return true;
@@ -442,20 +463,10 @@ export class UnifiedLog {
       this.epochs?.clear();
       this.producers.truncateFullyAndStartAt(newOffset);
       this.bounds.resetLogStart(logStartOffset);
-      this.rebuildProducers(newOffset);
+      this.producers.onLogStartOffset(logStartOffset);
+      this.producers.takeSnapshot(false);
       this.bounds.updateHighWatermark(this.logEnd);
     });
-  }
-
-  private rebuildProducers(lastOffset: number): void {
-    runBlocking(
-      replayProducers(this.producers, this.local.segments, {
-        logStartOffset: this.logStartOffset,
-        lastOffset,
-        messageFormatMagic: this.config.messageFormatMagic,
-        sync: false,
-      }),
-    );
   }
 
   private removeSnapshotsOf(segments: readonly LogSegment[]): void {

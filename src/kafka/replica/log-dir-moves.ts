@@ -120,6 +120,11 @@ export class LogDirMoves {
     this.end(topicPartitionKey(topicPartition));
   }
 
+  /** The copy that is cut when the log is. */
+  copyOf(topicPartition: TopicPartition): UnifiedLog | undefined {
+    return this.moves.get(topicPartitionKey(topicPartition))?.future;
+  }
+
   /** The log has been cut, or begun anew at an offset. */
   truncated(topicPartition: TopicPartition): void {
     const move = this.moves.get(topicPartitionKey(topicPartition));

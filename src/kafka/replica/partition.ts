@@ -23,6 +23,8 @@ export interface PartitionListener {
   stored(partition: Partition): void;
   /** Every live replica has raised its log start. */
   lowWatermarkMoved(partition: Partition): void;
+  /** As {@link UnifiedLog.prepareTruncation}, for what is cut with the log. */
+  prepareTruncation(partition: Partition, offset: number, isWanted: () => boolean): Promise<void> | undefined;
   /** The log has been cut: resolves when recovery does not trust any more what was durable of it before. */
   truncated(partition: Partition, log: UnifiedLog): Promise<void>;
 }
@@ -356,6 +358,13 @@ export class Partition {
       if (this.cutIsKnown === isKnown) this.cutIsKnown = undefined;
     });
     this.cutIsKnown = isKnown;
+  }
+
+  /** As {@link UnifiedLog.prepareTruncation}. */
+  prepareTruncation(offset: number, isWanted: () => boolean): Promise<void> | undefined {
+    return (
+      this.log?.prepareTruncation(offset, isWanted) ?? this.listener.prepareTruncation(this, offset, isWanted)
+    );
   }
 
   /** Drops what the leader does not have. Throws LogError. */

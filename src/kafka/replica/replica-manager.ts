@@ -96,6 +96,8 @@ export class ReplicaManager {
     },
     stored: ({ topicPartition }) => this.produces.check(topicPartitionKey(topicPartition)),
     lowWatermarkMoved: ({ topicPartition }) => this.deletes.check(topicPartitionKey(topicPartition)),
+    prepareTruncation: ({ topicPartition }, offset, isWanted) =>
+      this.moves.copyOf(topicPartition)?.prepareTruncation(offset, isWanted),
     truncated: ({ topicPartition }, log) => {
       this.moves.truncated(topicPartition);
       return this.options.logManager.lowerRecoveryPoint(log);

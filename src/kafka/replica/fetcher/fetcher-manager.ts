@@ -2,8 +2,9 @@ import { javaAbs, javaStringHash } from '../../../base/java-string-hash.ts';
 import type { Env } from '../../../env/env.ts';
 import { type TopicPartition, topicPartitionKey } from '../../log/topic-partition.ts';
 import type { Broker } from '../../metadata/model.ts';
+import type { FollowedPartition } from './followed-partition.ts';
 import type { LeaderPort } from './leader-port.ts';
-import { type FetcherSettings, type FollowedPartition, ReplicaFetcher } from './replica-fetcher.ts';
+import { type FetcherSettings, ReplicaFetcher } from './replica-fetcher.ts';
 
 export interface FetchersOptions extends FetcherSettings {
   /** `num.replica.fetchers`, as it is now: fetchers for each leader. */

@@ -13,10 +13,11 @@ import { ListOffsetsTimestamp } from '../../log/log-types.ts';
 import { topicPartitionKey } from '../../log/topic-partition.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { ReplicaQuota } from '../../quota/replication-quota.ts';
-import type { Partition } from '../partition.ts';
+import { type Entry, entryOf, type FollowedPartition, isAnswerFor } from './followed-partition.ts';
+import { FollowerCuts } from './follower-cuts.ts';
 import type { LeaderPort, ReplicationProtocol } from './leader-port.ts';
 import { RequestingSession, type WantedPartition } from './requesting-session.ts';
-import { truncationFor } from './truncation.ts';
+import { type Truncation, truncationFor } from './truncation.ts';
 
 export interface FetcherSettings {
   readonly brokerId: number;
@@ -34,33 +35,6 @@ export interface FetcherSettings {
   /** `replica.fetch.backoff.ms` */
   readonly backoffMs: number;
   readonly quota: ReplicaQuota;
-}
-
-/** A partition to follow, as the controller has said. */
-export interface FollowedPartition {
-  readonly partition: Partition;
-  readonly topicId: string;
-  readonly leaderEpoch: number;
-}
-
-/**
- * Phases: truncating -> fetching, when the log is known to be a prefix of the leader's; fetching -> out-of-range ->
- * fetching, when the leader does not have the offset.
- */
-interface Entry extends FollowedPartition {
-  readonly key: string;
-  fetchOffset: number;
-  /** -1 when the leader is not to look for divergence. */
-  lastFetchedEpoch: number;
-  phase: 'truncating' | 'fetching' | 'out-of-range';
-  /** Out of range: the leader's log end, once it has told. */
-  leaderEndOffset: number | undefined;
-  /** Monotonic time; nothing is asked about it before. */
-  notBeforeMs: number;
-  /** Waits until what is here is stored. */
-  settling: boolean;
-  /** Behind the leader's high watermark; undefined before the first answer. */
-  lag: number | undefined;
 }
 
 const ListOffsets = { request: ListOffsetsRequest, response: ListOffsetsResponse };
@@ -94,6 +68,7 @@ export class ReplicaFetcher {
   private readonly leaderId: number;
   private readonly entries = new Map<string, Entry>();
   private readonly session = new RequestingSession();
+  private readonly cuts: FollowerCuts;
   private asking = false;
   private closed = false;
   private failing = false;
@@ -109,6 +84,7 @@ export class ReplicaFetcher {
     this.settings = settings;
     this.leaderId = leaderId;
     this.port = port;
+    this.cuts = new FollowerCuts(env.timers);
   }
 
   get size(): number {
@@ -131,7 +107,7 @@ export class ReplicaFetcher {
       return;
     const { localLog } = followed.partition;
     if (localLog === undefined) return;
-    this.entries.set(key, this.entryOf(key, followed, localLog));
+    this.entries.set(key, entryOf(key, followed, localLog, this.settings.protocol));
     this.schedule();
   }
 
@@ -150,25 +126,6 @@ export class ReplicaFetcher {
     this.entries.clear();
     this.timer?.cancel();
     this.port.close();
-  }
-
-  /** As `ReplicaManager.initialFetchOffset` and `AbstractFetcherThread.partitionFetchState`. */
-  private entryOf(key: string, followed: FollowedPartition, log: UnifiedLog): Entry {
-    const { partition, topicId, leaderEpoch } = followed;
-    const epoch = this.settings.protocol.truncatesOnFetch ? log.latestEpoch : undefined;
-    return {
-      partition,
-      topicId,
-      leaderEpoch,
-      key,
-      fetchOffset: epoch === undefined ? log.highWatermark : log.logEndOffset,
-      lastFetchedEpoch: epoch ?? -1,
-      phase: epoch === undefined ? 'truncating' : 'fetching',
-      leaderEndOffset: undefined,
-      notBeforeMs: 0,
-      settling: false,
-      lag: undefined,
-    };
   }
 
   /** Works at the end of the turn, so that partitions that come together are asked for together. */
@@ -313,15 +270,32 @@ export class ReplicaFetcher {
     if (localLog !== undefined) this.cut(entry, truncationFor(localLog, answer, entry.fetchOffset));
   }
 
-  private cut(entry: Entry, truncation: { offset: number; complete: boolean }): void {
-    const done = this.guard(entry, () => entry.partition.truncateTo(truncation.offset));
-    if (!done) return;
-    const log = entry.partition.localLog;
+  private cut(entry: Entry, { offset, complete }: Truncation): void {
+    const { partition } = entry;
+    const log = partition.localLog;
     if (log === undefined) return;
-    const { truncatesOnFetch } = this.settings.protocol;
-    entry.fetchOffset = log.logEndOffset;
-    entry.lastFetchedEpoch = truncatesOnFetch ? (log.latestEpoch ?? -1) : -1;
-    entry.phase = truncatesOnFetch || truncation.complete ? 'fetching' : 'truncating';
+    const next = complete || this.settings.protocol.truncatesOnFetch ? 'fetching' : 'truncating';
+    if (offset < log.logEndOffset)
+      this.awaitCut(entry, next, (isWanted) => this.cuts.truncateTo(partition, offset, isWanted));
+    else if (this.guard(entry, () => partition.truncateTo(offset))) this.goOnFrom(entry, log, next);
+  }
+
+  /** The other partitions go on meanwhile. */
+  private awaitCut(
+    entry: Entry,
+    next: Entry['phase'],
+    cut: (isWanted: () => boolean) => Promise<void>,
+  ): void {
+    entry.phase = 'cutting';
+    cut(() => this.entries.get(entry.key) === entry)
+      .then(
+        () => {
+          const log = entry.partition.localLog;
+          if (log !== undefined) this.goOnFrom(entry, log, next);
+        },
+        (error: unknown) => this.failed(entry, error),
+      )
+      .then(() => this.schedule());
   }
 
   // --- the leader does not have the offset: `AbstractFetcherThread.fetchOffsetAndTruncate`
@@ -376,7 +350,8 @@ export class ReplicaFetcher {
         // The leader has the offset after all, or cannot tell yet where the logs part.
         this.goOnFrom(entry, log);
         this.delay(entry);
-      } else if (this.guard(entry, () => entry.partition.startAt(offset))) this.goOnFrom(entry, log);
+      } else
+        this.awaitCut(entry, 'fetching', (isWanted) => this.cuts.startAt(entry.partition, offset, isWanted));
       return;
     }
     if (offset >= log.logEndOffset) {
@@ -387,11 +362,11 @@ export class ReplicaFetcher {
     this.env.log.warn(
       `The log of ${entry.key} is cut from ${log.logEndOffset} to its leader's end, ${offset}`,
     );
-    if (this.guard(entry, () => entry.partition.truncateTo(offset))) this.goOnFrom(entry, log);
+    this.cut(entry, { offset, complete: true });
   }
 
-  private goOnFrom(entry: Entry, log: UnifiedLog): void {
-    entry.phase = 'fetching';
+  private goOnFrom(entry: Entry, log: UnifiedLog, phase: Entry['phase'] = 'fetching'): void {
+    entry.phase = phase;
     entry.leaderEndOffset = undefined;
     entry.fetchOffset = log.logEndOffset;
     entry.lastFetchedEpoch = this.settings.protocol.truncatesOnFetch ? (log.latestEpoch ?? -1) : -1;
@@ -544,29 +519,23 @@ export class ReplicaFetcher {
       action();
       return true;
     } catch (error) {
-      if (!(error instanceof LogError)) throw error;
-      this.env.log.error(`Cannot replicate ${entry.key} from broker ${this.leaderId} now: ${error.message}`);
-      this.lookAgain(entry);
+      this.failed(entry, error);
       return false;
     }
+  }
+
+  private failed(entry: Entry, error: unknown): void {
+    if (!(error instanceof LogError)) throw error;
+    this.env.log.error(`Cannot replicate ${entry.key} from broker ${this.leaderId} now: ${error.message}`);
+    this.lookAgain(entry);
   }
 
   /** Begins from where the log stands, after the back-off. */
   private lookAgain(entry: Entry): void {
     const log = entry.partition.localLog;
-    if (log !== undefined) Object.assign(entry, this.entryOf(entry.key, entry, log));
+    if (log !== undefined) Object.assign(entry, entryOf(entry.key, entry, log, this.settings.protocol));
     this.delay(entry);
   }
-}
-
-/** Whether an answer is to what would be asked now. */
-function isAnswerFor(entry: Entry, asked: WantedPartition): boolean {
-  return (
-    entry.phase === 'fetching' &&
-    asked.fetchOffset === entry.fetchOffset &&
-    asked.currentLeaderEpoch === entry.leaderEpoch &&
-    asked.topicId === entry.topicId
-  );
 }
 
 function byTopic<T>(items: readonly T[], topicOf: (item: T) => string): { topic: string; items: T[] }[] {

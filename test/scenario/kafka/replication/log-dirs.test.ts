@@ -184,12 +184,20 @@ describe('a move between log directories', () => {
     const node = cluster.node(1);
     const to = other(node.log.logDir);
     assert.equal(await move(node, to), ErrorCode.NONE);
-    await cluster.until(
-      'much is copied',
-      () => (node.logManager.getFuture(PARTITION)?.segmentCount ?? 0) > 1,
-    );
+    const copy = node.logManager.getFuture(PARTITION);
+    assert.ok(copy !== undefined);
+    // Its flush keeps the move from ending before the cut.
+    const flush = copy.flush.bind(copy);
+    let release = (): void => undefined;
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    copy.flush = () => released.then(flush);
+    await cluster.until('much is copied', () => copy.segmentCount > 1);
     cluster.elect(2, { isr: [2] });
     cluster.heal();
+    await cluster.until('the copy is cut', () => copy.logEndOffset === 10);
+    release();
     await cluster.until('it is there', () => node.log.logDir === to);
     assert.ok(node.disk.list(`${to}/t-0`).some((name) => name.endsWith('.deleted')));
     await cluster.run(1500);
