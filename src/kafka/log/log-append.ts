@@ -1,7 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Int64 } from '../../base/int64.ts';
 import { batchesIn, NO_LEADER_EPOCH, type RecordBatch } from '../../wire/kafka/records/batch.ts';
-import { firstOffset } from '../../wire/kafka/records/records.ts';
 import { LogError } from './log-error.ts';
 import type { AppendInfo, AppendOrigin } from './log-types.ts';
 import type { BatchMetadata } from './producer-state-entry.ts';
@@ -36,7 +35,9 @@ export function assignOffsets(
       batch.setBaseOffset(next);
       batch.setLeaderEpoch(leaderEpoch);
     } else {
-      assert(firstOffset(batch) === next, 'messages of an old format come with their offsets');
+      // Where a wrapper begins only unpacking tells, which may take seconds.
+      const follows = batch.isCompressed ? batch.lastOffset >= next : batch.lastOffset === next;
+      assert(follows, 'messages of an old format come with their offsets');
     }
     next = batch.nextOffset;
     batches.push(batch);

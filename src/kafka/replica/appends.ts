@@ -13,6 +13,7 @@ import { isRefused, type Partition } from './partition.ts';
 import { findRepeated, isOvertaken } from './repeated-batch.ts';
 import type { TopicSettings } from './topic-settings.ts';
 import { type ValidatedRecords, validateRecords } from './validate-records.ts';
+import { ValidationTurns } from './validation-turns.ts';
 
 export interface AppendsOptions {
   readonly clock: Clock;
@@ -37,22 +38,21 @@ interface WriteParams {
 
 type Appended = PartitionAppended | Promise<PartitionAppended>;
 
-/** Smaller batches are soon validated, so that they need not wait for a turn with room. */
-const LARGE_BYTES = 16 * 1024;
-
 /**
  * Appends to partitions that this broker leads. What clients send is validated first. That takes a turn, or many for a
- * batch that is large once it is unpacked; whatever clients send to that partition meanwhile waits behind it. Of large batches
- * that come at the same time, in one request say, each turn takes as many as it has room for.
+ * batch that is large once it is unpacked; whatever clients send to that partition meanwhile waits behind it. Of large or
+ * compressed batches that come at the same time, in one request say, each turn takes as many as it has room for.
  */
 export class Appends {
   private readonly options: AppendsOptions;
   /** The last of those that wait, by partition. */
   private readonly waiting = new Map<Partition, Promise<unknown>>();
+  private readonly turns: ValidationTurns;
   private closed = false;
 
   constructor(options: AppendsOptions) {
     this.options = options;
+    this.turns = new ValidationTurns(options.pace);
   }
 
   /** As a client wants it. */
@@ -60,10 +60,12 @@ export class Appends {
     const partition = this.options.partitions.lookup(topicPartition);
     if (isRefused(partition)) return failedAppend(partition.error);
     const before = this.waiting.get(partition);
-    const append = () => this.validate(partition, records, { acks, origin: 'client', verification });
-    const mustWait = records.length >= LARGE_BYTES && this.options.pace.isSpent;
-    const turn = before ?? (mustWait ? this.options.pace.nextTurn() : undefined);
-    const appended = turn === undefined ? append() : turn.then(append, append);
+    const params: WriteParams = { acks, origin: 'client', verification };
+    const append = () =>
+      this.turns.mustWait(records)
+        ? this.turns.later(() => this.validate(partition, records, params))
+        : this.validate(partition, records, params);
+    const appended = before === undefined ? append() : before.then(append, append);
     if (!(appended instanceof Promise)) return this.unlessRepeated(partition, records, appended);
     this.holdBack(partition, appended);
     return appended.then((result) => this.unlessRepeated(partition, records, result));
@@ -121,25 +123,36 @@ export class Appends {
   private validate(partition: Partition, records: Buffer, params: WriteParams): Appended {
     const log = partition.logFor(-1, true);
     if (isRefused(log)) return failedAppend(log.error);
-    const write = (validated: ValidatedRecords) => this.write(partition, validated, params);
+    if (this.closed) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     try {
-      const steps = validateRecords(records, this.validationOptions(partition, log));
+      const how = this.validationOptions(partition, log);
+      const steps = validateRecords(records, how);
       const step = steps.next();
       if (step.done === true) {
-        if (records.length >= LARGE_BYTES) this.options.pace.spend(step.value.tookUs);
-        return write(step.value);
+        this.turns.count(records, step.value.tookUs);
+        return this.write(partition, step.value, params);
       }
       this.options.pace.spend(step.value);
       return this.options.pace
         .run(steps, () => partition.isLeader && !this.closed)
         .then(
-          (validated) =>
-            validated === undefined ? failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER) : write(validated),
-          (error: unknown) => failureOf(error, log.logStartOffset),
+          (validated) => {
+            // Messages of an old format have their offsets inside. Clients have waited, but another leader may have written.
+            const isMisplaced = how.magic < 2 && partition.localLog?.logEndOffset !== how.nextOffset;
+            if (validated === undefined || isMisplaced) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+            this.turns.count(records, validated.tookUs);
+            return this.write(partition, validated, params);
+          },
+          (error: unknown) => this.refuse(records, error, log),
         );
     } catch (error) {
-      return failureOf(error, log.logStartOffset);
+      return this.refuse(records, error, log);
     }
+  }
+
+  private refuse(records: Buffer, error: unknown, log: UnifiedLog): PartitionAppended {
+    this.turns.countRefused(records);
+    return failureOf(error, log.logStartOffset);
   }
 
   private validationOptions({ topicPartition }: Partition, log: UnifiedLog) {

@@ -1,6 +1,6 @@
 import { addInt64, type Int64, subtractInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
-import { atOnce, type Steps } from '../../base/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { ErrorName } from '../../wire/kafka/errors.ts';
 import {
   batchesIn,
@@ -17,7 +17,7 @@ import {
   DecompressionLimitError,
   UnsupportedCompressionError,
 } from '../../wire/kafka/records/errors.ts';
-import { buildLegacySet } from '../../wire/kafka/records/legacy.ts';
+import { LegacySetBuilder } from '../../wire/kafka/records/legacy.ts';
 import { readInSteps } from '../../wire/kafka/records/read-in-steps.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
 import { repack } from '../../wire/kafka/records/repack.ts';
@@ -117,7 +117,7 @@ function* validate(records: Buffer, options: ValidationOptions): Steps<Validated
     throw invalid('there is more than one batch');
   const wanted = options.settings.compressionType;
   const target = wanted === 'producer' ? source : wanted;
-  if (options.magic < 2) return rebuildLegacy(batches, target, options);
+  if (options.magic < 2) return yield* rebuildLegacy(batches, target, options);
   if (first.magic < 2) return yield* rebuild(batches, target, options);
   if (target !== source) {
     if (target === 'none') return yield* rebuild(batches, target, options);
@@ -316,74 +316,78 @@ function* rebuild(
     transactional: first.isTransactional,
     ...(appendTime ? { logAppendTimeMs: options.nowMs } : {}),
   });
-  yield* checkRecords(batches, target, options, (record) => builder.append(record));
+  const readBytes = yield* checkRecords(batches, target, options, (record) => void builder.append(record));
   const records = yield* builder.buildInSteps();
   checkConverted(records, options);
-  return rebuilt(batches, records, appendTime ? options.nowMs : -1);
+  return rebuilt(readBytes, records, appendTime ? options.nowMs : -1);
 }
 
-function rebuilt(
-  batches: readonly RecordBatch[],
-  records: Buffer,
-  logAppendTimeMs: number,
-): ValidatedRecords {
-  const bytes = batches.reduce((sum, { sizeInBytes }) => sum + sizeInBytes, records.length);
-  return { records, logAppendTimeMs, tookUs: bytes / REPACKED_BYTES_PER_US };
+function rebuilt(readBytes: number, records: Buffer, logAppendTimeMs: number): ValidatedRecords {
+  return { records, logAppendTimeMs, tookUs: (readBytes + records.length) / REPACKED_BYTES_PER_US };
 }
 
 /** Writes all records as messages of an old format, under the offsets that they will have. */
-function rebuildLegacy(
+function* rebuildLegacy(
   batches: readonly RecordBatch[],
   target: CompressionName,
   options: ValidationOptions,
-): ValidatedRecords {
+): Steps<ValidatedRecords> {
   const magic = options.magic === 0 ? 0 : 1;
   if (target === 'zstd') {
     throw new UnsupportedCompressionError(`zstd does not exist in magic ${magic}`);
   }
   const { timestampType } = options.settings;
   const appendTime = timestampType === 'LogAppendTime' && magic > 0;
-  const drafts: LogRecord[] = [];
-  const checking = checkRecords(batches, target, options, (record) => {
-    if (record.headers.length > 0) {
+  const builder = new LegacySetBuilder({
+    magic,
+    compression: target,
+    ...(appendTime ? { timestampType, logAppendTimeMs: options.nowMs } : {}),
+  });
+  let offset = options.nextOffset;
+  const readBytes = yield* checkRecords(batches, target, options, ({ headers, timestamp, key, value }) => {
+    if (headers.length > 0) {
       throw new RecordsRejectedError(
         'UNKNOWN_SERVER_ERROR',
         `magic ${magic} does not support record headers`,
       );
     }
-    drafts.push({ ...record, offset: options.nextOffset + drafts.length });
+    return builder.append({ offset: offset++, timestamp, key, value });
   });
-  // The offsets hold for this turn only.
-  atOnce(checking);
-  const records = buildLegacySet(drafts, {
-    magic,
-    compression: target,
-    ...(appendTime ? { timestampType, logAppendTimeMs: options.nowMs } : {}),
-  });
+  const records = yield* builder.build();
   checkConverted(records, options);
-  return rebuilt(batches, records, appendTime ? options.nowMs : -1);
+  return rebuilt(readBytes, records, appendTime ? options.nowMs : -1);
 }
 
-/** Visits all records, each checked by the rules of the topic; those of one batch are judged together at its end. */
+/**
+ * Visits all records, each checked by the rules of the topic; those of one batch are judged together at its end. Gives how many
+ * bytes it has read, packed and unpacked.
+ */
 function* checkRecords(
   batches: readonly RecordBatch[],
   target: CompressionName,
   options: ValidationOptions,
-  visit: (record: LogRecord) => void,
-): Steps<void> {
+  visit: (record: LogRecord) => Steps<void> | undefined,
+): Steps<number> {
+  let readBytes = 0;
+  const onUnpacked = (bytes: number): void => {
+    readBytes += bytes;
+  };
   const limitBytes = conversionLimit(target, options);
   for (const batch of batches) {
     const errors = new RecordErrors(batch, options);
     let index = 0;
-    for (const read of readInSteps(batch, { limitBytes, checksInner: true })) {
+    for (const read of readInSteps(batch, { limitBytes, checksInner: true, onUnpacked })) {
       if (typeof read === 'number') yield read;
       else {
         errors.check(index++, read.key !== null, read.timestamp);
-        visit(read);
+        const steps = visit(read);
+        if (steps !== undefined) yield* steps;
       }
     }
     errors.throwAny();
+    readBytes += batch.sizeInBytes;
   }
+  return readBytes;
 }
 
 function checkConverted(records: Buffer, options: ValidationOptions): void {

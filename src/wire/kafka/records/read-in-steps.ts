@@ -43,6 +43,8 @@ interface ReadOptions {
   readonly limitBytes?: number;
   /** Looks at the checksums that messages inside a wrapper have of their own. */
   readonly checksInner?: boolean;
+  /** Told how long the body of a compressed batch is. */
+  readonly onUnpacked?: (bytes: number) => void;
 }
 
 /** As {@link readBatch}. Between the records of a large batch come numbers: {@link Steps} for the caller to yield. */
@@ -59,9 +61,13 @@ export function* readInSteps(
   }
 }
 
-function* unpacked(batch: RecordBatch, { limitBytes, checksInner }: ReadOptions): Steps<Iterable<LogRecord>> {
+function* unpacked(
+  batch: RecordBatch,
+  { limitBytes, checksInner, onUnpacked }: ReadOptions,
+): Steps<Iterable<LogRecord>> {
   if (!batch.isCompressed || (batch.count ?? 1) <= 0) return readBatch(batch);
   const body = yield* bodyInSteps(batch, limitBytes);
+  onUnpacked?.(body.length);
   if (batch.magic === 2) return readBody(batch, body);
   const tally = new RecordTally();
   let last = batch;

@@ -1,0 +1,62 @@
+import type { Pace } from '../../base/pace.ts';
+import { BatchField, COMPRESSION_MASK, LegacyField } from '../../wire/kafka/records/batch.ts';
+
+/** Smaller batches are soon validated, unless they are compressed. */
+const LARGE_BYTES = 16 * 1024;
+/** The pace sets a timer when it is told, which one quick batch is not worth. */
+const WORTH_TELLING_US = 200;
+/** Nobody knows how much of a batch was unpacked before it was refused. */
+const REFUSED_US = 3000;
+
+/** Which batches are validated in this turn: those that are sure to be quick, and as many others as it has room for. */
+export class ValidationTurns {
+  private readonly pace: Pace;
+  private readonly waiting: (() => void)[] = [];
+  private untoldUs = 0;
+
+  constructor(pace: Pace) {
+    this.pace = pace;
+  }
+
+  mustWait(records: Buffer): boolean {
+    return this.pace.isSpent && mayTakeLong(records);
+  }
+
+  /** In a turn with room, in the order of the calls. */
+  later<T>(validate: () => T | Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (this.waiting.length === 0) this.pace.later(() => this.goOn());
+      this.waiting.push(() => {
+        try {
+          resolve(validate());
+        } catch (error) {
+          reject(error);
+        }
+      });
+    });
+  }
+
+  count(records: Buffer, tookUs: number): void {
+    if (!mayTakeLong(records)) return;
+    this.untoldUs += tookUs;
+    if (this.untoldUs < WORTH_TELLING_US) return;
+    this.pace.spend(this.untoldUs);
+    this.untoldUs = 0;
+  }
+
+  countRefused(records: Buffer): void {
+    this.count(records, REFUSED_US);
+  }
+
+  private goOn(): void {
+    while (this.waiting.length > 0 && !this.pace.isSpent) this.waiting.shift()?.();
+    if (this.waiting.length > 0) this.pace.later(() => this.goOn());
+  }
+}
+
+/** Of bytes that may be anything. A compressed batch that is not the first is refused without being unpacked. */
+function mayTakeLong(records: Buffer): boolean {
+  if (records.length >= LARGE_BYTES) return true;
+  const codecAt = records[BatchField.magic] === 2 ? BatchField.attributes + 1 : LegacyField.attributes;
+  return ((records[codecAt] ?? 0) & COMPRESSION_MASK) !== 0;
+}
