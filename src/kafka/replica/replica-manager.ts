@@ -86,12 +86,17 @@ export class ReplicaManager {
   private readonly appends: Appends;
   private readonly produces: Purgatory;
   private readonly fetches: Purgatory;
+  /**
+   * Fetches that read to the log end, to which a high watermark is no news. Each check walks all partitions of a fetch, and one
+   * fetch of another follower may move the high watermarks of thousands.
+   */
+  private readonly followerFetches: Purgatory;
   private readonly deletes: Purgatory;
   private readonly listeners = new Set<ReplicaListener>();
   private readonly context: PartitionContext;
   private readonly partitionListener: PartitionListener = {
     highWatermarkMoved: (partition) => {
-      this.wake(partition);
+      this.wakeClients(topicPartitionKey(partition.topicPartition));
       for (const listener of this.listeners) listener.highWatermarkAdvanced?.(partition);
     },
     stored: ({ topicPartition }) => this.produces.check(topicPartitionKey(topicPartition)),
@@ -124,10 +129,15 @@ export class ReplicaManager {
       settingsFor: options.settingsFor,
       uncompressedLimitBytes: options.uncompressedLimitBytes,
       verifiesTransactions: options.verifiesTransactions,
-      onAppended: (topicPartition) => this.fetches.checkSoon(topicPartitionKey(topicPartition)),
+      onAppended: (topicPartition) => {
+        const key = topicPartitionKey(topicPartition);
+        this.followerFetches.checkSoon(key);
+        this.fetches.checkSoon(key);
+      },
     });
     this.produces = new Purgatory(env.timers);
     this.fetches = new Purgatory(env.timers);
+    this.followerFetches = new Purgatory(env.timers);
     this.deletes = new Purgatory(env.timers);
     this.context = this.createContext(guards);
     const protocol = guards.truncatesByEpoch
@@ -241,6 +251,11 @@ export class ReplicaManager {
   /** Lets everyone who waits for this partition look again. */
   private wake(partition: Partition): void {
     const key = topicPartitionKey(partition.topicPartition);
+    this.wakeClients(key);
+    this.followerFetches.check(key);
+  }
+
+  private wakeClients(key: string): void {
     this.produces.check(key);
     this.fetches.check(key);
     this.deletes.check(key);
@@ -364,7 +379,8 @@ export class ReplicaManager {
     params: FetchParams,
     requests: readonly PartitionFetch[],
   ): PartitionFetched[] | Promise<PartitionFetched[]> {
-    return new Fetch(this, this.fetches, params, requests).run();
+    const purgatory = params.isolation === 'log-end' ? this.followerFetches : this.fetches;
+    return new Fetch(this, purgatory, params, requests).run();
   }
 
   /** Where a consumer had better read (KIP-392); -1 for here. */
@@ -393,7 +409,11 @@ export class ReplicaManager {
 
   /** Requests that wait in each purgatory. */
   get waiting(): { produces: number; fetches: number; deletes: number } {
-    return { produces: this.produces.size, fetches: this.fetches.size, deletes: this.deletes.size };
+    return {
+      produces: this.produces.size,
+      fetches: this.fetches.size + this.followerFetches.size,
+      deletes: this.deletes.size,
+    };
   }
 
   /** Follows nobody any more, and answers everyone who still waits. */
@@ -406,6 +426,7 @@ export class ReplicaManager {
     this.appends.close();
     this.produces.expireAll();
     this.fetches.expireAll();
+    this.followerFetches.expireAll();
     this.deletes.expireAll();
   }
 }
