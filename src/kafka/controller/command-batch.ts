@@ -43,15 +43,22 @@ export class CommandBatch {
 
   /** Tells replicas who leads; and everyone, for clients. */
   leaderAndIsr(brokerIds: Iterable<number>, partition: PartitionContext, isNew: boolean): void {
-    const { leadership } = partition;
+    const { leadership, assignment } = partition;
     if (leadership === null) return;
     for (const brokerId of brokerIds) {
       const partitions = entry(this.#leaderAndIsr, brokerId);
       partitions.set(partition, {
-        // Not a spread first, here and in images: V8 is slow to add to such an object.
+        // No spreads, here and in images: V8 is slow to make such an object.
         topic: partition.topic.name,
-        ...leadership,
-        ...partition.assignment,
+        leader: leadership.leader,
+        leaderEpoch: leadership.leaderEpoch,
+        leaderRecovering: leadership.leaderRecovering,
+        isr: leadership.isr,
+        partitionEpoch: leadership.partitionEpoch,
+        controllerEpoch: leadership.controllerEpoch,
+        replicas: assignment.replicas,
+        addingReplicas: assignment.addingReplicas,
+        removingReplicas: assignment.removingReplicas,
         topicId: partition.topic.id ?? zeroUuid,
         partition: partition.partition,
         isNew: isNew || (partitions.get(partition)?.isNew ?? false),
@@ -184,10 +191,12 @@ function deletionsOf(
   result: CommandResult,
   partitions: ReadonlyMap<PartitionContext, StopReplicaPartition>,
 ): CommandResult {
-  const deleted = [...partitions]
-    .filter(([context, stop]) => stop.deletePartition && context.topic.deletion === 'started')
-    .map(([, stop]) => stop);
-  const codes = new Map(result.partitions.map((item) => [`${item.topic}-${item.partition}`, item.errorCode]));
+  const deleted: StopReplicaPartition[] = [];
+  partitions.forEach((stop, { topic }) => {
+    if (stop.deletePartition && topic.deletion === 'started') deleted.push(stop);
+  });
+  const failed = result.partitions.filter(({ errorCode }) => errorCode !== 0);
+  const codes = new Map(failed.map((item) => [`${item.topic}-${item.partition}`, item.errorCode]));
   return {
     errorCode: result.errorCode,
     partitions: deleted.map(({ topic, partition }) => ({

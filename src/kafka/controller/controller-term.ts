@@ -1,6 +1,7 @@
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Log } from '../../env/log.ts';
 import type { Random } from '../../env/random.ts';
+import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/alter-partition.ts';
 import type { CommandResult } from '../metadata/controller-commands.ts';
@@ -19,10 +20,11 @@ import {
   type TopicContext,
 } from './controller-context.ts';
 import { type FeatureOutcome, type FeatureUpdate, updateFeatures } from './feature-updates.ts';
+import { inSlices } from './in-slices.ts';
 import { alterIsrs } from './isr-alterations.ts';
 import { type ElectionOutcome, type ElectionType, LeaderElections } from './leader-elections.ts';
-import { type Machines, tellMetadata } from './machines.ts';
-import { type MachineParts, PartitionStates } from './partition-states.ts';
+import type { Machines } from './machines.ts';
+import { type MachineParts, PartitionStates, readStates } from './partition-states.ts';
 import type {
   BrokerChannel,
   ControllerStore,
@@ -37,6 +39,7 @@ import {
   Reassignments,
 } from './reassignments.ts';
 import { ReplicaStates } from './replica-states.ts';
+import { tellMetadata } from './tell-metadata.ts';
 import { TopicDeletion } from './topic-deletion.ts';
 import { UnseenRestarts } from './unseen-restarts.ts';
 import { WatchSlot } from './watch-slot.ts';
@@ -70,6 +73,7 @@ export interface TermParts {
   store: ControllerStore;
   channel: BrokerChannel;
   random: Random;
+  timers: Timers;
   log: Log;
   deleteTopicEnable: boolean;
   uncleanElectionDefault: () => boolean;
@@ -115,6 +119,7 @@ export class ControllerTerm {
       uncleanElectionDefault: parts.uncleanElectionDefault,
       leaderRecovery: parts.protocol.leaderRecovery,
       send: (batch) => this.#send(batch),
+      timers: parts.timers,
       log: parts.log,
     };
     this.#partitions = new PartitionStates(machines);
@@ -159,7 +164,7 @@ export class ControllerTerm {
     await this.#queueDeletions(await store.topics.deletions(this.#deletionsWatch.arm()));
     // The next steps tell of single partitions: a broker that has just started would show clients topics that have no others.
     const staying = [...this.context.partitions()].filter(({ topic }) => topic.deletion === 'none');
-    this.#tellMetadata(this.context.brokers.keys(), staying);
+    await tellMetadata(this.#machines, this.context.brokers.keys(), staying);
     await this.#restarts.setAside();
     await this.#replicas.startup();
     await this.#partitions.startup();
@@ -260,7 +265,7 @@ export class ControllerTerm {
       context.leadership = state;
       changed.push(context);
     }
-    if (changed.length > 0) this.#tellMetadata(this.context.brokers.keys(), changed);
+    if (changed.length > 0) await tellMetadata(this.#machines, this.context.brokers.keys(), changed);
     // Also of those whose state this controller has met meanwhile, when it changed it: their moves wait for this.
     await this.#reassignments.isrsChanged(told);
     await notifications.removeIsrChanges(
@@ -333,18 +338,18 @@ export class ControllerTerm {
     }
     const offline: Replica[] = [];
     let isBack = false;
-    for (const item of result.partitions) {
+    await inSlices(this.#parts, result.partitions, (item) => {
       const partition = this.context.partition(item.topic, item.partition);
-      if (partition === undefined) continue;
+      if (partition === undefined) return;
       if (item.errorCode === ErrorCode.NONE && this.context.isOnFailedDir(brokerId, partition)) {
         this.context.setOnFailedDir(brokerId, partition, false);
         isBack = true;
       }
-      if (item.errorCode !== ErrorCode.KAFKA_STORAGE_ERROR) continue;
-      if (this.context.isOnFailedDir(brokerId, partition)) continue;
+      if (item.errorCode !== ErrorCode.KAFKA_STORAGE_ERROR) return;
+      if (this.context.isOnFailedDir(brokerId, partition)) return;
       this.context.setOnFailedDir(brokerId, partition, true);
       offline.push({ partition, brokerId });
-    }
+    });
     if (offline.length > 0) await this.#replicasFailed(offline);
     // A broker that wanted for file descriptors has its replicas after all, and one of them may be the last in sync.
     if (isBack) await this.#partitions.electForOffline();
@@ -359,10 +364,10 @@ export class ControllerTerm {
       context.brokers.set(broker.id, broker);
     }
     const ids = new Set(brokers.map((broker) => broker.id));
-    this.#tellMetadata(before, []);
+    await tellMetadata(this.#machines, before, []);
     // A broker that has begun a new session has not heard yet of topics whose deletion has started.
     const told = [...context.partitions()].filter(({ topic }) => topic.deletion !== 'queued');
-    this.#tellMetadata(ids, told);
+    await tellMetadata(this.#machines, ids, told);
     const replicas = [...context.replicasOn(ids)];
     await this.#replicas.move(replicas, 'online');
     await this.#partitions.electForOffline();
@@ -400,13 +405,15 @@ export class ControllerTerm {
       deleting.filter((replica) => phases.includes(replicaPhase(replica)));
     await this.#replicas.move(inPhase('new', 'online'), 'offline');
     await this.#deletion.fail(inPhase('offline', 'deletionStarted'), 'a replica went offline');
-    if (staying.length === 0 && elected.length === 0) this.#tellMetadata(context.brokers.keys(), []);
+    if (staying.length === 0 && elected.length === 0)
+      await tellMetadata(this.#machines, context.brokers.keys(), []);
   }
 
   async #createPartitions(partitions: readonly PartitionContext[]): Promise<void> {
     if (partitions.length === 0) return;
     this.#partitions.move(partitions, 'new');
-    const replicas = partitions.flatMap((partition) => [...replicasOfPartition(partition)]);
+    const replicas: Replica[] = [];
+    await inSlices(this.#parts, partitions, (partition) => replicas.push(...replicasOfPartition(partition)));
     await this.#replicas.move(replicas, 'new');
     await this.#partitions.moveOnline(partitions, { kind: 'offline', allowUnclean: false });
     await this.#replicas.move(replicas, 'online');
@@ -455,7 +462,7 @@ export class ControllerTerm {
     if (found === null || known === undefined || found.epoch !== known.epoch) return;
     this.context.brokers.set(id, found);
     this.#parts.channel.setBrokers([...this.context.brokers.values()]);
-    this.#tellMetadata(this.context.brokers.keys(), []);
+    await tellMetadata(this.#machines, this.context.brokers.keys(), []);
   }
 
   /** Null for a topic that has gone, or that no one can make sense of. */
@@ -482,11 +489,11 @@ export class ControllerTerm {
     return this.#addTopic(name, stored);
   }
 
-  #addTopic(name: string, stored: StoredTopic): TopicContext {
+  async #addTopic(name: string, stored: StoredTopic): Promise<TopicContext> {
     const topic = this.context.addTopic(name, stored.topicId);
-    for (const [partition, assignment] of stored.partitions) {
+    await inSlices(this.#parts, stored.partitions, ([partition, assignment]) => {
       this.context.addPartition(topic, partition, assignment);
-    }
+    });
     return topic;
   }
 
@@ -526,18 +533,14 @@ export class ControllerTerm {
 
   async #readLeaders(topics: readonly TopicContext[]): Promise<void> {
     const partitions = topics.flatMap((topic) => [...topic.partitions.values()]);
-    await Promise.all(
-      partitions.map(async (partition) => {
-        const state = await this.#parts.store.topics.partitionState(
-          partition.topic.name,
-          partition.partition,
-        );
-        if (state === null) return;
-        const { writtenZxid, ...leadership } = state;
-        partition.leadership = leadership;
-        this.#restarts.examine(partition, writtenZxid);
-      }),
-    );
+    const states = await readStates(this.#parts.store.topics, partitions);
+    await inSlices(this.#parts, partitions, (partition, index) => {
+      const state = states[index];
+      if (state === null || state === undefined) return;
+      const { writtenZxid, ...leadership } = state;
+      partition.leadership = leadership;
+      this.#restarts.examine(partition, writtenZxid);
+    });
   }
 
   /** Notifications from before this term are covered by what the term reads anyway. */
@@ -554,10 +557,6 @@ export class ControllerTerm {
       isrs.map((event) => event.node),
       epochZkVersion,
     );
-  }
-
-  #tellMetadata(brokerIds: Iterable<number>, partitions: Iterable<PartitionContext>): void {
-    tellMetadata(this.#machines, brokerIds, partitions);
   }
 
   #send(batch: CommandBatch): void {

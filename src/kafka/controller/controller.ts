@@ -275,6 +275,7 @@ export class Controller {
       store,
       channel,
       random: env.random,
+      timers: env.timers,
       log: this.#log,
       deleteTopicEnable,
       uncleanElectionDefault,

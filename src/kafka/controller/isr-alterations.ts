@@ -8,7 +8,10 @@ import {
 } from '../metadata/alter-partition.ts';
 import { type LeaderAndIsr, type PartitionLeadership, zeroUuid } from '../metadata/model.ts';
 import { type ControllerContext, type PartitionContext, partitionName } from './controller-context.ts';
-import { type Machines, tellMetadata } from './machines.ts';
+import { inSlices } from './in-slices.ts';
+import { leadershipOf } from './leader-election.ts';
+import type { Machines } from './machines.ts';
+import { tellMetadata } from './tell-metadata.ts';
 
 /** A change that passed the rules. */
 interface Accepted {
@@ -38,11 +41,11 @@ export async function alterIsrs(
   const answers = new Map<PartitionAlteration, AlteredPartition>();
   const accepted: Accepted[] = [];
   const known: PartitionContext[] = [];
-  for (const asked of command.partitions) {
+  await inSlices(machines, command.partitions, (asked) => {
     const partition = findPartition(context, asked);
     if (!('topic' in partition)) {
       answers.set(asked, answer(asked, partition));
-      continue;
+      return;
     }
     known.push(partition);
     const verdict = judge(context, partition, brokerId, asked);
@@ -55,9 +58,9 @@ export async function alterIsrs(
       answers.set(asked, answer(asked, verdict, partition));
     } else if (verdict.isUnchanged) answers.set(asked, answer(asked, { state: verdict.state }, partition));
     else accepted.push({ asked, partition, next: verdict.state });
-  }
+  });
   const altered = await write(machines, accepted, answers);
-  tellMetadata(machines, context.brokers.keys(), known);
+  await tellMetadata(machines, context.brokers.keys(), known);
   return {
     result: {
       errorCode: ErrorCode.NONE,
@@ -149,13 +152,13 @@ async function write(
     accepted.map(({ partition, next }) => ({
       topic: partition.topic.name,
       partition: partition.partition,
-      state: { ...next, controllerEpoch: context.epoch },
+      state: leadershipOf(next, context.epoch),
       partitionEpoch: next.partitionEpoch,
     })),
     context.epochZkVersion,
   );
   const altered: PartitionContext[] = [];
-  for (const [index, { asked, partition, next }] of accepted.entries()) {
+  await inSlices(machines, accepted, async ({ asked, partition, next }, index) => {
     const result = results[index];
     const isConflict = result?.kind === 'conflict';
     const partitionEpoch =
@@ -164,10 +167,10 @@ async function write(
         : isConflict && (await refresh(machines, partition, next));
     if (typeof partitionEpoch === 'number') {
       const state = { ...next, partitionEpoch };
-      partition.leadership = { ...state, controllerEpoch: context.epoch };
+      partition.leadership = leadershipOf(state, context.epoch);
       answers.set(asked, answer(asked, { state }, partition));
       altered.push(partition);
-      continue;
+      return;
     }
     const errorCode = isConflict ? ErrorCode.INVALID_UPDATE_VERSION : ErrorCode.UNKNOWN_SERVER_ERROR;
     log.info('a change of an ISR was not written', {
@@ -175,7 +178,7 @@ async function write(
       reason: result?.kind === 'failed' ? result.reason : 'its state has another version',
     });
     answers.set(asked, answer(asked, { errorCode }, partition));
-  }
+  });
   return altered;
 }
 

@@ -1,5 +1,3 @@
-import { CommandBatch } from './command-batch.ts';
-import type { PartitionContext } from './controller-context.ts';
 import type { MachineParts, PartitionStates } from './partition-states.ts';
 import type { ReplicaStates } from './replica-states.ts';
 import type { TopicDeletion } from './topic-deletion.ts';
@@ -9,15 +7,4 @@ export interface Machines extends MachineParts {
   readonly partitions: PartitionStates;
   readonly replicas: ReplicaStates;
   readonly deletion: TopicDeletion;
-}
-
-/** Tells brokers how these partitions stand, and which brokers there are. */
-export function tellMetadata(
-  parts: MachineParts,
-  brokerIds: Iterable<number>,
-  partitions: Iterable<PartitionContext>,
-): void {
-  const batch = new CommandBatch(parts.context, parts.controllerId);
-  batch.updateMetadata(brokerIds, partitions);
-  parts.send(batch);
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { mapInLanes } from '../../base/lanes.ts';
 import type { Log } from '../../env/log.ts';
+import type { Timers } from '../../env/timers.ts';
 import type { LeaderAndIsr } from '../metadata/model.ts';
 import { CommandBatch } from './command-batch.ts';
 import {
@@ -10,6 +11,7 @@ import {
   type PartitionPhase,
   partitionName,
 } from './controller-context.ts';
+import { inSlices } from './in-slices.ts';
 import { type ElectionStrategy, electLeader, firstLeadership, leadershipOf } from './leader-election.ts';
 import type { ConfigsPort, StateWrite, TopicsPort } from './ports.ts';
 
@@ -25,6 +27,7 @@ export interface MachineParts {
   leaderRecovery: boolean;
   /** Sends the commands of a finished step. */
   send(batch: CommandBatch): void;
+  timers: Timers;
   log: Log;
 }
 
@@ -136,16 +139,16 @@ export class PartitionStates {
   ): Promise<PartitionContext[]> {
     const { context, topics } = this.#parts;
     const candidates: Candidate[] = [];
-    for (const partition of partitions) {
+    await inSlices(this.#parts, partitions, (partition) => {
       const elected = firstLeadership(context.onlineReplicas(partition));
       if (elected === null) {
         const replicas = partition.assignment.replicas.join(', ');
         failures.set(partition, `no replica of the new partition is alive, of ${replicas}`);
       } else candidates.push({ partition, elected, recipients: elected.isr });
-    }
+    });
     const results = await topics.createPartitionStates(candidates.map(this.#toWrite), context.epochZkVersion);
     const led: PartitionContext[] = [];
-    for (const [index, candidate] of candidates.entries()) {
+    await inSlices(this.#parts, candidates, async (candidate, index) => {
       const result = results[index];
       const { partition } = candidate;
       if (result?.kind === 'conflict' && !(await this.#isWritten(candidate))) partition.phase = 'offline';
@@ -154,7 +157,7 @@ export class PartitionStates {
         this.#lead(candidate, 0, batch, true);
         led.push(partition);
       }
-    }
+    });
     return led;
   }
 
@@ -186,7 +189,7 @@ export class PartitionStates {
         context.epochZkVersion,
       );
       const conflicts: PartitionContext[] = [];
-      candidates.forEach((candidate, index) => {
+      await inSlices(this.#parts, candidates, (candidate, index) => {
         const result = results[index];
         if (result?.kind === 'written') {
           this.#lead(candidate, result.partitionEpoch, batch, false);
@@ -210,7 +213,7 @@ export class PartitionStates {
     const { context, topics } = this.#parts;
     const states = await readStates(topics, partitions);
     const candidates: Candidate[] = [];
-    for (const [index, partition] of partitions.entries()) {
+    await inSlices(this.#parts, partitions, async (partition, index) => {
       const current = states[index];
       if (current === null || current === undefined) {
         failures.set(partition, 'it has no state in ZooKeeper');
@@ -221,7 +224,7 @@ export class PartitionStates {
         if (result === null) failures.set(partition, noLeaderReason(partition, strategy));
         else candidates.push(result);
       }
-    }
+    });
     return candidates;
   }
 

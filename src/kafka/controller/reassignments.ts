@@ -11,8 +11,9 @@ import {
 } from '../metadata/reassignment.ts';
 import { CommandBatch } from './command-batch.ts';
 import { type PartitionContext, partitionName, replicaPhase } from './controller-context.ts';
-import { type Machines, tellMetadata } from './machines.ts';
+import type { Machines } from './machines.ts';
 import type { AdminPort, Watch } from './ports.ts';
+import { tellMetadata } from './tell-metadata.ts';
 
 /** Where one partition's replicas are to go; null cancels what is under way. */
 export interface ReassignmentRequest {
@@ -295,7 +296,7 @@ export class Reassignments {
         item.partition === partition.partition &&
         isSameList(item.replicas, final.replicas),
     );
-    tellMetadata(this.#machines, context.brokers.keys(), [partition]);
+    await tellMetadata(this.#machines, context.brokers.keys(), [partition]);
     log.info('moved replicas', { partition: partitionName(partition), replicas: final.replicas });
   }
 

@@ -9,6 +9,7 @@ import {
   replicaPhase,
   replicasOfPartition,
 } from './controller-context.ts';
+import { inSlices } from './in-slices.ts';
 import { leadershipOf, withoutReplica } from './leader-election.ts';
 import { type MachineParts, readStates } from './partition-states.ts';
 
@@ -25,13 +26,13 @@ export class ReplicaStates {
     const { context } = this.#parts;
     const online: Replica[] = [];
     const offline: Replica[] = [];
-    for (const partition of context.partitions()) {
+    await inSlices(this.#parts, context.partitions(), (partition) => {
       for (const replica of replicasOfPartition(partition)) {
         const isOnline = context.isOnline(replica.brokerId, partition);
         partition.replicaPhases.set(replica.brokerId, isOnline ? 'online' : 'deletionIneligible');
         (isOnline ? online : offline).push(replica);
       }
-    }
+    });
     await this.move(online, 'online');
     await this.move(offline, 'offline');
   }
@@ -41,7 +42,7 @@ export class ReplicaStates {
     if (able.length === 0) return;
     const batch = new CommandBatch(this.#parts.context, this.#parts.controllerId);
     if (phase === 'offline') await this.#moveOffline(able, batch);
-    else for (const replica of able) this.#moveOne(replica, phase, batch);
+    else await inSlices(this.#parts, able, (replica) => this.#moveOne(replica, phase, batch));
     this.#parts.send(batch);
   }
 
@@ -66,7 +67,9 @@ export class ReplicaStates {
   /** Stops replicas and takes them out of their ISRs; the last one in sync stays in, without a leader. */
   async #moveOffline(replicas: readonly Replica[], batch: CommandBatch): Promise<void> {
     const { context } = this.#parts;
-    for (const { brokerId, partition } of replicas) batch.stopReplica(brokerId, partition, false);
+    await inSlices(this.#parts, replicas, ({ brokerId, partition }) =>
+      batch.stopReplica(brokerId, partition, false),
+    );
     for (const replica of replicas.filter(({ partition }) => partition.leadership === null)) {
       batch.updateMetadata(context.brokers.keys(), [replica.partition]);
       replica.partition.replicaPhases.set(replica.brokerId, 'offline');
@@ -91,7 +94,7 @@ export class ReplicaStates {
       replicas.map(({ partition }) => partition),
     );
     const leaving: { replica: Replica; next: PartitionLeadership }[] = [];
-    replicas.forEach((replica, index) => {
+    await inSlices(this.#parts, replicas, (replica, index) => {
       const current = states[index];
       if (current === null || current === undefined) {
         if (replica.partition.topic.deletion === 'none')
@@ -114,11 +117,11 @@ export class ReplicaStates {
       context.epochZkVersion,
     );
     const retry = new Set<Replica>();
-    leaving.forEach(({ replica, next }, index) => {
+    await inSlices(this.#parts, leaving, ({ replica, next }, index) => {
       const result = results[index];
       if (result?.kind === 'conflict') retry.add(replica);
       else if (result?.kind === 'written') {
-        this.#gone(replica, { ...next, partitionEpoch: result.partitionEpoch }, batch);
+        this.#gone(replica, leadershipOf(next, context.epoch, result.partitionEpoch), batch);
       } else this.#logFailure(replica, result?.reason ?? 'no result');
     });
     return retry;
@@ -126,7 +129,7 @@ export class ReplicaStates {
 
   #gone(replica: Replica, leadership: PartitionLeadership, batch: CommandBatch): void {
     const { partition, brokerId } = replica;
-    partition.leadership = { ...leadership, controllerEpoch: this.#parts.context.epoch };
+    partition.leadership = leadershipOf(leadership, this.#parts.context.epoch);
     partition.replicaPhases.set(brokerId, 'offline');
     // Whoever took the leader away may fail to elect another one: the next event that elects tries again.
     if (leadership.leader === noLeader && partition.phase === 'online') partition.phase = 'offline';

@@ -1,8 +1,9 @@
 import type { CommandResult } from '../metadata/controller-commands.ts';
-import { CommandBatch } from './command-batch.ts';
 import { type Replica, type ReplicaPhase, replicaPhase, type TopicContext } from './controller-context.ts';
+import { inSlices } from './in-slices.ts';
 import type { MachineParts, PartitionStates } from './partition-states.ts';
 import type { ReplicaStates } from './replica-states.ts';
+import { tellMetadata } from './tell-metadata.ts';
 
 /**
  * Deletes topics that `/admin/delete_topics` names, as `kafka.controller.TopicDeletionManager` (3.9) does.
@@ -53,11 +54,11 @@ export class TopicDeletion {
     const { context } = this.#parts;
     const deleted: Replica[] = [];
     const failed: Replica[] = [];
-    for (const item of result.partitions) {
+    await inSlices(this.#parts, result.partitions, (item) => {
       const partition = context.partition(item.topic, item.partition);
-      if (partition === undefined || partition.topic.deletion === 'none') continue;
+      if (partition === undefined || partition.topic.deletion === 'none') return;
       (item.errorCode === 0 ? deleted : failed).push({ partition, brokerId });
-    }
+    });
     if (failed.length > 0) await this.fail(failed, 'a replica could not be deleted');
     await this.#replicas.move(deleted, 'deletionSuccessful');
     await this.proceed();
@@ -97,7 +98,7 @@ export class TopicDeletion {
   }
 
   async #start(topics: readonly TopicContext[]): Promise<void> {
-    const { context, log, controllerId } = this.#parts;
+    const { context, log } = this.#parts;
     log.info('deleting topics', { topics: topics.map((topic) => topic.name) });
     const unseen = topics.filter((topic) => topic.deletion === 'queued');
     const unseenPartitions = unseen.flatMap((topic) => [...topic.partitions.values()]);
@@ -105,12 +106,11 @@ export class TopicDeletion {
     this.#partitions.move(unseenPartitions, 'nonExistent');
     for (const topic of unseen) topic.deletion = 'started';
 
-    const batch = new CommandBatch(context, controllerId);
-    batch.updateMetadata(
+    await tellMetadata(
+      this.#parts,
       context.brokers.keys(),
       topics.flatMap((topic) => [...topic.partitions.values()]),
     );
-    this.#parts.send(batch);
     await this.#deleteReplicas(topics);
   }
 
