@@ -246,6 +246,8 @@ export class LogDirectory {
   /** The log of a partition has been removed. */
   logRemoved(key: string): void {
     this.removals += 1;
+    // In the order of their numbers, so that each of thousands that share a write looks at its own alone.
+    this.leftovers.delete(key);
     this.leftovers.set(key, this.removals);
   }
 
@@ -254,7 +256,10 @@ export class LogDirectory {
     const number = this.removals;
     const all = [this.recoveryPoints, this.logStarts, this.highWatermarks, this.cleanedOffsets];
     await Promise.all(all.map((checkpoint) => checkpoint.write()));
-    for (const [each, at] of this.leftovers) if (at <= number) this.leftovers.delete(each);
+    for (const [each, at] of this.leftovers) {
+      if (at > number) break;
+      this.leftovers.delete(each);
+    }
   }
 
   /**

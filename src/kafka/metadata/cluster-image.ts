@@ -143,11 +143,21 @@ export class ClusterImage {
     const changed = new Map<string, TopicImage | undefined>();
     for (const [name, partitions] of partitionsOf) {
       const id = topicIds.get(name) ?? this.#topics.get(name)?.id ?? zeroUuid;
-      const ordered = new Map([...partitions].sort(([left], [right]) => left - right));
+      const ordered = inOrder(partitions);
       changed.set(name, ordered.size === 0 ? undefined : { name, id, partitions: ordered });
     }
     return changed;
   }
+}
+
+/** Most changes are of leaders and ISRs, and leave the order as it is. */
+function inOrder(partitions: ReadonlyMap<number, PartitionImage>): ReadonlyMap<number, PartitionImage> {
+  let last = -1;
+  for (const partition of partitions.keys()) {
+    if (partition < last) return new Map([...partitions].sort((left, right) => left[0] - right[0]));
+    last = partition;
+  }
+  return partitions;
 }
 
 /** Whether two ids can be of the same topic: one that came without gets an id later. */

@@ -20,12 +20,16 @@ function spread(text: string): number {
 export function scalaHashMapOrder(keys: readonly string[]): string[] {
   let size = 16;
   while (keys.length >= size * 0.75) size *= 2;
-  return keys
-    .map((key, inserted) => ({ key, inserted, hash: spread(key) }))
-    .sort(
-      (a, b) => (a.hash & (size - 1)) - (b.hash & (size - 1)) || a.hash - b.hash || a.inserted - b.inserted,
-    )
-    .map((entry) => entry.key);
+  // Bins that are sorted each by itself: few have two keys.
+  const bins = new Array<string[]>(size);
+  for (const key of keys) {
+    const at = spread(key) & (size - 1);
+    const bin = bins[at];
+    if (bin === undefined) bins[at] = [key];
+    else bin.push(key);
+  }
+  const byHash = (left: string, right: string) => spread(left) - spread(right);
+  return bins.flatMap((bin) => bin.sort(byHash));
 }
 
 type Bin = { key: string; hash: number }[];

@@ -26,14 +26,17 @@ function text(value: JsonValue): string {
   if (typeof value === 'string') return quoted(value);
   if (typeof value === 'number' || value === null) return String(value);
   if (value instanceof JsonMembers) {
-    return `{${value.entries.map(([key, member]) => `${quoted(key)}:${text(member)}`).join(',')}}`;
+    // By index: code that is not compiled yet makes an iterator to take a pair apart, for each of thousands of partitions.
+    return `{${value.entries.map((entry) => `${quoted(entry[0])}:${text(entry[1])}`).join(',')}}`;
   }
   return `[${value.map(text).join(',')}]`;
 }
 
 /** Jackson writes the hex digits of control characters in upper case. */
 function quoted(value: string): string {
-  return JSON.stringify(value).replaceAll(/\\(?:u00[0-9a-f]{2}|.)/g, (sequence) =>
+  const json = JSON.stringify(value);
+  if (!json.includes('\\')) return json;
+  return json.replaceAll(/\\(?:u00[0-9a-f]{2}|.)/g, (sequence) =>
     sequence.length > 2 ? `\\u${sequence.slice(2).toUpperCase()}` : sequence,
   );
 }

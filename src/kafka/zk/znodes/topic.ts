@@ -42,12 +42,14 @@ function byPartition(
   keepEmpty: boolean,
 ): JsonMembers {
   const lists = new Map<string, readonly number[]>();
-  for (const [partition, assignment] of topic.partitions) {
+  topic.partitions.forEach((assignment, partition) => {
     const replicas = pick(assignment);
     if (keepEmpty || replicas.length > 0) lists.set(String(partition), replicas);
-  }
+  });
   return members(scalaHashMapOrder([...lists.keys()]).map((key) => [key, lists.get(key) ?? []]));
 }
+
+const nobody: readonly number[] = [];
 
 /** Versions 1 (partitions only) to 3. */
 export function decodeTopic(topic: string, data: Buffer | null): TopicAssignment {
@@ -62,8 +64,8 @@ export function decodeTopic(topic: string, data: Buffer | null): TopicAssignment
       throw new MalformedError(`znode ${path}: bad partition ${JSON.stringify(key)}`);
     partitions.set(Number(key), {
       replicas: replicas?.integers(key) ?? [],
-      addingReplicas: adding?.has(key) ? adding.integers(key) : [],
-      removingReplicas: removing?.has(key) ? removing.integers(key) : [],
+      addingReplicas: adding?.has(key) ? adding.integers(key) : nobody,
+      removingReplicas: removing?.has(key) ? removing.integers(key) : nobody,
     });
   }
   return { topicId: json.optionalString('topic_id'), partitions };
