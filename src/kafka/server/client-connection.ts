@@ -96,7 +96,7 @@ export class ClientConnection {
         if (this.leaving === undefined) this.answerTaken();
         else this.leaving.drained();
       },
-      close: () => this.gone(),
+      close: () => this.left(),
     });
   }
 
@@ -292,6 +292,18 @@ export class ClientConnection {
       });
     }
     this.destroy();
+  }
+
+  /** A producer that wants no answers (acks=0) goes when it has sent its last records, which may still wait here. */
+  private left(): void {
+    while (!this.closed) {
+      const request = this.waiting.shift();
+      if (request === undefined) break;
+      this.waitingBytes -= request.length;
+      if (isProduce(request)) this.serve(request);
+      else this.options.requests.release(request.length);
+    }
+    this.gone();
   }
 
   private gone(): void {

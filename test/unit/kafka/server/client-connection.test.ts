@@ -96,6 +96,18 @@ describe('requests of one connection', () => {
     assert.equal(connection.isDestroyed, true);
   });
 
+  test('that are Produce are all served when the client goes, and none when it is sent away', (context) => {
+    const names = Array.from({ length: 100 }, (_, index) => `${index}`);
+    const start = context.mock.method(FakeConnection.prototype, 'start');
+    const [going, sentAway] = [serve(), serve()];
+    for (const { connection } of [going, sentAway])
+      connection.send(...names.map(produce), metadata('between'), produce('last'));
+    sentAway.client.destroy();
+    for (const call of start.mock.calls) call.arguments[0].close();
+    assert.deepEqual(going.begun, [...names, 'last']);
+    assert.deepEqual(sentAway.begun, names.slice(0, 64));
+  });
+
   test('are no longer read when too many wait', async () => {
     const { connection, begun, answer } = serve();
     const names = Array.from({ length: 128 }, (_, i) => `${i}`);
