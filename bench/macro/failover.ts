@@ -8,6 +8,7 @@ import { RecordBatchBuilder } from '../../src/wire/kafka/records/builder.ts';
 import type { KafkaCluster } from '../../tools/peers/kafka-cluster.ts';
 import { until } from '../../tools/until.ts';
 import { createTopic, deleteTopic } from './kafka-loads.ts';
+import { writeToLeaders } from './light/produce.ts';
 
 const PRODUCE_VERSION = 9;
 const TIMEOUT_MS = 5000;
@@ -21,6 +22,8 @@ const BACKOFF_MS = 1000;
 export async function measureFailover(cluster: KafkaCluster): Promise<number> {
   const topic = await createTopic(cluster, cluster.brokers.length);
   await cluster.inSync(topic);
+  // A survivor may have just started, in the round before.
+  await writeToLeaders(cluster.bootstrap, topic, 300);
   const controller = await cluster.controller();
   const states = await cluster.partitions(topic);
   const state = states.find(({ leader }) => leader !== controller?.id);

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import type { Bed, LoadApart, LoadTogether } from './figures.ts';
+import { writeToLeaders } from './light/produce.ts';
 import { PARTITIONS_PER_TOPIC, PATIENCE_MS, untilKnown } from './probes.ts';
 import { median } from './table.ts';
 
@@ -52,7 +53,7 @@ export async function createTopics(target: Brokers, partitions: number): Promise
 }
 
 export function deleteTopic(target: Brokers, topic: string): Promise<void> {
-  return withAdmin(target, (admin) => admin.deleteTopics({ topics: [topic] }));
+  return withAdmin(target, (admin) => admin.deleteTopics({ topics: [topic], timeout: PATIENCE_MS }));
 }
 
 /** Runs one of Kafka's own load tools; resolves to what it prints. */
@@ -93,6 +94,7 @@ async function producerPerf(
 /** One load on a topic of its own. */
 export async function produceOnce(bed: Bed, partitions: number, full: Produce) {
   const topic = await createTopic(bed.target, partitions);
+  await writeToLeaders(bed.target.bootstrap, topic);
   const result = await producerPerf(bed, topic, {
     ...full,
     records: bed.quick ? full.records / 20 : full.records,

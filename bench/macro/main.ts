@@ -11,7 +11,7 @@ import { ensembleFigures, measureEnsembles } from './ensembles.ts';
 import { measurePairs, pairFigures } from './pairs.ts';
 import { measureProcesses, processFigures } from './processes.ts';
 import { measureRestarts, restartFigure } from './restart.ts';
-import { type Bench, wants } from './sides.ts';
+import type { Bench } from './sides.ts';
 import { measureStalls, trials } from './stalls/measure-stalls.ts';
 import { format, putTable, type Samples, table } from './table.ts';
 
@@ -20,20 +20,21 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --stalls   how long our servers keep others waiting while they do something large; needs no Java
   --rounds   how often each measure runs on each server, alternating (5)
   --quick    small loads, one round: shows that the benchmark works, not how fast anything is
-  --only     the measures whose names contain one of these texts; "servers" and "clients" are the two tables
+  --only     the measures whose names contain one of these texts; whole tables: clients, servers, or of those
+             servers:single, servers:processes, servers:ensembles, servers:clusters, servers:restart
   --write    puts each table that is measured whole into docs/BENCHMARKS.md, and the plots beside it; not with --quick`;
 
 const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
 
-/** The parts of the servers' table; each starts servers of its own. */
+/** The tables of the servers; each starts servers of its own. */
 const parts = [
-  { figures: pairFigures, measure: measurePairs },
-  { figures: processFigures, measure: measureProcesses },
-  { figures: ensembleFigures, measure: measureEnsembles },
-  { figures: clusterFigures, measure: measureClusters },
-  { figures: [restartFigure], measure: measureRestarts },
+  { marker: 'single', figures: pairFigures, measure: measurePairs },
+  { marker: 'processes', figures: processFigures, measure: measureProcesses },
+  { marker: 'ensembles', figures: ensembleFigures, measure: measureEnsembles },
+  { marker: 'clusters', figures: clusterFigures, measure: measureClusters },
+  { marker: 'restart', figures: [restartFigure], measure: measureRestarts, rounds: 1 },
 ];
-const serverFigures = parts.flatMap(({ figures }) => figures);
+type Part = (typeof parts)[number];
 
 type Settings = Pick<Bench, 'rounds' | 'quick' | 'chosen'>;
 
@@ -52,7 +53,11 @@ interface Section {
 }
 
 const tables: readonly Section[] = [
-  { marker: 'table', rows: serverFigures, measure: measureServers },
+  ...parts.map((part) => ({
+    marker: part.marker,
+    rows: part.figures,
+    measure: (job: Job) => measureServers({ ...job, rounds: part.rounds ?? job.rounds }, part),
+  })),
   { marker: 'clients', rows: clientFigures, measure: async (job) => clientTable(await measureClients(job)) },
 ];
 const growth: Section = { marker: 'curves', rows: curves, measure: measureCurves };
@@ -62,7 +67,7 @@ const stalls: Section = {
   measure: async (job) => `One run on ${MACHINE}.\n\n${await measureStalls(job)}`,
 };
 
-async function measureServers(job: Job): Promise<string> {
+async function measureServers(job: Job, { figures, measure }: Part): Promise<string> {
   const samples: Samples = new Map();
   const bench: Bench = {
     ...job,
@@ -79,9 +84,9 @@ async function measureServers(job: Job): Promise<string> {
     },
   };
   try {
-    for (const { figures, measure } of parts) if (wants(bench, figures)) await measure(bench, job.workspace);
+    await measure(bench, job.workspace);
   } catch (error) {
-    console.log(`\nMeasured before the failure:\n\n${table(samples, serverFigures)}\n`);
+    console.log(`\nMeasured before the failure:\n\n${table(samples, figures)}\n`);
     throw error;
   }
   const peers = `Apache Kafka ${versions.kafka} and ZooKeeper ${versions.zookeeper} beside Streamkeeper`;
@@ -89,7 +94,7 @@ async function measureServers(job: Job): Promise<string> {
     job.rounds === 1
       ? `one round${job.quick ? ' of small loads' : ''}`
       : `medians of ${job.rounds} alternating rounds`;
-  return `${peers}: ${rounds} on ${await machine(job.toolbox)}.\n\n${table(samples, serverFigures)}`;
+  return `${peers}: ${rounds} on ${await machine(job.toolbox)}.\n\n${table(samples, figures)}`;
 }
 
 async function measureCurves(job: Job, isWritten: boolean): Promise<string> {
@@ -100,13 +105,13 @@ async function measureCurves(job: Job, isWritten: boolean): Promise<string> {
 }
 
 function matches(name: string, text: string): boolean {
-  return text === 'servers'
-    ? serverFigures.some((figure) => figure.name === name)
-    : name.toLowerCase().includes(text);
+  const named = parts.filter(({ marker }) => text === 'servers' || text === `servers:${marker}`);
+  if (named.length === 0) return name.toLowerCase().includes(text);
+  return named.some(({ figures }) => figures.some((figure) => figure.name === name));
 }
 
 function readSettings(values: { rounds?: string; quick: boolean; only?: string }): Settings {
-  const wanted = values.only?.toLowerCase().split(',');
+  const wanted = values.only?.toLowerCase().split(/,(?!000)/);
   const rounds = Number(values.rounds ?? (values.quick ? 1 : 5));
   if (!Number.isInteger(rounds) || rounds < 1)
     throw new Error(`--rounds ${values.rounds} is no count of rounds`);
@@ -144,9 +149,7 @@ async function main(): Promise<number> {
   if (sections.length === 0) throw new Error(`--only ${values.only} names no measure`);
   const written = sections.filter(({ rows }) => values.write && !values.quick && rows.every(isChosen));
   if (values.write && written.length === 0)
-    throw new Error(
-      '--write puts whole tables of full loads: no --quick, and --only with servers or clients',
-    );
+    throw new Error('--write puts whole tables of full loads: no --quick, and --only with names of tables');
   const toolbox = new Toolbox();
   try {
     if (sections.some((section) => section !== stalls)) await toolbox.apache();

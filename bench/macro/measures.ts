@@ -42,7 +42,8 @@ const lightLoads: readonly Load[] = [
     records: 2_000_000,
   }),
   consumeLightly('light: consume 1 KB', { records: 1_000_000, times: 1 }),
-  consumeLightly('light: consume 1 KB, just written', { records: 20_000, times: 50 }),
+  // Less than what our broker keeps of the ends of its logs.
+  consumeLightly('light: consume 1 KB, just written', { records: 6000, times: 200 }),
   latencyLightly('light: end to end', 10_000),
 ];
 

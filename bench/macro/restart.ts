@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { KafkaCluster } from '../../tools/peers/kafka-cluster.ts';
+import type { Daemon } from '../../tools/peers/process.ts';
 import type { Figure } from './figures.ts';
 import { createTopics } from './kafka-loads.ts';
 import { PATIENCE_MS, untilKnown } from './probes.ts';
@@ -8,7 +9,7 @@ import { type Bench, both, kinds } from './sides.ts';
 const PARTITIONS = 10_000;
 
 export const restartFigure: Figure = {
-  name: `Kafka cluster start of a broker with ${PARTITIONS.toLocaleString('en-US')} partitions, until in sync`,
+  name: `Kafka cluster restart of a broker with ${PARTITIONS.toLocaleString('en-US')} partitions, until in sync`,
   unit: 'ms',
   better: 'less',
 };
@@ -19,11 +20,24 @@ export const defaultSessions = {
   config: { 'zookeeper.session.timeout.ms': '18000' },
 };
 
+/** After an end that took too long, and was made a crash, a recovery would be taken for a start. */
+export async function endInGoodOrder({ daemon }: { readonly daemon: Daemon | undefined }): Promise<void> {
+  await daemon?.stop('SIGTERM', PATIENCE_MS);
+  assert.notEqual(daemon?.child.signalCode, 'SIGKILL', 'the server has not ended in good order');
+}
+
 /** Once for each make, alone on the machine: a cluster of so many partitions is busy even without clients. */
 export async function measureRestarts(bench: Bench): Promise<void> {
   for (const who of both) {
     const trio = [kinds[who], kinds[who], kinds[who]];
-    const cluster = await KafkaCluster.start(bench, { brokers: trio, zookeeper: trio, ...defaultSessions });
+    // Or thousands of leaders may move while the start is timed.
+    const config = { ...defaultSessions.config, 'auto.leader.rebalance.enable': 'false' };
+    const cluster = await KafkaCluster.start(bench, {
+      brokers: trio,
+      zookeeper: trio,
+      ...defaultSessions,
+      config,
+    });
     try {
       const value = await restart(cluster, bench.quick ? PARTITIONS / 100 : PARTITIONS);
       bench.record(who, 1, [{ name: restartFigure.name, value }]);
@@ -43,8 +57,7 @@ async function restart(cluster: KafkaCluster, partitions: number): Promise<numbe
     for (const topic of topics) await untilKnown(witness.port, topic, replicas);
   };
   await inSync(3);
-  // The cluster's own `kill` turns an end that takes over a minute into a crash.
-  await restarted.daemon?.stop('SIGTERM', PATIENCE_MS);
+  await endInGoodOrder(restarted);
   await cluster.unregistered(restarted);
   await inSync(2);
   const fromMs = performance.now();

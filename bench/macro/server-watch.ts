@@ -20,7 +20,8 @@ export class ServerWatch {
   private readonly cpuBefore: number;
   private readonly socket: Socket;
   private longestStallMs = 0;
-  private askedMs = 0;
+  /** Infinite while nothing is asked. */
+  private askedMs = Number.POSITIVE_INFINITY;
 
   private constructor(pids: readonly number[], socket: Socket) {
     this.pids = pids;
@@ -43,6 +44,7 @@ export class ServerWatch {
     };
     answered = () => {
       watch.longestStallMs = Math.max(watch.longestStallMs, performance.now() - watch.askedMs);
+      watch.askedMs = Number.POSITIVE_INFINITY;
       setTimeout(ask, ASK_EVERY_MS);
     };
     ask();
@@ -53,7 +55,7 @@ export class ServerWatch {
     this.socket.destroy();
     return {
       cpuSeconds: cpuSeconds(this.pids) - this.cpuBefore,
-      longestStallMs: this.longestStallMs,
+      longestStallMs: Math.max(this.longestStallMs, performance.now() - this.askedMs),
     };
   }
 }

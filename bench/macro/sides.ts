@@ -9,8 +9,11 @@ export const both = ['apache', 'streamkeeper'] as const;
 export type Make = (typeof both)[number];
 export const kinds: Readonly<Record<Make, Kind>> = { apache: 'apache', streamkeeper: 'ours' };
 
-/** Deleted topics free their disk space at once, lest one load's writing back weighs on the next one. */
-export const brokerConfig = { 'log.segment.delete.delay.ms': '0' };
+/**
+ * Deleted topics free their disk space soon, lest one load's writing back weighs on the next one. Not at once: Apache's
+ * broker looks for them this often, also when there are none.
+ */
+export const brokerConfig = { 'log.segment.delete.delay.ms': '100', 'log.initial.task.delay.ms': '0' };
 
 /** So that memory is measured after what a start leaves to do later. */
 export const settle = (): Promise<void> => delay(2000);

@@ -81,6 +81,8 @@ interface DaemonOptions {
   env?: Readonly<Record<string, string>> | undefined;
 }
 
+const KEPT_CHARACTERS = 200_000;
+
 /** A long-running process whose output goes to a file; ended by pid only. */
 export class Daemon {
   readonly child: ChildProcess;
@@ -98,7 +100,9 @@ export class Daemon {
     const shown = options.outputFile === undefined ? [this.child.stdout] : [];
     for (const stream of [...shown, this.child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
-        this.output = (this.output + text).slice(-200_000);
+        this.output += text;
+        // Now and then: each cut copies what stays, on the cores of a server that may be timed.
+        if (this.output.length > 2 * KEPT_CHARACTERS) this.output = this.output.slice(-KEPT_CHARACTERS);
         file.write(text);
       });
     }
@@ -129,7 +133,7 @@ export class Daemon {
         const state = await stateOf(this.pid);
         throw new Error(`no ${pattern} within ${withinMs} ms (${state}):\n${tail(this.output)}`);
       }
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await new Promise((resolve) => setTimeout(resolve, this.output.length < KEPT_CHARACTERS ? 5 : 50));
     }
   }
 

@@ -10,13 +10,15 @@ import { createTopic, createTopics, deleteTopic } from '../kafka-loads.ts';
 import { openFrames, requestFrame } from '../light/frames.ts';
 import { produce } from '../light/produce.ts';
 import { PATIENCE_MS, untilGroups, untilServed } from '../probes.ts';
-import { defaultSessions } from '../restart.ts';
+import { defaultSessions, endInGoodOrder } from '../restart.ts';
 import { brokerConfig } from '../sides.ts';
 import { type Curve, curvesOn, duration, inLanes, megabytesOf, memory, timed } from './curve.ts';
 
 /** Calls under way at a time, where there are thousands to make: fewer than `socket.listen.backlog.size`. */
 const AT_ONCE = 40;
 const WARM_UP_COMMITS = 2000;
+/** At least one for each group of the last point. */
+const COMMITS = 5000;
 const QUESTION = requestFrame(ApiVersionsRequest, 0, 0, {});
 
 /** One broker of a make with what the curves ask of it. */
@@ -69,7 +71,7 @@ class Bed {
 
   /** Ends the broker in good order and starts it again; `isThere` says when it serves as before. The time of the start. */
   async restart(isThere: () => Promise<void>): Promise<number> {
-    await this.broker.daemon?.stop('SIGTERM', PATIENCE_MS);
+    await endInGoodOrder(this.broker);
     return timed(async () => {
       await this.cluster.boot(this.broker);
       await isThere();
@@ -96,7 +98,7 @@ const sizes = onBroker(
   async ({ cluster }, recordBytes) => {
     const topic = await createTopic(cluster, 1);
     const load = { recordBytes, batchBytes: 16_384, compression: 'none' } as const;
-    const records = Math.ceil(2e8 / Math.max(recordBytes, 100));
+    const records = Math.ceil(2e8 / (recordBytes + 10));
     await produce(cluster.bootstrap, topic, { ...load, records }); // To warm up.
     const { mbPerSecond } = await produce(cluster.bootstrap, topic, { ...load, records });
     await deleteTopic(cluster, topic);
@@ -151,14 +153,16 @@ const groups = onBroker(
       duration('restart, until the last group is there'),
     ],
   },
-  async (bed, count, before) => {
+  async (bed, count) => {
     const at = [{ topic: await createTopic(bed.cluster, 1), partition: 0, offset: 1 }];
     const commit = async (group: string) => await bed.admin.alterConsumerGroupOffsets(group, at);
     // Makes the topic of offsets, and warms up a broker that has just started.
     await inLanes(AT_ONCE, 0, WARM_UP_COMMITS, () => commit('warm-up'));
-    const tookMs = await timed(() => inLanes(AT_ONCE, before, count, (index) => commit(`group-${index}`)));
+    const tookMs = await timed(() =>
+      inLanes(AT_ONCE, 0, COMMITS, (index) => commit(`group-${index % count}`)),
+    );
     const isThere = () => untilGroups(bed.broker.port, count + 1);
-    return [((count - before) * 1000) / tookMs, megabytesOf(bed.broker), await bed.restart(isThere)];
+    return [(COMMITS * 1000) / tookMs, megabytesOf(bed.broker), await bed.restart(isThere)];
   },
 );
 

@@ -2,6 +2,8 @@ import type { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-c
 import { Ensemble, type Kind, type Member } from '../../../tools/peers/ensemble.ts';
 import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import { until } from '../../../tools/until.ts';
+import { endInGoodOrder } from '../restart.ts';
+import { median } from '../table.ts';
 import { type Curve, curvesOn, duration, inLanes, megabytesOf, memory, timed } from './curve.ts';
 
 const DATA = Buffer.alloc(100, 'x');
@@ -33,7 +35,7 @@ class Bed {
   /** Ends the server in good order and starts it again; the time until it answers. */
   async restart(): Promise<number> {
     await this.client.close();
-    await this.ensemble.kill(this.server, 'SIGTERM');
+    await endInGoodOrder(this.server);
     const tookMs = await timed(async () => {
       await this.ensemble.boot(this.server);
       await this.ensemble.serving();
@@ -67,7 +69,9 @@ const znodes = onServer(
   },
   async (bed, count, before) => {
     const tookMs = await timed(() => createNodes(bed.client, before, count));
-    return [((count - before) * 1000) / tookMs, megabytesOf(bed.server), await bed.restart()];
+    const megabytes = megabytesOf(bed.server);
+    const restartsMs = [await bed.restart(), await bed.restart(), await bed.restart()];
+    return [((count - before) * 1000) / tookMs, megabytes, median(restartsMs)];
   },
 );
 

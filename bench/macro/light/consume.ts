@@ -30,20 +30,19 @@ export async function consume(bootstrap: string, topic: string, { times }: Consu
     })),
   );
   const from = performance.now();
-  let bytes = 0;
-  for (let round = 0; round < times; round++) {
-    const read = await Promise.all(parts.map((part) => readWhole(part, topic)));
-    bytes += read.reduce((sum, each) => sum + each, 0);
-  }
+  const read = await Promise.all(parts.map((part) => readWhole(part, topic, times)));
+  const bytes = read.reduce((sum, each) => sum + each, 0);
   return { mbPerSecond: (bytes * 1000) / (performance.now() - from) / 2 ** 20 };
 }
 
-async function readWhole(leader: Leader, topic: string): Promise<number> {
-  const next = new Map(leader.partitions.map((partition) => [partition, 0]));
+async function readWhole(leader: Leader, topic: string, times: number): Promise<number> {
+  const next = new Map<number, number>();
+  let passes = 0;
   let bytes = 0;
   let take: (answer: Buffer) => void = () => undefined;
   const socket = await openFrames(leader, (answer) => take(answer));
-  while (next.size > 0) {
+  while (next.size > 0 || passes++ < times) {
+    if (next.size === 0) for (const partition of leader.partitions) next.set(partition, 0);
     const answer = new Promise<Buffer>((resolve) => {
       take = resolve;
     });

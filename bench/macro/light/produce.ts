@@ -68,6 +68,11 @@ export async function produce(bootstrap: string, topic: string, load: ProduceLoa
   };
 }
 
+/** One record for each partition and so many more, acknowledged by all replicas: whoever follows has begun to. */
+export async function writeToLeaders(bootstrap: string, topic: string, records = 0): Promise<void> {
+  await produce(bootstrap, topic, { recordBytes: 100, batchBytes: 0, compression: 'none', records });
+}
+
 interface Sending {
   readonly load: ProduceLoad;
   readonly perBatch: number;
