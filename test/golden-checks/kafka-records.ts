@@ -12,9 +12,9 @@ import { batchesIn, type RecordBatch } from '../../src/wire/kafka/records/batch.
 import { RecordBatchBuilder } from '../../src/wire/kafka/records/builder.ts';
 import { controlTypeOf, readEndTransactionMarker } from '../../src/wire/kafka/records/control.ts';
 import { downConvert } from '../../src/wire/kafka/records/convert.ts';
-import { buildLegacySet } from '../../src/wire/kafka/records/legacy.ts';
 import type { LogRecord } from '../../src/wire/kafka/records/record.ts';
 import { firstOffset, readBatch } from '../../src/wire/kafka/records/records.ts';
+import { buildLegacySet } from '../support/kafka/legacy-set.ts';
 import type { GoldenCheck } from './check.ts';
 
 /** What Apache's classes read from one record, in the words of the golden files. */

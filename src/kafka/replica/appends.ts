@@ -20,6 +20,8 @@ export interface AppendsOptions {
   readonly guards: ReplicationGuards;
   /** Of validating what is large. */
   readonly pace: Pace;
+  /** Of first steps, which for most batches are all: they do not wait in line with what is large. */
+  readonly firstStepPace: Pace;
   readonly partitions: PartitionSource;
   readonly settingsFor: (topic: string) => TopicSettings;
   /** See {@link ReplicaManagerOptions}. */
@@ -52,7 +54,7 @@ export class Appends {
 
   constructor(options: AppendsOptions) {
     this.options = options;
-    this.turns = new ValidationTurns(options.pace);
+    this.turns = new ValidationTurns(options.firstStepPace);
   }
 
   /** As a client wants it. */
@@ -132,6 +134,7 @@ export class Appends {
         this.turns.count(records, step.value.tookUs);
         return this.write(partition, step.value, params);
       }
+      this.turns.count(records, step.value);
       this.options.pace.spend(step.value);
       return this.options.pace
         .run(steps, () => partition.isLeader && !this.closed)

@@ -87,6 +87,8 @@ export interface FetchSource {
   preferredReplica(partition: Partition, client: FetchingClient, fetchOffset: number): number;
   /** Whether a follower has to wait for the throttle of this leader. */
   isThrottled(partition: Partition, replicaId: number): boolean;
+  /** Whether the throttle of this leader is about a partition. */
+  isCounted(topicPartition: TopicPartition): boolean;
   /** Counts what a follower gets. */
   countSent(partition: Partition, bytes: number): void;
 }
@@ -260,7 +262,11 @@ export class Fetch implements DelayedOperation {
   ): Promise<PartitionFetched[]> {
     const ownBytes = this.requests[index]?.maxBytes ?? 0;
     const behind = this.requests.slice(index + 1, index + 1 + MOST_READ_AHEAD);
-    const hasRoom = behind.reduce((sum, { maxBytes }) => sum + maxBytes, ownBytes) <= roomBytes;
+    // What is read counts for a throttle, also when it is dropped below.
+    const isCounted =
+      this.params.replicaId >= 0 &&
+      behind.some(({ topicPartition }) => this.source.isCounted(topicPartition));
+    const hasRoom = !isCounted && behind.reduce((sum, { maxBytes }) => sum + maxBytes, ownBytes) <= roomBytes;
     const ahead = hasRoom ? behind.map((request) => this.readOne(request, roomBytes, false)) : [];
     const [read, ...others] = await Promise.all([reading, ...ahead]);
     results.push(read);

@@ -120,9 +120,19 @@ export class LogDirMoves {
     this.end(topicPartitionKey(topicPartition));
   }
 
-  /** The copy that is cut when the log is. */
-  copyOf(topicPartition: TopicPartition): UnifiedLog | undefined {
-    return this.moves.get(topicPartitionKey(topicPartition))?.future;
+  /** {@link UnifiedLog.prepareTruncation} of the copy, which is cut when the log is. Its failure ends the move alone. */
+  prepareTruncation(
+    topicPartition: TopicPartition,
+    offset: number,
+    isWanted: () => boolean,
+  ): Promise<void> | undefined {
+    const move = this.moves.get(topicPartitionKey(topicPartition));
+    if (move === undefined) return undefined;
+    let preparing: Promise<void> | undefined;
+    this.guard(move, () => {
+      preparing = move.future.prepareTruncation(offset, isWanted);
+    });
+    return preparing?.catch((error: unknown) => this.giveUp(move, error));
   }
 
   /** The log has been cut, or begun anew at an offset. */
@@ -264,11 +274,16 @@ export class LogDirMoves {
       action();
       return true;
     } catch (error) {
-      const { topicPartition } = move.partition;
-      this.tell(topicPartition, error);
-      this.end(topicPartitionKey(topicPartition));
+      this.giveUp(move, error);
       return false;
     }
+  }
+
+  private giveUp(move: Move, error: unknown): void {
+    const { topicPartition } = move.partition;
+    const key = topicPartitionKey(topicPartition);
+    this.tell(topicPartition, error);
+    if (this.moves.get(key) === move) this.end(key);
   }
 
   private tell(topicPartition: TopicPartition, error: unknown): void {

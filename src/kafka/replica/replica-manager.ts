@@ -102,7 +102,7 @@ export class ReplicaManager {
     stored: ({ topicPartition }) => this.produces.check(topicPartitionKey(topicPartition)),
     lowWatermarkMoved: ({ topicPartition }) => this.deletes.check(topicPartitionKey(topicPartition)),
     prepareTruncation: ({ topicPartition }, offset, isWanted) =>
-      this.moves.copyOf(topicPartition)?.prepareTruncation(offset, isWanted),
+      this.moves.prepareTruncation(topicPartition, offset, isWanted),
     truncated: ({ topicPartition }, log) => {
       this.moves.truncated(topicPartition);
       return this.options.logManager.lowerRecoveryPoint(log);
@@ -125,6 +125,7 @@ export class ReplicaManager {
       guards,
       // Of their own: they do not wait behind what a controller has to have done.
       pace: new Pace(env.timers),
+      firstStepPace: new Pace(env.timers),
       partitions: this,
       settingsFor: options.settingsFor,
       uncompressedLimitBytes: options.uncompressedLimitBytes,
@@ -398,6 +399,10 @@ export class ReplicaManager {
       leaderQuota.isQuotaExceeded(this.env.clock.monotonicMs()) &&
       partition.leadership?.isr.has(replicaId) !== true
     );
+  }
+
+  isCounted(topicPartition: TopicPartition): boolean {
+    return this.options.leaderQuota.isThrottled(topicPartition);
   }
 
   /** Counts what a follower gets. */

@@ -163,6 +163,8 @@ export class ReplicaOrders {
   ): Promise<ErrorCode> {
     try {
       await isReady;
+      // A cut in steps has gone on meanwhile.
+      while (partition.recoveryKnowsCut !== undefined) await partition.recoveryKnowsCut;
       this.assume(partition, state, log);
       return ErrorCode.NONE;
     } catch (error) {

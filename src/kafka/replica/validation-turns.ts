@@ -5,8 +5,9 @@ import { BatchField, COMPRESSION_MASK, LegacyField } from '../../wire/kafka/reco
 const LARGE_BYTES = 16 * 1024;
 /** The pace sets a timer when it is told, which one quick batch is not worth. */
 const WORTH_TELLING_US = 200;
-/** Nobody knows how much of a batch was unpacked before it was refused. */
+/** Nobody knows how much of a batch was unpacked before it was refused: a step at most, and little of a small one. */
 const REFUSED_US = 3000;
+const REFUSED_US_PER_BYTE = 3;
 
 /** Which batches are validated in this turn: those that are sure to be quick, and as many others as it has room for. */
 export class ValidationTurns {
@@ -45,7 +46,7 @@ export class ValidationTurns {
   }
 
   countRefused(records: Buffer): void {
-    this.count(records, REFUSED_US);
+    this.count(records, Math.min(REFUSED_US, records.length * REFUSED_US_PER_BYTE));
   }
 
   private goOn(): void {

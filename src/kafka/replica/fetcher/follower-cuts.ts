@@ -37,7 +37,8 @@ export class FollowerCuts {
   /** Drops everything, for a leader whose log starts beyond the end of this one; many segments go in steps, from the start. */
   startAt(partition: Partition, offset: number, isWanted: () => boolean): Promise<void> {
     return this.inSteps(partition, isWanted, async (log) => {
-      if (log.deepestQuickCut !== undefined) {
+      // The cleaner, which may be reading them, hears only of a truncation.
+      if (log.deepestQuickCut !== undefined && !log.config.compact) {
         log.maybeIncrementLogStartOffset(log.highWatermark, "the leader's has risen");
         if (log.deleteOldSegments() > 0) return false;
       }

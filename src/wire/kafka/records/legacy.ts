@@ -1,7 +1,7 @@
 import { crc32 } from '@node-rs/crc32';
 import { assert } from '../../../base/assert.ts';
 import { type Int64, writeInt64 } from '../../../base/int64.ts';
-import { atOnce, type Steps } from '../../../base/steps.ts';
+import type { Steps } from '../../../base/steps.ts';
 import {
   batchAt,
   Compression,
@@ -194,13 +194,6 @@ export class LegacySetBuilder {
     };
     return yield* joinInSteps(yield* messageParts(magic, this.typeBit | Compression[codec], wrapper));
   }
-}
-
-/** One message set of these records. */
-export function buildLegacySet(drafts: readonly LegacyDraft[], options: LegacySetOptions): Buffer {
-  const builder = new LegacySetBuilder(options);
-  for (const draft of drafts) atOnce(builder.append(draft));
-  return atOnce(builder.build());
 }
 
 /** One message; key and value of a large one are not copied. */

@@ -92,6 +92,19 @@ describe('a follower that prepares a cut', () => {
     await cluster.close();
   });
 
+  it('cuts its log though the copy that is under way has failed', async () => {
+    const { cluster, node, log, release } = await preparing();
+    await node.replicas?.moves.move(PARTITION, log.logDir === '/a' ? '/b' : '/a');
+    const copy = node.logManager.getFuture(PARTITION);
+    assert.ok(copy !== undefined);
+    copy.flush = () => new Promise(() => undefined);
+    await cluster.run(500);
+    fileOf(copy).readAsync = () => Promise.reject(Object.assign(new Error('EIO'), { code: 'EIO' }));
+    await release();
+    assert.deepEqual([node.records.join(''), node.logManager.offlineLogDirs], ['ab', [copy.logDir]]);
+    await cluster.close();
+  });
+
   for (const isMoved of [true, false]) {
     it(`prepares it also in a copy that ${isMoved ? 'has taken the place of the log' : 'is under way'}`, async () => {
       const { cluster, node, log, release } = await preparing();

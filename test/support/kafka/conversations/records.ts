@@ -1,7 +1,8 @@
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
-import { buildLegacySet, type LegacyMagic } from '../../../../src/wire/kafka/records/legacy.ts';
+import type { LegacyMagic } from '../../../../src/wire/kafka/records/legacy.ts';
 import type { RecordDraft } from '../../../../src/wire/kafka/records/record.ts';
 import type { Conversation } from '../conversation.ts';
+import { buildLegacySet } from '../legacy-set.ts';
 import {
   DeleteRecords,
   InitProducerId,

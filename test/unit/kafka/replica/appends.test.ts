@@ -5,8 +5,8 @@ import type { TopicSettings } from '../../../../src/kafka/replica/topic-settings
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import type { Magic } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
-import { buildLegacySet } from '../../../../src/wire/kafka/records/legacy.ts';
 import { readAll } from '../../../../src/wire/kafka/records/records.ts';
+import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
 import { A, logOf, ME, state } from '../../../support/kafka/replica-bed.ts';
 import { replicaManagerOptions, TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
 import { testBatch } from '../../../support/log-batches.ts';

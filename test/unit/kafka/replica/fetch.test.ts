@@ -19,15 +19,17 @@ function fetching(readSoon: Read, readAsync: Read) {
   const source = {
     clock: logEnv().clock,
     readPace: new Pace({ soon: (action) => turns.push(action) }),
-    lookup: () => ({ logFor: () => ({ isHot: () => false, readSoon, readAsync }) }),
+    lookup: () => ({ logFor: () => ({ isHot: () => false, readSoon, readAsync }), followerFetched: () => 0 }),
+    isCounted: () => true,
+    countSent: () => undefined,
     isThrottled: () => false,
   } as unknown as FetchSource;
-  const fetch = async (partitions: number) => {
+  const fetch = async (partitions: number, replicaId = -1) => {
     const offsets = Array.from({ length: partitions }, (_, index) => index + 1);
     const requests = offsets.map(
       (fetchOffset) => ({ fetchOffset, maxBytes: 1000, lastFetchedEpoch: -1 }) as PartitionFetch,
     );
-    const params = { replicaId: -1, maxBytes: 1e6, maxWaitMs: 0 } as FetchParams;
+    const params = { replicaId, maxBytes: 1e6, maxWaitMs: 0 } as FetchParams;
     const results = await new Fetch(source, {} as Purgatory, params, requests).run();
     assert.deepEqual(
       results.map(({ bytes }) => bytes),
@@ -49,6 +51,9 @@ describe('a fetch of many partitions from their files', () => {
     };
     await fetching(read, read).fetch(50);
     assert.deepEqual(reads, { begun: 50, ended: 50, mostAtOnce: 8 });
+    reads.mostAtOnce = 0;
+    await fetching(read, read).fetch(10, 2);
+    assert.equal(reads.mostAtOnce, 1, 'nothing ahead that a throttle would count');
   });
 
   it('takes from the page cache what one turn has room for, and lets the next fetch wait', async (test) => {

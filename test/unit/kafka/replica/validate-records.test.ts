@@ -16,8 +16,8 @@ import {
   type Magic,
 } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
-import { buildLegacySet } from '../../../../src/wire/kafka/records/legacy.ts';
 import { readAll } from '../../../../src/wire/kafka/records/records.ts';
+import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
 import { TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
 import { testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';

@@ -4,7 +4,7 @@ import { A, append, errorsOf, fetch, logOf, ME, start } from '../../../support/k
 import { settle } from '../../../support/settle.ts';
 
 it('does not walk the fetch of one follower for each high watermark that another moves', async ({ mock }) => {
-  const { replicas, lead } = await start();
+  const { env, replicas, lead } = await start();
   const all = Array.from({ length: 50 }, (_, partition) => ({ topic: A.topic, partition }));
   await lead(...all.map(({ partition }) => ({ partition, replicas: [ME, 2, 3], isr: [ME, 2, 3] })));
   append(replicas, 1, all);
@@ -22,6 +22,7 @@ it('does not walk the fetch of one follower for each high watermark that another
   assert.equal(logOf(replicas).highWatermark, 1);
   assert.equal(errorsOf(waiting), 'waiting');
   append(replicas, 1);
+  env.time.advance(0);
   await settle();
   assert.notEqual(errorsOf(waiting), 'waiting');
 });

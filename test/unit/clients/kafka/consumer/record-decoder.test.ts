@@ -11,7 +11,7 @@ import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
 import { type Deserializer, stringSerde } from '../../../../../src/clients/kafka/serde.ts';
 import { type BatchOptions, buildBatch } from '../../../../../src/wire/kafka/records/builder.ts';
 import { buildEndTransactionMarker } from '../../../../../src/wire/kafka/records/control.ts';
-import { buildLegacySet } from '../../../../../src/wire/kafka/records/legacy.ts';
+import { buildLegacySet } from '../../../../support/kafka/legacy-set.ts';
 
 interface Rules {
   fromOffset?: number;

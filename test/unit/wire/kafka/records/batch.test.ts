@@ -12,8 +12,8 @@ import {
   readEndTransactionMarker,
 } from '../../../../../src/wire/kafka/records/control.ts';
 import { CorruptBatchError } from '../../../../../src/wire/kafka/records/errors.ts';
-import { buildLegacySet } from '../../../../../src/wire/kafka/records/legacy.ts';
 import { readBatch } from '../../../../../src/wire/kafka/records/records.ts';
+import { buildLegacySet } from '../../../../support/kafka/legacy-set.ts';
 
 function view(bytes: Buffer) {
   const batch = batchAt(bytes, 0);
