@@ -65,6 +65,8 @@ interface Accepted {
 
 /** Produce: appends the received bytes in place; acks=0 is answered by silence, or by a closed connection. */
 export function produceHandler({ replicas, metadata, gate }: ProduceDependencies): Handler {
+  /** Of each connection, until its last request of a transaction has come to the logs. */
+  const admitting = new WeakMap<RequestContext['connection'], Promise<void>>();
   return handler({
     request: ProduceRequest,
     response: ProduceResponse,
@@ -108,7 +110,21 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
         return append(accepted);
       const transaction = { transactionalId, ...producer };
       const knowsAbortable = apiVersion >= ABORTABLE_VERSION;
-      return admit(gate, transaction, accepted, knowsAbortable).then(append);
+      // One that needs no word of the coordinator must not overtake one that waits for it: they may share a partition.
+      const inOrder = Promise.all([
+        admit(gate, transaction, accepted, knowsAbortable),
+        admitting.get(connection),
+      ]);
+      const answer = inOrder.then(([admitted]) => append(admitted));
+      // A failure is told by the answer.
+      admitting.set(
+        connection,
+        inOrder.then(
+          () => undefined,
+          () => undefined,
+        ),
+      );
+      return answer;
     },
   });
 }
