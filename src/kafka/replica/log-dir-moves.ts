@@ -120,7 +120,7 @@ export class LogDirMoves {
     this.end(topicPartitionKey(topicPartition));
   }
 
-  /** {@link UnifiedLog.prepareTruncation} of the copy, which is cut when the log is. Its failure ends the move alone. */
+  /** {@link UnifiedLog.prepareTruncation} of the copy, which is cut when the log is. A lasting failure ends the move alone. */
   prepareTruncation(
     topicPartition: TopicPartition,
     offset: number,
@@ -132,7 +132,10 @@ export class LogDirMoves {
     this.guard(move, () => {
       preparing = move.future.prepareTruncation(offset, isWanted);
     });
-    return preparing?.catch((error: unknown) => this.giveUp(move, error));
+    return preparing?.catch((error: unknown) => {
+      if (mayPass(error, move.future)) throw error;
+      this.giveUp(move, error);
+    });
   }
 
   /** The log has been cut, or begun anew at an offset. */
@@ -190,12 +193,11 @@ export class LogDirMoves {
       });
   }
 
-  /** Storage errors of directories that are online pass: a file descriptor was wanting, perhaps. */
   private failedStep({ partition, future }: Move, error: unknown): boolean {
     this.tell(partition.topicPartition, error);
-    const mayPass = error instanceof LogError && error.error === 'KAFKA_STORAGE_ERROR' && !future.isClosed;
-    if (!mayPass) this.end(topicPartitionKey(partition.topicPartition));
-    return !mayPass;
+    if (mayPass(error, future)) return false;
+    this.end(topicPartitionKey(partition.topicPartition));
+    return true;
   }
 
   /** Lets the others go first. */
@@ -294,6 +296,11 @@ export class LogDirMoves {
       reason: error.message,
     });
   }
+}
+
+/** Storage errors of directories that are online pass: a file descriptor was wanting, perhaps. */
+function mayPass(error: unknown, future: UnifiedLog): boolean {
+  return error instanceof LogError && error.error === 'KAFKA_STORAGE_ERROR' && !future.isClosed;
 }
 
 /** Lets a copy have no more than the log, and bounds as the log has them. */

@@ -1,9 +1,12 @@
+import { ByteReader } from '../../base/byte-reader.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { RefusalLog } from '../../base/refusal-log.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection } from '../../env/net.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
 import { FrameSplitter } from '../../wire/kafka/frame.ts';
+import { readRequestHeader } from '../../wire/kafka/headers.ts';
+import { ProduceRequest } from '../../wire/kafka/messages/00-produce.ts';
 import { type ConnectionInfo, closeConnection, noResponse } from '../api/handler.ts';
 import { type AnswerBudget, AnswerHold } from './answer-budget.ts';
 import { type AnswerPart, LeavingAnswer } from './leaving-answer.ts';
@@ -300,7 +303,7 @@ export class ClientConnection {
       const request = this.waiting.shift();
       if (request === undefined) break;
       this.waitingBytes -= request.length;
-      if (isProduce(request)) this.serve(request);
+      if (wantsNoAnswer(request)) this.serve(request);
       else this.options.requests.release(request.length);
     }
     this.gone();
@@ -325,4 +328,18 @@ function isInMemory(parts: readonly AnswerPart[]): parts is readonly Buffer[] {
 
 function isProduce(request: Buffer): boolean {
   return request.length >= 2 && request.readInt16BE(0) === ApiKey.Produce;
+}
+
+/** Who waits for an answer in vain sends the records again. False for bytes that are no request. */
+function wantsNoAnswer(request: Buffer): boolean {
+  if (!isProduce(request)) return false;
+  try {
+    const reader = new ByteReader(request);
+    const version = readRequestHeader(reader).header.requestApiVersion;
+    if (version < 0 || version > ProduceRequest.versions.max) return false;
+    return ProduceRequest.at(version).read(reader).acks === 0;
+  } catch (error) {
+    if (error instanceof MalformedError) return false;
+    throw error;
+  }
 }

@@ -8,6 +8,8 @@ import { RequestBudget } from '../../../../src/kafka/server/request-budget.ts';
 import type { DispatchResult } from '../../../../src/kafka/server/request-dispatcher.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { frame } from '../../../../src/wire/kafka/frame.ts';
+import { RequestHeader } from '../../../../src/wire/kafka/headers.ts';
+import { ProduceRequest } from '../../../../src/wire/kafka/messages/00-produce.ts';
 import { FakeConnection } from '../../../support/kafka/fake-connection.ts';
 import { logEnv } from '../../../support/log-env.ts';
 
@@ -96,15 +98,26 @@ describe('requests of one connection', () => {
     assert.equal(connection.isDestroyed, true);
   });
 
-  test('that are Produce are all served when the client goes, and none when it is sent away', (context) => {
-    const names = Array.from({ length: 100 }, (_, index) => `${index}`);
+  test('that want no answer are all served when the client goes, and none when it is sent away', (context) => {
+    const withAcks = (acks: number, correlationId: number, requestApiVersion = 3) =>
+      Buffer.concat([
+        RequestHeader.at(1).encode({
+          requestApiKey: ApiKey.Produce,
+          requestApiVersion,
+          correlationId,
+          clientId: '',
+        }),
+        ProduceRequest.at(3).encode({ acks, timeoutMs: 1, topicData: [] }),
+      ]);
+    const silent: Buffer[] = Array.from({ length: 100 }, (_, index) => withAcks(0, index));
+    const others = [metadata('between'), withAcks(1, 0), withAcks(0, 0, 99), withAcks(0, 0, -1), produce('')];
+    const names = silent.map((bytes) => String(bytes.subarray(2)));
     const start = context.mock.method(FakeConnection.prototype, 'start');
     const [going, sentAway] = [serve(), serve()];
-    for (const { connection } of [going, sentAway])
-      connection.send(...names.map(produce), metadata('between'), produce('last'));
+    for (const { connection } of [going, sentAway]) connection.send(...silent.toSpliced(80, 0, ...others));
     sentAway.client.destroy();
     for (const call of start.mock.calls) call.arguments[0].close();
-    assert.deepEqual(going.begun, [...names, 'last']);
+    assert.deepEqual(going.begun, names);
     assert.deepEqual(sentAway.begun, names.slice(0, 64));
   });
 
