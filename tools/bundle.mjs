@@ -17,6 +17,8 @@ await build({
     ['kafkajs', 'dist/src/clients/kafkajs/index.js'],
   ]),
   platform: 'node',
+  // The global is a getter, which the engine calls anew at each use.
+  transform: { inject: { Buffer: ['node:buffer', 'Buffer'] } },
   // Native packages find their binaries beside themselves.
   external: [/^node:/, '@node-rs/crc32', 'snappy', 'lz4-napi', '@bokuweb/zstd-wasm'],
   output: { dir: 'dist/bundle', format: 'esm', sourcemap: true, cleanDir: true },

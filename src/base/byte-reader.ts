@@ -1,4 +1,4 @@
-import { type Int64, readInt64, toInt64 } from './int64.ts';
+import { type Int64, readBigInt64, readInt64, toInt64 } from './int64.ts';
 import { MalformedError } from './malformed-error.ts';
 
 /**
@@ -75,7 +75,7 @@ export class ByteReader {
 
   /** An int64 with all its bits: session ids, producer ids. */
   bigint64(): bigint {
-    return this.buffer.readBigInt64BE(this.take(8));
+    return readBigInt64(this.buffer, this.take(8));
   }
 
   float64(): number {
@@ -133,6 +133,18 @@ export class ByteReader {
   utf8(length: number): string {
     const at = this.take(length);
     return this.buffer.toString('utf8', at, at + length);
+  }
+
+  /** Passes over `text` if it is ASCII and comes next. */
+  skipAscii(text: string): boolean {
+    const { buffer, offset } = this;
+    if (text.length > this.end - offset) return false;
+    for (let at = 0; at < text.length; at++) {
+      const unit = text.charCodeAt(at);
+      if (unit >= 0x80 || unit !== buffer[offset + at]) return false;
+    }
+    this.offset = offset + text.length;
+    return true;
   }
 
   skip(length: number): void {

@@ -40,6 +40,26 @@ export function readInt64(buffer: Buffer, at: number): Int64 {
   return Number.isSafeInteger(value) ? value : buffer.readBigInt64BE(at);
 }
 
+/** Eight bytes in the machine's order, and as what the engine takes them without any arithmetic on bigints. */
+const wide = new BigInt64Array(1);
+const halves = new Int32Array(wide.buffer);
+const HIGH = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1 ? 1 : 0;
+
+/** As `Buffer.readBigInt64BE`, which makes four bigints for one. */
+export function readBigInt64(buffer: Buffer, at: number): bigint {
+  halves[HIGH] = buffer.readInt32BE(at);
+  halves[1 - HIGH] = buffer.readInt32BE(at + 4);
+  return wide[0] ?? 0n;
+}
+
+/** As `Buffer.writeBigInt64BE`, with its errors. */
+export function writeBigInt64(buffer: Buffer, at: number, value: bigint): void {
+  if (typeof value !== 'bigint' || BigInt.asIntN(64, value) !== value) buffer.writeBigInt64BE(value, at);
+  wide[0] = value;
+  buffer.writeInt32BE(halves[HIGH] ?? 0, at);
+  buffer.writeInt32BE(halves[1 - HIGH] ?? 0, at + 4);
+}
+
 /** The offset at `at`: no log gets as far as 2^53. Throws {@link MalformedError} for one that has. */
 export function readOffset(buffer: Buffer, at: number): number {
   const value = readInt64(buffer, at);

@@ -4,7 +4,7 @@ import {
   announceReady,
   closeOnSignal,
   keepYoungGenerationSmall,
-  tuneCollectorForServer,
+  tuneEngineForServer,
 } from '../env/node/processes.ts';
 import { encodingWarnings } from '../storage/properties.ts';
 import { startDaemon } from './daemon.ts';
@@ -47,7 +47,7 @@ await runCommand(async () => {
   if (env.disk.stat(path)?.kind !== 'file')
     throw new CliError(`${path}: no such file: name a server.properties`);
   if (daemon) return startDaemon(args.slice(1), 'kafkaServer.out');
-  tuneCollectorForServer();
+  tuneEngineForServer();
   keepYoungGenerationSmall();
   // Only now: a wrong command line is answered without them.
   const { startBroker } = await import('../kafka/server/broker.ts');

@@ -1,6 +1,6 @@
 import type { Env } from '../env/env.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
-import { announceReady, closeOnSignal, tuneCollectorForServer } from '../env/node/processes.ts';
+import { announceReady, closeOnSignal, tuneEngineForServer } from '../env/node/processes.ts';
 import { ZooKeeperConfigError } from '../zookeeper/server/config.ts';
 import type { ServerConfigFile } from '../zookeeper/server/config-file.ts';
 import { reportStandstills } from './standstills.ts';
@@ -16,7 +16,7 @@ export async function serveZooKeeper(
   if (options.clientPort === undefined) {
     throw new ZooKeeperConfigError(`${path}: clientPort is missing: add a line such as clientPort=2181`);
   }
-  tuneCollectorForServer();
+  tuneEngineForServer();
   for (const warning of warnings) env.log.warn(warning);
   // What does not serve answers sooner for not loading the server.
   const { startZooKeeperServer } = await import('../zookeeper/server/start.ts');

@@ -1,7 +1,7 @@
 import { type Servers, type StartOptions, start } from '../../embedded/index.ts';
 import { closeAsCompanion } from '../../env/node/companions.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { closeOnSignal, tuneCollectorForServer } from '../../env/node/processes.ts';
+import { closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
 import { reportStandstills } from '../standstills.ts';
 import { settingsForSeveral } from './broker-settings.ts';
 import { FurtherBrokers } from './further-brokers.ts';
@@ -23,7 +23,7 @@ interface StartFlags extends CommonFlags {
 
 /** `start`: ZooKeeper and a broker in this process, until it is told to end; further brokers in processes of their own. */
 export async function startServers({ env, output, flags }: VerbContext<StartFlags>): Promise<number> {
-  tuneCollectorForServer();
+  tuneEngineForServer();
   const config = { ...settingsForSeveral(flags.brokers), ...flags.override };
   const servers: Servers = await start({
     zookeeper:

@@ -161,8 +161,10 @@ export function closeOnSignal(close: () => Promise<void>, onError: (error: unkno
  * collection. A server's heap is small and its buffers, which the engine counts too, come and go by the hundred
  * megabytes: by the engine's own measure it would collect everything every 25 MB of network traffic.
  */
-export function tuneCollectorForServer(): void {
+export function tuneEngineForServer(): void {
   setFlagsFromString('--heap-growing-percent=300');
+  // Node 20 has no compiler between the quickest and the best one, which would come after some 10,000 requests.
+  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=16000');
 }
 
 /**

@@ -266,6 +266,6 @@ function partitionResponse(entry: Entry, hints: LeaderHints): PartitionResponse 
       batchIndex,
       batchIndexErrorMessage,
     })),
-    ...(currentLeader === undefined ? {} : { currentLeader }),
+    currentLeader,
   };
 }

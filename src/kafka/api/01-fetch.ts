@@ -4,7 +4,7 @@ import type { Steps } from '../../base/steps.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../wire/kafka/messages/01-fetch.ts';
-import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
+import { batchesOf } from '../../wire/kafka/records/batch.ts';
 import { downConvert } from '../../wire/kafka/records/convert.ts';
 import { UnsupportedCompressionError } from '../../wire/kafka/records/errors.ts';
 import type { LegacyMagic } from '../../wire/kafka/records/legacy.ts';
@@ -15,7 +15,7 @@ import { type FetchParams, failedFetch, type PartitionFetched } from '../replica
 import type { FetchContext, FetchSessions, SessionPartition } from '../replica/fetch-session.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicSettings } from '../replica/topic-settings.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler, type RequestContext } from './handler.ts';
 import { LeaderHints } from './leader-hints.ts';
 
 export interface FetchDependencies {
@@ -80,7 +80,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     response: FetchResponse,
     versions: [0, 17],
     handle(request, context) {
-      const { apiVersion: version, connection, room } = context;
+      const { apiVersion: version, connection } = context;
       const { listenerName } = connection;
       const replicaId = version >= REPLICA_STATE_VERSION ? request.replicaState.replicaId : request.replicaId;
       const session = sessions.begin(sessionRequest(request, version, replicaId));
@@ -98,11 +98,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
         lastFetchedEpoch: asked.lastFetchedEpoch,
         logStartOffset: asked.logStartOffset,
       }));
-      const params = {
-        // What may have to be rewritten is needed at once.
-        room: magicOf(version) === 2 ? room : undefined,
-        ...fetchParams(request, { version, replicaId, listenerName }),
-      };
+      const params = fetchParams(request, context, replicaId);
       const finish = (results: readonly PartitionFetched[]): Response | Promise<Response> => {
         const hints = new LeaderHints(metadata, listenerName, version >= LEADER_HINT_VERSION);
         const answers = merge(targets, results);
@@ -126,7 +122,8 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
 
   function fetchParams(
     request: Request,
-    { version, replicaId, listenerName }: { version: number; replicaId: number; listenerName: string },
+    { apiVersion: version, connection: { listenerName }, room }: RequestContext,
+    replicaId: number,
   ): FetchParams {
     const isFollower = replicaId >= 0;
     const maxBytes = isFollower ? request.maxBytes : Math.min(request.maxBytes, dependencies.maxBytes);
@@ -139,6 +136,8 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       minBytes: Math.min(request.minBytes, maxBytes),
       maxBytes,
       hardMaxBytes: version <= 2,
+      // What may have to be rewritten is needed at once.
+      room: magicOf(version) === 2 ? room : undefined,
     };
   }
 
@@ -175,7 +174,8 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   function* convert(target: Target, result: PartitionFetched, magic: LegacyMagic): Steps<PartitionFetched> {
     if (result.bytes === 0) return result;
     const bytes = Buffer.concat(result.chunks);
-    const batches = wholeBatches(bytes);
+    // An old client's limit may have cut the last one.
+    const batches = batchesOf(bytes);
     // What is not even one batch cannot be rewritten, nor be told from old records by the client.
     if (batches.length === 0) return { ...result, chunks: [], bytes: 0 };
     if (batches.every((batch) => batch.magic <= magic)) return result;
@@ -239,11 +239,6 @@ function magicOf(version: number): 2 | LegacyMagic {
   return version >= 2 ? 1 : 0;
 }
 
-/** Up to the first batch that is not whole: an old client's limit may have cut it. */
-function wholeBatches(bytes: Buffer): RecordBatch[] {
-  return [...batchesIn(bytes)];
-}
-
 function merge(targets: readonly Target[], results: readonly PartitionFetched[]) {
   let next = 0;
   return targets.map((target) => {
@@ -266,8 +261,8 @@ function partitionResponse(
     logStartOffset: result.logStartOffset,
     abortedTransactions: result.abortedTransactions ?? (UNREAD_ERRORS.has(result.error) ? [] : null),
     records: CONVERSION_ERRORS.has(result.error) ? null : slice === undefined ? result.chunks : [slice],
-    ...(result.preferredReadReplica < 0 ? {} : { preferredReadReplica: result.preferredReadReplica }),
-    ...(divergingEpoch === undefined ? {} : { divergingEpoch }),
-    ...(currentLeader === undefined ? {} : { currentLeader }),
+    preferredReadReplica: result.preferredReadReplica,
+    divergingEpoch,
+    currentLeader,
   };
 }

@@ -16,7 +16,7 @@ export class LeaderHints {
   private readonly metadata: MetadataCache;
   private readonly listenerName: string;
   private readonly enabled: boolean;
-  private readonly nodes = new Map<number, NodeEndpoint>();
+  private nodes: Map<number, NodeEndpoint> | undefined;
 
   /** `enabled` is false for versions whose responses have no room for it. */
   constructor(metadata: MetadataCache, listenerName: string, enabled: boolean) {
@@ -41,12 +41,13 @@ export class LeaderHints {
     const endpoint = broker?.endpoints.find(({ listenerName }) => listenerName === this.listenerName);
     if (broker !== undefined && endpoint !== undefined) {
       const { host, port } = endpoint;
+      this.nodes ??= new Map();
       this.nodes.set(broker.id, { nodeId: broker.id, host, port, rack: broker.rack });
     }
     return { leaderId: state.leader, leaderEpoch: state.leaderEpoch };
   }
 
   nodeEndpoints(): NodeEndpoint[] {
-    return [...this.nodes.values()];
+    return this.nodes === undefined ? [] : [...this.nodes.values()];
   }
 }

@@ -116,10 +116,9 @@ export class HotTail {
       this.clear();
       return;
     }
-    const kept =
-      buffer.length < buffer.buffer.byteLength * LEAST_SHARE
-        ? { ...chunk, buffer: Buffer.from(buffer) }
-        : chunk;
+    const { baseOffset, lastOffset, segmentBaseOffset, position } = chunk;
+    const own = buffer.length < buffer.buffer.byteLength * LEAST_SHARE ? Buffer.from(buffer) : buffer;
+    const kept = { buffer: own, baseOffset, lastOffset, segmentBaseOffset, position };
     this.chunks.push(kept);
     this.budget.added(this, costOf(kept));
   }

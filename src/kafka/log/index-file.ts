@@ -19,12 +19,11 @@ interface Page {
   readonly buffer: Buffer;
 }
 
-/** Interrupts a lookup of {@link IndexFile.paged}. */
-class PageWanted extends Error {
+/** Interrupts a lookup of {@link IndexFile.paged}. No `Error`, whose trace would cost more than the lookup. */
+class PageWanted {
   readonly page: Page;
 
   constructor(page: Page) {
-    super('a page of an index is not in memory');
     this.page = page;
   }
 }
@@ -86,7 +85,7 @@ export class IndexFile {
 
   /** The buffer and the position in it where entry `index` lies, until the next call. */
   locate(index: number): { readonly buffer: Buffer; readonly at: number } {
-    assert(index >= 0 && index < this.count, `entry ${index} of ${this.count} in ${this.file.path}`);
+    assert(index >= 0 && index < this.count, () => `entry ${index} of ${this.count} in ${this.file.path}`);
     if (index >= this.tailStart) return { buffer: this.tail, at: this.inTail(index) };
     this.page = this.pageOf(index);
     return { buffer: this.page.buffer, at: (index - this.page.first) * this.entryBytes };

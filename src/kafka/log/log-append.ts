@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Int64 } from '../../base/int64.ts';
-import { batchesIn, NO_LEADER_EPOCH, type RecordBatch } from '../../wire/kafka/records/batch.ts';
+import { batchesIn, batchesOf, NO_LEADER_EPOCH, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import { LogError } from './log-error.ts';
 import type { AppendInfo, AppendOrigin } from './log-types.ts';
 import type { BatchMetadata } from './producer-state-entry.ts';
@@ -29,8 +29,8 @@ export function assignOffsets(
   leaderEpoch: number,
 ): AnalyzedAppend | undefined {
   let next = logEndOffset;
-  const batches: RecordBatch[] = [];
-  for (const batch of batchesIn(records)) {
+  const batches = batchesOf(records);
+  for (const batch of batches) {
     if (batch.magic === 2) {
       batch.setBaseOffset(next);
       batch.setLeaderEpoch(leaderEpoch);
@@ -40,10 +40,8 @@ export function assignOffsets(
       assert(follows, 'messages of an old format come with their offsets');
     }
     next = batch.nextOffset;
-    batches.push(batch);
   }
-  const analyzed = summarize(records, batches);
-  return analyzed === undefined ? undefined : { ...analyzed, firstOffset: logEndOffset };
+  return summarize(records, batches, logEndOffset);
 }
 
 /**
@@ -68,7 +66,11 @@ export function checkReplicated(records: Buffer, leaderEpoch: number): AnalyzedA
   return summarize(records, batches);
 }
 
-function summarize(records: Buffer, batches: readonly RecordBatch[]): AnalyzedAppend | undefined {
+function summarize(
+  records: Buffer,
+  batches: readonly RecordBatch[],
+  firstOffset?: number,
+): AnalyzedAppend | undefined {
   const first = batches[0];
   const last = batches.at(-1);
   if (first === undefined || last === undefined) return undefined;
@@ -79,7 +81,7 @@ function summarize(records: Buffer, batches: readonly RecordBatch[]): AnalyzedAp
   return {
     records: last.end === records.length ? records : records.subarray(0, last.end),
     batches,
-    firstOffset: first.magic === 2 ? first.baseOffset : -1,
+    firstOffset: firstOffset ?? (first.magic === 2 ? first.baseOffset : -1),
     lastOffsetOfFirstBatch: first.lastOffset,
     lastOffset: last.lastOffset,
     maxTimestamp,

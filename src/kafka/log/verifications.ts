@@ -59,8 +59,10 @@ export class Verifications {
    * these for ever.
    */
   require(batches: readonly RecordBatch[], { verification }: Verified): void {
-    for (const { isTransactional, isControl, producerId, baseSequence } of batches) {
-      if (!isTransactional || isControl || this.producers.hasOpenTransaction(producerId)) continue;
+    for (const batch of batches) {
+      if (!batch.isTransactional || batch.isControl) continue;
+      const { producerId, baseSequence } = batch;
+      if (this.producers.hasOpenTransaction(producerId)) continue;
       const begun = this.begun.get(producerId);
       if (begun === undefined || begun.verification !== verification)
         throw new LogError('INVALID_TXN_STATE', 'Record was not part of an ongoing transaction');

@@ -38,7 +38,8 @@ export class DelayedProduce implements DelayedOperation {
   onComplete: ((results: PartitionAppended[]) => void) | undefined;
   private readonly source: PartitionSource;
   private readonly requests: readonly PartitionAppend[];
-  private readonly pending = new Set<number>();
+  /** Indexes of the partitions that are waited for. */
+  private pending: number[] = [];
 
   constructor(
     source: PartitionSource,
@@ -50,35 +51,35 @@ export class DelayedProduce implements DelayedOperation {
     this.acks = acks;
     this.requests = requests;
     this.results = results;
-    for (const [index, { error }] of results.entries()) if (error === ErrorCode.NONE) this.pending.add(index);
+    for (const [index, { error }] of results.entries())
+      if (error === ErrorCode.NONE) this.pending.push(index);
   }
 
   tryComplete(): boolean {
-    for (const index of this.pending) this.tryOne(index);
-    if (this.pending.size > 0) return false;
+    this.pending = this.pending.filter((index) => !this.tryOne(index));
+    if (this.pending.length > 0) return false;
     this.finish();
     return true;
   }
 
   expire(): void {
     for (const index of this.pending) this.fail(index, ErrorCode.REQUEST_TIMED_OUT);
-    this.pending.clear();
+    this.pending = [];
     this.finish();
   }
 
-  private tryOne(index: number): void {
+  private tryOne(index: number): boolean {
     const request = this.requests[index];
     const result = this.results[index];
-    if (request === undefined || result === undefined) return;
+    if (request === undefined || result === undefined) return true;
     const partition = this.source.lookup(request.topicPartition);
     const { done, error } = isRefused(partition)
       ? { done: true, error: partition.error }
       : this.acks === -1
         ? partition.checkEnoughReplicas(result.nextOffset)
         : partition.checkStored(result.nextOffset);
-    if (!done) return;
-    this.pending.delete(index);
-    if (error !== ErrorCode.NONE) this.fail(index, error);
+    if (done && error !== ErrorCode.NONE) this.fail(index, error);
+    return done;
   }
 
   private fail(index: number, error: ErrorCode): void {

@@ -4,6 +4,7 @@ import type { Steps } from '../../base/steps.ts';
 import type { ErrorName } from '../../wire/kafka/errors.ts';
 import {
   batchesIn,
+  batchesOf,
   type CompressionName,
   type Magic,
   NO_TIMESTAMP,
@@ -105,7 +106,7 @@ function errorNameOf(error: MalformedError): ErrorName {
 }
 
 function* validate(records: Buffer, options: ValidationOptions): Steps<ValidatedRecords> {
-  const batches = [...batchesIn(records)];
+  const batches = batchesOf(records);
   const [first] = batches;
   if (first === undefined) throw invalid('there is no batch');
   let source: CompressionName = 'none';
@@ -128,7 +129,7 @@ function* validate(records: Buffer, options: ValidationOptions): Steps<Validated
   if (source !== 'none' && !sequential) return yield* rebuild(batches, target, options);
   const logAppendTimeMs = stamp(first, maxTimestamp, options);
   // Bytes after the last whole batch are dropped, as Apache's `trimInvalidBytes` does.
-  return { records: records.subarray(0, first.end), logAppendTimeMs, tookUs };
+  return { records: first.end === records.length ? records : first.bytes(), logAppendTimeMs, tookUs };
 }
 
 /** Gives a batch its time; returns the append time, -1 when the records keep their own. */

@@ -6,10 +6,12 @@ import { ByteWriter } from '../../../src/base/byte-writer.ts';
 import {
   addInt64,
   type Int64,
+  readBigInt64,
   readInt64,
   readOffset,
   subtractInt64,
   toInt64,
+  writeBigInt64,
   writeInt64,
 } from '../../../src/base/int64.ts';
 import { MalformedError } from '../../../src/base/malformed-error.ts';
@@ -64,4 +66,16 @@ describe('an int64', () => {
     writeInt64(buffer, 0, 2n ** 53n);
     assert.throws(() => readOffset(buffer, 0), MalformedError);
   });
+});
+
+it('bigints are read and written as buffers do it, and refused beyond 64 bits', () => {
+  const [ours, theirs] = [Buffer.alloc(9), Buffer.alloc(9)];
+  fc.assert(
+    fc.property(int64, (value) => {
+      writeBigInt64(ours, 1, value);
+      theirs.writeBigInt64BE(value, 1);
+      assert.deepEqual([ours, readBigInt64(theirs, 1)], [theirs, value]);
+    }),
+  );
+  for (const value of [MAX + 1n, -MAX - 2n]) assert.throws(() => writeBigInt64(ours, 0, value), RangeError);
 });

@@ -1,6 +1,6 @@
 import { crc32, crc32c } from '@node-rs/crc32';
 import { assert } from '../../../base/assert.ts';
-import { type Int64, readInt64, readOffset, writeInt64 } from '../../../base/int64.ts';
+import { type Int64, readBigInt64, readInt64, readOffset, writeInt64 } from '../../../base/int64.ts';
 import { CorruptBatchError, UnsupportedCompressionError } from './errors.ts';
 
 export type Magic = 0 | 1 | 2;
@@ -175,7 +175,7 @@ export class RecordBatch {
   }
 
   get producerId(): bigint {
-    return this.magic === 2 ? this.buffer.readBigInt64BE(this.start + BatchField.producerId) : NO_PRODUCER_ID;
+    return this.magic === 2 ? readBigInt64(this.buffer, this.start + BatchField.producerId) : NO_PRODUCER_ID;
   }
 
   get hasProducerId(): boolean {
@@ -312,6 +312,14 @@ export function batchAt(buffer: Buffer, start: number, end = buffer.length): Rec
     throw new CorruptBatchError(`a batch of ${size} bytes at ${start} is smaller than its header`);
   }
   return new RecordBatch(buffer, start, size, magic);
+}
+
+/** {@link batchesIn} all at once, which takes a fraction of the time. */
+export function batchesOf(buffer: Buffer): RecordBatch[] {
+  const batches: RecordBatch[] = [];
+  for (let batch = batchAt(buffer, 0); batch !== undefined; batch = batchAt(buffer, batch.end))
+    batches.push(batch);
+  return batches;
 }
 
 /** All whole batches in order; see {@link batchAt} for a partial last one and for errors. */

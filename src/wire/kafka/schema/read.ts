@@ -1,7 +1,7 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { Int64 } from '../../../base/int64.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { defaultOf } from './defaults.ts';
+import { defaultOf, ZERO_UUID } from './defaults.ts';
 import {
   type ArrayType,
   type Field,
@@ -12,11 +12,12 @@ import {
   unknownTags,
 } from './field.ts';
 import { type FieldState, fieldState, type Place } from './place.ts';
-
-export type Read = (reader: ByteReader) => unknown;
+import { type FieldRead, type Read, readerOfFields } from './struct-code.ts';
 
 /** Kafka refuses longer strings in every encoding. */
 const MAX_STRING_BYTES = 0x7fff;
+const MAX_REMEMBERED_BYTES = 128;
+const UUID_BYTES = 16;
 
 interface Struct {
   [name: string]: unknown;
@@ -25,39 +26,28 @@ interface Struct {
 
 /** Compiles the reader of a struct in one version. */
 export function structReader(type: StructType, place: Place): Read {
-  const names: string[] = [];
-  const reads: Read[] = [];
-  const tagged = new Map<number, TaggedRead>();
+  const fields: FieldRead[] = [];
+  const tagged = new Map<number, FieldRead>();
   for (const [name, field] of Object.entries(type.fields)) {
     const state = fieldState(name, field, place);
     const { shared, make = () => shared } = defaultOf(field);
-    names.push(name);
-    reads.push(state.present && state.tag === undefined ? fieldReader(field, state) : make);
+    fields.push({ name, read: state.present && state.tag === undefined ? fieldReader(field, state) : make });
     if (state.present && state.tag !== undefined) {
       tagged.set(state.tag, { name, read: fieldReader(field, state) });
     }
   }
-  const count = names.length;
-  const readTags = place.flexible ? tagReader(tagged, place) : undefined;
+  const readFields = readerOfFields(fields);
+  if (!place.flexible) return readFields;
+  const readTags = tagReader(tagged, place);
   return (reader) => {
-    // No copy of a template: with so many shapes in one place the engine would set each field twice.
-    const value: Struct = {};
-    for (let i = 0; i < count; i++) {
-      // Both arrays have `count` entries.
-      value[names[i] as string] = (reads[i] as Read)(reader);
-    }
-    if (readTags !== undefined) readTags(reader, value);
+    const value: Struct = readFields(reader);
+    readTags(reader, value);
     return value;
   };
 }
 
-interface TaggedRead {
-  readonly name: string;
-  readonly read: Read;
-}
-
 /** Reads the tagged fields at the end of a flexible struct; tags must ascend (KIP-482). */
-function tagReader(tagged: ReadonlyMap<number, TaggedRead>, place: Place) {
+function tagReader(tagged: ReadonlyMap<number, FieldRead>, place: Place) {
   return (reader: ByteReader, value: Struct): void => {
     const count = reader.uvarint();
     if (count === 0) return;
@@ -130,7 +120,7 @@ function scalarReader(type: ScalarType, nullable: boolean, place: Place): Read {
     case 'bool':
       return (reader) => reader.int8() !== 0;
     case 'uuid':
-      return (reader) => reader.bytes(16).toString('base64url');
+      return uuidReader();
     case 'string':
       return stringReader(nullable, place);
     case 'bytes':
@@ -152,10 +142,34 @@ function countInt64(reader: ByteReader): number {
 
 function stringReader(nullable: boolean, place: Place): Read {
   const { flexible } = place;
+  // Client ids and topics come again and again: the same text is neither decoded nor hashed anew.
+  let last = '';
   return (reader) => {
     const length = flexible ? reader.uvarint() - 1 : reader.int16();
     if (length > MAX_STRING_BYTES) throw new MalformedError(`${place.path}: a string of ${length} bytes`);
-    return length < 0 ? nullOf(length, nullable, place) : reader.utf8(length);
+    if (length < 0) return nullOf(length, nullable, place);
+    if (length === last.length && reader.skipAscii(last)) return last;
+    const text = reader.utf8(length);
+    if (length <= MAX_REMEMBERED_BYTES) last = text;
+    return text;
+  };
+}
+
+/** Remembers the last one, as {@link stringReader} does. */
+function uuidReader(): Read {
+  const lastBytes = Buffer.alloc(UUID_BYTES);
+  let last = ZERO_UUID;
+  return (reader) => {
+    const { buffer, offset } = reader;
+    reader.skip(UUID_BYTES);
+    let isSame = true;
+    for (let at = 0; at < UUID_BYTES; at++) {
+      const byte = buffer[offset + at] ?? 0;
+      if (byte !== lastBytes[at]) isSame = false;
+      lastBytes[at] = byte;
+    }
+    if (!isSame) last = lastBytes.toString('base64url');
+    return last;
   };
 }
 

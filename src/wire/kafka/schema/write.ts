@@ -11,10 +11,9 @@ import {
   unknownTags,
 } from './field.ts';
 import { type FieldState, fieldState, type Place } from './place.ts';
+import { type FieldWrite, type Write, writerOfFields } from './struct-code.ts';
 import { UnencodableError } from './unencodable-error.ts';
 import { UnsupportedVersionError } from './unsupported-version-error.ts';
-
-export type Write = (writer: ByteWriter, value: unknown) => void;
 
 const MAX_STRING_BYTES = 0x7fff;
 /** What is left of an error message that is too long. */
@@ -52,16 +51,11 @@ export function structWriter(type: StructType, since: string, place: Place): Wri
   }
   tagged.sort((a, b) => a.tag - b.tag);
   const writeTags = place.flexible ? tagWriter(tagged, place) : refuseTags(tagged, place);
+  const writeFields = writerOfFields([...absent.map(refusalOf), ...slots.map(writeOf)]);
   return (writer, value) => {
     if (typeof value !== 'object' || value === null) assert(false, `${place.path} is not a struct`);
     const struct = value as Struct;
-    for (const slot of absent) {
-      const left = struct[slot.name];
-      if (left !== undefined && !isDefault(slot.field, left)) {
-        throw new UnsupportedVersionError(`${slot.path}: this version has no such field, and it is set`);
-      }
-    }
-    for (const slot of slots) slot.write(writer, slotValue(slot, struct));
+    writeFields(writer, struct);
     writeTags(writer, struct);
   };
 }
@@ -75,11 +69,21 @@ function slotOf(name: string, field: Field, state: FieldState, since: string): S
   return { name, field, required, default: defaultOf(field), path: state.place.path, write };
 }
 
-function slotValue(slot: Slot, struct: Struct): unknown {
-  const value = struct[slot.name];
-  if (value !== undefined) return value;
-  if (slot.required) throw new UnencodableError(slot.path, 'the call gives no value for it');
-  return slot.default.make === undefined ? slot.default.shared : slot.default.make();
+function writeOf({ name, write, required, path, default: { shared, make } }: Slot): FieldWrite {
+  const writeMissing = (writer: ByteWriter): void => {
+    if (required) throw new UnencodableError(path, 'the call gives no value for it');
+    write(writer, make === undefined ? shared : make());
+  };
+  return { name, write, writeMissing };
+}
+
+/** For a field that this version lacks, and that may not be dropped. */
+function refusalOf({ name, field, path }: Slot): FieldWrite {
+  const write: Write = (_writer, value) => {
+    if (isDefault(field, value)) return;
+    throw new UnsupportedVersionError(`${path}: this version has no such field, and it is set`);
+  };
+  return { name, write, writeMissing: () => undefined };
 }
 
 type WriteTags = (writer: ByteWriter, struct: Struct) => void;
@@ -193,7 +197,7 @@ function scalarWriter(type: ScalarType, place: Place): Write {
     case 'bool':
       return (writer, value) => writer.uint8(value === true ? 1 : 0);
     case 'uuid':
-      return (writer, value) => writer.bytes(uuidBytes(value as string, path));
+      return uuidWriter(path);
     case 'string':
       return path.endsWith(' errorMessage')
         ? (writer, value) => writeMessage(writer, value as string, place)
@@ -218,6 +222,15 @@ function integer(value: unknown, path: string): number {
 
 function exactInt64(path: string): Write {
   return (writer, value) => writer.int64(typeof value === 'bigint' ? value : integer(value, path));
+}
+
+/** The same topic is named again and again. */
+function uuidWriter(path: string): Write {
+  let last: { readonly text: unknown; readonly bytes: Buffer } | undefined;
+  return (writer, text) => {
+    if (last === undefined || last.text !== text) last = { text, bytes: uuidBytes(text as string, path) };
+    writer.copy(last.bytes);
+  };
 }
 
 function uuidBytes(text: string, path: string): Buffer {

@@ -274,3 +274,21 @@ test('a schema nested too deep is a bug that shows at once', () => {
   const deep = message('Deep', { kind: 'data', versions: '0', flexible: 'none' }, fields);
   assert.throws(() => deep.at(0), AssertionError);
 });
+
+test('texts and uuids that follow one another are told apart, however alike they are', () => {
+  const codec = message(
+    'Pair',
+    { kind: 'data', versions: '0', flexible: 'none' },
+    { name: string('0+'), id: uuid('0+') },
+  ).at(0);
+  const ids = [ZERO_UUID, 'AAAAAAAAAAAAAAAAAAAAAQ', 'AAAAAAAAAAAAAAAAAAAAAQ', 'BAAAAAAAAAAAAAAAAAAAAQ'];
+  // The two characters of one are the two bytes of the next.
+  const names = ['ab', 'ab', 'ac', 'a', '', 'Ã©', 'é', 'aé', 'x'.repeat(200), 'x'.repeat(200)];
+  for (const [at, name] of names.entries()) {
+    const value = { name, id: ids[at % ids.length] ?? ZERO_UUID };
+    const encoded = codec.encode(value);
+    assert.equal(encoded.toString('utf8', 2, encoded.length - 16), name);
+    assert.deepEqual(codec.decode(encoded), value);
+  }
+  assert.throws(() => codec.decode(Buffer.from([0, 2, 0x61])), MalformedError);
+});

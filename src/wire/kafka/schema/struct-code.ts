@@ -1,0 +1,66 @@
+/**
+ * Straight-line code for the fields of one struct. A loop over names meets every shape of every message in one place, where the
+ * engine looks each field up by its hash; code of its own knows one shape. Where a process forbids making code
+ * (`--disallow-code-generation-from-strings`) the loop does the same work.
+ */
+import type { ByteReader } from '../../../base/byte-reader.ts';
+import type { ByteWriter } from '../../../base/byte-writer.ts';
+
+export type Read = (reader: ByteReader) => unknown;
+export type Write = (writer: ByteWriter, value: unknown) => void;
+
+type Fields = Record<string, unknown>;
+
+export interface FieldRead {
+  readonly name: string;
+  readonly read: Read;
+}
+
+export interface FieldWrite {
+  readonly name: string;
+  readonly write: Write;
+  /** For a struct that leaves the field out. */
+  readonly writeMissing: (writer: ByteWriter) => void;
+}
+
+/** Makes a struct of what is read for each field, in order. */
+export function readerOfFields(fields: readonly FieldRead[]): (reader: ByteReader) => Fields {
+  const values = fields.map(({ name }, at) => `${JSON.stringify(name)}: f${at}(reader)`);
+  const code = `(reader) => ({ ${values.join(', ')} })`;
+  const reads = fields.map(({ read }) => read);
+  return compile(code, reads, (reader: ByteReader) => {
+    const struct: Fields = {};
+    for (const { name, read } of fields) struct[name] = read(reader);
+    return struct;
+  });
+}
+
+/** Hands each field of a struct to its writer, in order. */
+export function writerOfFields(
+  fields: readonly FieldWrite[],
+): (writer: ByteWriter, struct: Readonly<Fields>) => void {
+  const steps = fields.map(
+    ({ name }, at) =>
+      `value = struct[${JSON.stringify(name)}]; if (value === undefined) f${2 * at}(writer); else f${2 * at + 1}(writer, value);`,
+  );
+  const code = `(writer, struct) => { let value; ${steps.join(' ')} }`;
+  const writes = fields.flatMap(({ write, writeMissing }) => [writeMissing, write]);
+  return compile(code, writes, (writer: ByteWriter, struct: Readonly<Fields>) => {
+    for (const { name, write, writeMissing } of fields) {
+      const value = struct[name];
+      if (value === undefined) writeMissing(writer);
+      else write(writer, value);
+    }
+  });
+}
+
+/** `code` knows `functions` as f0, f1 and so on. Names of fields come from the schemas of this source tree alone. */
+function compile<F>(code: string, functions: readonly unknown[], loop: F): F {
+  try {
+    return new Function(...functions.map((_, at) => `f${at}`), `return ${code};`)(...functions) as F;
+  } catch (error) {
+    // By name: test runners that isolate modules have error classes of their own.
+    if ((error as Error).name === 'EvalError') return loop;
+    throw error;
+  }
+}

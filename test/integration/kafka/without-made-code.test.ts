@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
+it("Kafka's codecs pass their tests in a process that forbids making code", async () => {
+  const tests = fileURLToPath(new URL('../../unit/wire/kafka/schema.test.js', import.meta.url));
+  const flags = ['--disallow-code-generation-from-strings', '--test-reporter=tap'];
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, tests], { env });
+  assert.match(stdout, /^# pass [1-9]\d+\n# fail 0$/m);
+});
