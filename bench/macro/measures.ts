@@ -41,9 +41,9 @@ const lightLoads: readonly Load[] = [
     compression: 'lz4',
     records: 2_000_000,
   }),
-  consumeLightly('light: consume 1 KB', { records: 1_000_000, times: 1 }),
+  consumeLightly('light: consume 1 KB', { records: 1_000_000, times: 3 }),
   // Less than what our broker keeps of the ends of its logs.
-  consumeLightly('light: consume 1 KB, just written', { records: 6000, times: 200 }),
+  consumeLightly('light: consume 1 KB, just written', { records: 6000, times: 500 }),
   latencyLightly('light: end to end', 10_000),
 ];
 

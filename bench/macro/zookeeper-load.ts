@@ -1,15 +1,21 @@
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import { run } from '../../tools/peers/process.ts';
 import type { Toolbox } from '../../tools/peers/toolbox.ts';
 import type { Figure, Sample } from './figures.ts';
+import type { Writes } from './light/zookeeper.ts';
 
 const operations = [
   ...['create', 'set', 'get'].map((operation) => `${operation}-single`),
   ...['create', 'set', 'get', 'delete'].map((operation) => `${operation}-pipelined`),
 ];
-const withP99 = ['create-single', 'set-single'];
+const lightWrites = ['create', 'set'] as const;
+const lightOperations = lightWrites.map((write) => `light: ${write}-single`);
+const withP99 = ['create-single', 'set-single', ...lightOperations];
 
 /** What the load gives on servers that are called so. */
 export function zookeeperFigures(prefix: string): Figure[] {
-  return operations.flatMap((operation) => {
+  return [...operations, ...lightOperations].flatMap((operation) => {
     const name = `${prefix} ${operation}`;
     const rate: Figure = { name, unit: 'op/s', better: 'more' };
     const p99: Figure = { name: `${name}, p99`, unit: 'ms', better: 'less' };
@@ -30,6 +36,24 @@ interface ZooKeeperLoadOptions {
 
 /** Runs one session on each of several servers, which take turns; the samples of each. */
 export async function zookeeperLoad(options: ZooKeeperLoadOptions): Promise<Sample[][]> {
+  // Java's first: behind its many operations the servers' code is compiled.
+  const [byJava, lightly] = [await javaLoad(options), await lightLoad(options)];
+  return byJava.map((samples, server) => [...samples, ...(lightly[server] ?? [])]);
+}
+
+async function lightLoad({ toolbox, prefix, servers, single }: ZooKeeperLoadOptions): Promise<Sample[][]> {
+  const script = join(toolbox.root, 'dist/bench/macro/light/main.js');
+  const args = ['write', servers.join(','), `/light-${randomUUID()}`, JSON.stringify({ writes: single })];
+  const { stdout } = await run(process.execPath, [script, ...args]);
+  return (JSON.parse(stdout) as Writes[]).map((writes) =>
+    lightWrites.flatMap((write) => [
+      { name: `${prefix} light: ${write}-single`, value: writes[write].perSecond },
+      { name: `${prefix} light: ${write}-single, p99`, value: writes[write].p99Ms },
+    ]),
+  );
+}
+
+async function javaLoad(options: ZooKeeperLoadOptions): Promise<Sample[][]> {
   const { toolbox, prefix, servers, single, pipelined } = options;
   const sources = ['bench/macro/ZooKeeperLoad.java'];
   const classPath = await toolbox.compileJava('zookeeper-load', await toolbox.apache(), sources);

@@ -1,11 +1,13 @@
 import { connect, type Socket } from 'node:net';
 import { ByteWriter } from '../../../src/base/byte-writer.ts';
 import { apis } from '../../../src/wire/kafka/apis.ts';
-import { FrameSplitter, frame } from '../../../src/wire/kafka/frame.ts';
+import { frame } from '../../../src/wire/kafka/frame.ts';
 import { RequestHeader } from '../../../src/wire/kafka/headers.ts';
 import type { Draft, Message } from '../../../src/wire/kafka/schema/index.ts';
 
-const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
+const LENGTH_BYTES = 4;
+/** Little, for there may be thousands of connections. */
+const FIRST_BYTES = 4096;
 
 /** A request as it goes over the wire, with its length. */
 export function requestFrame<Q extends Message>(
@@ -23,18 +25,39 @@ export function requestFrame<Q extends Message>(
   return Buffer.concat(frame(writer.chunks()));
 }
 
-/** A connection that sends frames as they are and hands on those that come. */
+/**
+ * A connection that sends frames as they are and hands on those that come. They are read straight into one buffer, so that a
+ * large answer costs no copy and no new memory: each is good until the connection reads again.
+ */
 export function openFrames(
   { host, port }: { readonly host: string; readonly port: number },
   take: (answer: Buffer) => void,
 ): Promise<Socket> {
-  const frames = new FrameSplitter(MAX_ANSWER_BYTES, MAX_ANSWER_BYTES);
+  let bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  let end = 0;
+  const callback = (count: number): boolean => {
+    end += count;
+    let start = 0;
+    let next = LENGTH_BYTES;
+    while (next <= end) {
+      next += bytes.readInt32BE(start);
+      if (next > end) break;
+      take(bytes.subarray(start + LENGTH_BYTES, next));
+      start = next;
+      next = start + LENGTH_BYTES;
+    }
+    if (start === end) end = 0;
+    else if (start > 0 || next > bytes.length) {
+      // Not within the same memory: what was handed on may be looked at yet.
+      const larger = Buffer.allocUnsafeSlow(Math.max(bytes.length, 2 * (next - start)));
+      end = bytes.copy(larger, 0, start, end);
+      bytes = larger;
+    }
+    return true;
+  };
   return new Promise((resolve, reject) => {
-    const socket = connect(port, host, () => resolve(socket));
-    socket.setNoDelay(true);
+    const onread = { buffer: () => (end === 0 ? bytes : bytes.subarray(end)), callback };
+    const socket = connect({ port, host, noDelay: true, onread }, () => resolve(socket));
     socket.on('error', reject);
-    socket.on('data', (bytes) => {
-      for (const answer of frames.push(bytes)) take(answer);
-    });
   });
 }
