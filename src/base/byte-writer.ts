@@ -1,14 +1,22 @@
+import type { FileSink } from '../env/net.ts';
 import { assert } from './assert.ts';
-import { type Int64, writeInt64 } from './int64.ts';
+import { type Int64, writeBigInt64, writeInt64 } from './int64.ts';
 
 /** Slices at least this long are appended by reference instead of being copied. */
 const REFERENCE_BYTES = 1024;
+/** So many characters are copied sooner than the runtime's encoder is called. */
+const SHORT_TEXT = 64;
 
 /** Bytes that are not in memory yet: who sends them reads them then. */
 export interface LateBytes {
   readonly length: number;
   /** Fills `target` with what begins at `from`. Rejects when the bytes cannot be had any more. */
   readInto(target: Buffer, from: number): Promise<void>;
+  /**
+   * Has a connection take what begins at `from` straight from its file: see {@link FileSink.sendFile}. Rejects as
+   * `readInto` does. Undefined where the bytes have to be read.
+   */
+  sendTo?(connection: FileSink, from: number): Promise<number> | undefined;
 }
 
 /**
@@ -92,7 +100,7 @@ export class ByteWriter {
 
   bigint64(value: bigint): void {
     const at = this.room(8);
-    this.buffer.writeBigInt64BE(value, at);
+    writeBigInt64(this.buffer, at, value);
   }
 
   float64(value: number): void {
@@ -140,7 +148,9 @@ export class ByteWriter {
       return;
     }
     this.seal();
-    this.done.push(Buffer.from(value.buffer, value.byteOffset, value.byteLength));
+    this.done.push(
+      Buffer.isBuffer(value) ? value : Buffer.from(value.buffer, value.byteOffset, value.byteLength),
+    );
     this.doneBytes += value.length;
   }
 
@@ -154,10 +164,26 @@ export class ByteWriter {
 
   /** Appends UTF-8 text without any length; returns the bytes written. */
   utf8(value: string): number {
+    if (value.length <= SHORT_TEXT && this.ascii(value)) return value.length;
     const length = Buffer.byteLength(value, 'utf8');
     const at = this.room(length);
     this.buffer.write(value, at, length, 'utf8');
     return length;
+  }
+
+  /** False, with nothing written, for other text. */
+  private ascii(value: string): boolean {
+    const from = this.room(value.length);
+    const { buffer } = this;
+    for (let at = 0; at < value.length; at++) {
+      const unit = value.charCodeAt(at);
+      if (unit >= 0x80) {
+        this.offset = from;
+        return false;
+      }
+      buffer[from + at] = unit;
+    }
+    return true;
   }
 
   /** Ends the chunk under way, so that the next bytes go to a new one. */

@@ -13,10 +13,24 @@ export class Lanes {
     try {
       return await work();
     } finally {
-      const next = this.waiting.shift();
-      if (next === undefined) this.free += 1;
-      else next();
+      this.leave();
     }
+  }
+
+  /** Calls `begin` when there is a lane for it, at once if there is one now. Its work ends with {@link Lanes.leave}. */
+  enter(begin: () => void): void {
+    if (this.free === 0) {
+      this.waiting.push(begin);
+      return;
+    }
+    this.free -= 1;
+    begin();
+  }
+
+  leave(): void {
+    const next = this.waiting.shift();
+    if (next === undefined) this.free += 1;
+    else next();
   }
 }
 

@@ -16,6 +16,11 @@ export interface DiskFile {
    * `truncate`, nobody can tell.
    */
   writeAsync?(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined;
+  /**
+   * A write and its sync as one call of another thread, for a file of which all else is synced. Undefined, with nothing
+   * written, where `writeAsync` and `sync` do as well.
+   */
+  writeDurably?(bytes: Uint8Array, position: number): Promise<void> | undefined;
   /** Fills `target` from `position` as far as the file goes; returns the bytes read. */
   read(target: Uint8Array, position: number): number;
   /** As `read`, off the main thread: for long reads that may have to wait for the disk. */

@@ -1,3 +1,5 @@
+import type { DiskFile } from './disk.ts';
+
 /** What a connection tells its owner. Set once by {@link Connection.start}, before any event is delivered. */
 export interface ConnectionHandler {
   /** Bytes arrived. The buffer belongs to the receiver, unless it {@link ConnectionHandler.copies}. */
@@ -13,8 +15,19 @@ export interface ConnectionHandler {
   close(error?: Error): void;
 }
 
+/** Takes bytes from a file without their passing through this process. */
+export interface FileSink {
+  /**
+   * Off the main thread, hands the system as much of a stretch of a file as it has room for at once, and resolves to how much
+   * that was: 0 after any failure too, of which a read or a `write` will tell. Undefined where it cannot be done, as while
+   * bytes are queued. Nothing may be written until it has resolved. The system goes on referring to the file: what is
+   * overwritten there before the other side has read it may arrive changed.
+   */
+  sendFile?(file: DiskFile, position: number, length: number): Promise<number> | undefined;
+}
+
 /** One byte stream between two addresses. */
-export interface Connection {
+export interface Connection extends FileSink {
   readonly remoteHost: string;
   readonly remotePort: number;
   readonly localHost: string;
@@ -26,9 +39,9 @@ export interface Connection {
    * until it has been sent. Returns false when more than a socket buffer is waiting, and until `drain` has told that
    * nothing is: a caller that stops is always told to go on. Also false, and the bytes are dropped, when the connection
    * has ended or broken: then `close` comes, or has come. With `waits` it returns false however little it is, for who wants
-   * to hear of its end.
+   * to hear of its end. `isLast` says that this turn will write nothing more here, so that the chunks may leave within the call.
    */
-  write(chunks: readonly Buffer[], waits?: boolean): boolean;
+  write(chunks: readonly Buffer[], waits?: boolean, isLast?: boolean): boolean;
   /** Bytes queued and not yet taken by the system. */
   readonly pendingBytes: number;
   /** Whether the process stays for this connection, as it does at first; absent where processes do not end by themselves. */

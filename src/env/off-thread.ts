@@ -24,6 +24,14 @@ export function openAsync(disk: Disk, path: string, mode: 'read' | 'update' | 'c
   return disk.openAsync?.(path, mode) ?? inTurn(() => disk.open(path, mode === 'update' ? 'write' : mode));
 }
 
+/** As `Disk.open` for writing: the file may be there or not. */
+export function openOrCreateAsync(disk: Disk, path: string): Promise<DiskFile> {
+  return openAsync(disk, path, 'create').catch((error: unknown) => {
+    if ((error as { code?: unknown } | null)?.code !== 'EEXIST') throw error;
+    return openAsync(disk, path, 'update');
+  });
+}
+
 export function statAsync(disk: Disk, path: string): Promise<DiskStat | undefined> {
   return disk.statAsync?.(path) ?? inTurn(() => disk.stat(path));
 }

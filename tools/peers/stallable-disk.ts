@@ -21,6 +21,25 @@ for (const name of ['fsync', 'fdatasync']) {
     else later(fd, done);
   };
 }
+// Writes to a file that was opened for that are syncs too.
+const durable = new Set();
+const { open, write, closeSync } = fs;
+fs.open = (path, flags, ...rest) => {
+  const done = rest.pop();
+  open(path, flags, ...rest, (error, fd) => {
+    if (error === null && (flags & fs.constants.O_DSYNC) !== 0) durable.add(fd);
+    done(error, fd);
+  });
+};
+fs.closeSync = (fd) => {
+  durable.delete(fd);
+  closeSync(fd);
+};
+fs.write = (fd, ...rest) => {
+  const ms = durable.has(fd) ? delayMs() : 0;
+  if (ms > 0) setTimeout(() => write(fd, ...rest), ms);
+  else write(fd, ...rest);
+};
 require('node:module').syncBuiltinESMExports();
 `;
 

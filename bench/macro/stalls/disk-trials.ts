@@ -101,7 +101,7 @@ export const stalledLogDirectory: Trial = {
 };
 
 /** The disk of the leader stalls, or that of a server alone; the reader and the writer are its own clients. */
-function stalledZooKeeper(name: string, whose: string, kinds: readonly Kind[]): Trial {
+function stalledZooKeeper(name: string, whose: string, kinds: readonly Kind[], stall: Stall): Trial {
   return {
     name,
     run: ({ toolbox, quick }) =>
@@ -116,11 +116,11 @@ function stalledZooKeeper(name: string, whose: string, kinds: readonly Kind[]): 
           await writer.create('/written');
           let writeMs = 0;
           const readMs = await watchIdle({ speaks: 'zookeeper', port: leader.port }, async () => {
-            const end = disk.stall(leader.dataDir, GRADUAL, stallMs).then(() => delay(AFTERMATH_MS));
+            const end = disk.stall(leader.dataDir, stall, stallMs).then(() => delay(AFTERMATH_MS));
             writeMs = await longestWait(() => writer.setData('/written', Buffer.alloc(100)), end);
             await end;
           });
-          const during = `the disk of ${whose} stalls for ${stallMs / 1000} s (${GRADUAL.what})`;
+          const during = `the disk of ${whose} stalls for ${stallMs / 1000} s (${stall.what})`;
           const rows = [waitRow(during, readMs, 'a reader')];
           if (kinds.length === 1) assertHeld(writeMs, stallMs);
           else
@@ -138,9 +138,15 @@ function stalledZooKeeper(name: string, whose: string, kinds: readonly Kind[]): 
   };
 }
 
-export const stalledServer = stalledZooKeeper('stalled ZooKeeper', 'a ZooKeeper server alone', ['ours']);
-export const stalledLeader = stalledZooKeeper('stalled leader', 'the leader of three ZooKeeper servers', [
-  'ours',
-  'ours',
-  'ours',
-]);
+export const stalledServer = stalledZooKeeper(
+  'stalled ZooKeeper',
+  'a ZooKeeper server alone',
+  ['ours'],
+  GRADUAL,
+);
+export const stalledLeader = stalledZooKeeper(
+  'stalled leader',
+  'the leader of three ZooKeeper servers',
+  ['ours', 'ours', 'ours'],
+  SUDDEN,
+);

@@ -13,6 +13,10 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+/* Not by <fcntl.h>, whose open64 has another signature. */
+#include <asm/fcntl.h>
+int fcntl(int, int, ...);
+
 /* The file is known by its path, or else by its descriptor. */
 static void hold(const char *calls, const char *path, int fd) {
   char link[PATH_MAX], directory[PATH_MAX], descriptor[32], file[PATH_MAX];
@@ -40,8 +44,11 @@ static void hold(const char *calls, const char *path, int fd) {
 HELD("syncs", int, fsync, (int fd), (fd))
 HELD("syncs", int, fdatasync, (int fd), (fd))
 HELD("data", ssize_t, pread64, (int fd, void *to, size_t bytes, off64_t at), (fd, to, bytes, at))
-HELD("data", ssize_t, pwrite64, (int fd, const void *from, size_t bytes, off64_t at), (fd, from, bytes, at))
+/* A write is a sync too where the file was opened for that. */
+AFTER(if (fcntl(fd, F_GETFL) & O_DSYNC) hold("syncs", NULL, fd); hold("data", NULL, fd), ssize_t, pwrite64,
+      (int fd, const void *from, size_t bytes, off64_t at), (fd, from, bytes, at))
 HELD("data", ssize_t, pwritev64, (int fd, const struct iovec *from, int count, off64_t at), (fd, from, count, at))
+HELD("data", ssize_t, sendfile, (int to, int fd, off_t *at, size_t bytes), (to, fd, at, bytes))
 HELD("data", int, ftruncate64, (int fd, off64_t bytes), (fd, bytes))
 HELD("data", int, futimens, (int fd, const struct timespec times[2]), (fd, times))
 HELD_BY_PATH(open64, (const char *path, int flags, mode_t mode), (path, flags, mode))

@@ -8,7 +8,11 @@ interface Koffi {
   readonly os: { readonly errno: Readonly<Record<string, number>> };
 }
 
-type CFunction = (...args: readonly unknown[]) => unknown;
+export interface CFunction {
+  (...args: readonly unknown[]): unknown;
+  /** Makes the call in a thread of Node's pool. */
+  async(...args: [...unknown[], (error: Error | null, result: unknown) => void]): void;
+}
 
 export interface CLibrary {
   /** A function by its declaration in C. */

@@ -15,7 +15,7 @@ const REMEMBERED_MS = 30_000;
 export class DiskPace {
   private readonly now: () => number;
   /** When each of the calls began that another thread makes, the oldest first. */
-  private readonly underWay = new Map<symbol, number>();
+  private readonly underWay = new Set<{ readonly beganMs: number }>();
   private slowUntilMs = 0;
 
   constructor(now: () => number = () => performance.now()) {
@@ -26,8 +26,13 @@ export class DiskPace {
     if (bytes > QUICK_BYTES) return false;
     const nowMs = this.now();
     if (nowMs < this.slowUntilMs) return false;
-    const [oldest] = this.underWay.values();
-    return oldest === undefined || nowMs - oldest < WAITING_MS;
+    if (this.underWay.size === 0) return true;
+    const [oldest] = this.underWay;
+    return oldest === undefined || nowMs - oldest.beganMs < WAITING_MS;
+  }
+
+  get isDistrusted(): boolean {
+    return this.slowUntilMs === Number.POSITIVE_INFINITY;
   }
 
   /** No write is quick any more. */
@@ -37,8 +42,8 @@ export class DiskPace {
 
   /** Another thread makes a call that may wait for the device; the function returned ends it. */
   begin(): () => void {
-    const call = Symbol();
-    this.underWay.set(call, this.now());
+    const call = { beganMs: this.now() };
+    this.underWay.add(call);
     return () => this.underWay.delete(call);
   }
 

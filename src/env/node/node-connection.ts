@@ -1,7 +1,10 @@
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
+import type { DiskFile } from '../disk.ts';
 import type { Connection, ConnectionHandler } from '../net.ts';
 import type { Inlet } from './inlet.ts';
+import { NodeDiskFile } from './node-disk-file.ts';
+import { sendFile } from './send-file.ts';
 
 /** `write` asks its caller to stop when more than this is waiting. */
 const FULL_BYTES = 256 * 1024;
@@ -81,15 +84,21 @@ export class NodeConnection implements Connection {
     this.socket.resume();
   }
 
-  write(chunks: readonly Buffer[], waits = false): boolean {
+  write(chunks: readonly Buffer[], waits = false, isLast = false): boolean {
     if (this.ending || this.socket.destroyed) return false;
-    if (this.queue.length === 0) atEndOfTurn(this.flush);
+    if (this.queue.length === 0 && !isLast) atEndOfTurn(this.flush);
     for (const chunk of chunks) {
       this.queue.push(chunk);
       this.queuedBytes += chunk.length;
     }
     if (waits || this.pendingBytes > FULL_BYTES) this.owesDrain = true;
+    if (isLast) this.flushQueue();
     return !this.owesDrain;
+  }
+
+  sendFile(file: DiskFile, position: number, length: number): Promise<number> | undefined {
+    if (this.ending || this.socket.destroyed || this.pendingBytes > 0) return undefined;
+    return file instanceof NodeDiskFile ? sendFile(this.socket, file, position, length) : undefined;
   }
 
   holdProcess(isHeld: boolean): void {

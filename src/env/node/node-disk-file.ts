@@ -1,5 +1,5 @@
 import * as fs from 'node:fs';
-import { assert } from '../../base/assert.ts';
+import { AssertionError, assert } from '../../base/assert.ts';
 import type { Lanes } from '../../base/lanes.ts';
 import type { DiskFile } from '../disk.ts';
 import { readCached } from './cached-read.ts';
@@ -10,6 +10,8 @@ export class NodeDiskFile implements DiskFile {
   readonly path: string;
   private readonly descriptor: number;
   private length: number;
+  /** A second descriptor, whose writes are synced. */
+  private durable: number | 'unasked' | 'none' = 'unasked';
   private underWay = 0;
   private closed = false;
 
@@ -53,11 +55,51 @@ export class NodeDiskFile implements DiskFile {
     let at = position;
     while (rest.length > 0) {
       const [bytes, from] = [rest, at];
-      const written = await this.call<number>((settle) => fs.writev(this.descriptor, bytes, from, settle));
+      const written = await this.inThread<number>((descriptor, settle) =>
+        fs.writev(descriptor, bytes, from, settle),
+      );
       at += written;
       this.length = Math.max(this.length, at);
       rest = skipBytes(rest, written);
     }
+  }
+
+  /**
+   * Spares one change of threads where the write would leave the main thread anyway. Linux alone: elsewhere `O_DSYNC` may promise
+   * less than a sync does.
+   */
+  writeDurably(bytes: Uint8Array, position: number): Promise<void> | undefined {
+    this.checkOpen();
+    if (process.platform !== 'linux' || !this.pace.isDistrusted) return undefined;
+    const { durable } = this;
+    if (typeof durable === 'number') return this.writeThrough(durable, bytes, position);
+    if (durable === 'unasked') this.openDurable();
+    return undefined;
+  }
+
+  private async writeThrough(durable: number, bytes: Uint8Array, position: number): Promise<void> {
+    for (let done = 0; done < bytes.length; ) {
+      const from = done;
+      done += await this.inThread<number>((_, settle) =>
+        fs.write(durable, bytes, from, bytes.length - from, position + from, settle),
+      );
+      this.length = Math.max(this.length, position + done);
+    }
+  }
+
+  /** By the descriptor, for the name may be another file's by now. Where that fails the plain calls go on to do the work. */
+  private openDurable(): void {
+    this.durable = 'none';
+    void this.inThread<void>((descriptor, settle) =>
+      fs.open(
+        `/proc/self/fd/${descriptor}`,
+        fs.constants.O_WRONLY | fs.constants.O_DSYNC,
+        (error, opened) => {
+          if (error === null) this.durable = opened;
+          settle(null);
+        },
+      ),
+    );
   }
 
   read(target: Uint8Array, position: number): number {
@@ -78,8 +120,8 @@ export class NodeDiskFile implements DiskFile {
     let done = 0;
     while (done < target.length) {
       const from = done;
-      const count = await this.call<number>((settle) =>
-        fs.read(this.descriptor, target, from, target.length - from, position + from, settle),
+      const count = await this.inThread<number>((descriptor, settle) =>
+        fs.read(descriptor, target, from, target.length - from, position + from, settle),
       );
       if (count === 0) break;
       done += count;
@@ -99,14 +141,14 @@ export class NodeDiskFile implements DiskFile {
   }
 
   async truncateAsync(length: number): Promise<void> {
-    await this.call<void>((settle) =>
-      fs.ftruncate(this.descriptor, length, (error) => settle(error, undefined)),
+    await this.inThread<void>((descriptor, settle) =>
+      fs.ftruncate(descriptor, length, (error) => settle(error)),
     );
     this.length = length;
   }
 
-  async sync(): Promise<void> {
-    await this.call<void>((settle) => fs.fdatasync(this.descriptor, (error) => settle(error, undefined)));
+  sync(): Promise<void> {
+    return this.inThread<void>((descriptor, settle) => fs.fdatasync(descriptor, (error) => settle(error)));
   }
 
   syncNow(): void {
@@ -117,7 +159,12 @@ export class NodeDiskFile implements DiskFile {
   close(): void {
     if (this.closed) return;
     this.closed = true;
-    if (this.underWay === 0) fs.closeSync(this.descriptor);
+    if (this.underWay === 0) this.closeDescriptors();
+  }
+
+  private closeDescriptors(): void {
+    if (typeof this.durable === 'number') fs.closeSync(this.durable);
+    fs.closeSync(this.descriptor);
   }
 
   private checkOpen(): void {
@@ -132,22 +179,30 @@ export class NodeDiskFile implements DiskFile {
     }
   }
 
-  private call<T>(start: (settle: (error: Error | null, value: T) => void) => void): Promise<T> {
-    this.checkOpen();
+  /** Has `start` make a call on the descriptor in another thread, when its directory has one to spare. */
+  inThread<T>(
+    start: (descriptor: number, settle: (error: Error | null, value: T) => void) => void,
+  ): Promise<T> {
+    if (this.closed) return Promise.reject(new AssertionError(`${this.path} is closed`));
     this.underWay += 1;
     const end = this.pace.begin();
-    return this.threads.run(
-      () =>
-        new Promise((resolve, reject) => {
-          start((error, value) => {
-            end();
-            this.underWay -= 1;
-            if (this.closed && this.underWay === 0) fs.closeSync(this.descriptor);
-            if (error === null) resolve(value);
-            else reject(nameFile(error, this.path));
-          });
-        }),
-    );
+    return new Promise((resolve, reject) => {
+      const settle = (error: unknown, value?: T): void => {
+        end();
+        this.underWay -= 1;
+        if (error === null || error === undefined) resolve(value as T);
+        else reject(nameFile(error, this.path));
+        if (this.closed && this.underWay === 0) this.closeDescriptors();
+        this.threads.leave();
+      };
+      this.threads.enter(() => {
+        try {
+          start(this.descriptor, settle);
+        } catch (error) {
+          settle(error);
+        }
+      });
+    });
   }
 }
 

@@ -30,7 +30,13 @@ export class NodeDisk implements Disk {
   }
 
   private openAside(path: string, flags: number): Promise<number> {
-    return this.threads.of(path).run(() => promisify(fs.open)(path, flags, FILE_PERMISSIONS));
+    const open = (): Promise<number> =>
+      new Promise((resolve, reject) => {
+        fs.open(path, flags, FILE_PERMISSIONS, (error, opened) =>
+          error === null ? resolve(opened) : reject(error),
+        );
+      });
+    return this.threads.of(path).run(open);
   }
 
   private fileOf(path: string, descriptor: number): DiskFile {

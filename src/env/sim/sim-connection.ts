@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import type { DiskFile } from '../disk.ts';
 import { FileSystemError } from '../memory/file-system-error.ts';
 import type { Connection, ConnectionHandler } from '../net.ts';
 import type { NetworkEnd, Packet, Pipe, SimNetwork } from './sim-network.ts';
@@ -101,6 +102,20 @@ export class SimConnection implements Connection, NetworkEnd {
     }
     if (waits || this.pendingBytes > this.fullBytes) this.owesDrain = true;
     return !this.owesDrain;
+  }
+
+  /** Reads when the disk comes to it, and takes what the window has room for then. */
+  sendFile(file: DiskFile, position: number, length: number): Promise<number> | undefined {
+    if (this.ended || this.closed || this.pendingBytes > 0) return undefined;
+    const bytes = Buffer.alloc(Math.min(length, this.windowBytes));
+    return file.readAsync(bytes, position).then((count) => {
+      const taken = Math.max(0, Math.min(count, this.windowBytes - this.undelivered));
+      if (taken === 0 || this.ended || this.closed) return 0;
+      assert(this.queue.length === 0, 'bytes were written while a file was being sent');
+      this.write([bytes.subarray(0, taken)]);
+      this.flush();
+      return taken;
+    });
   }
 
   pause(): void {

@@ -6,10 +6,16 @@ import type { SimDisk } from './sim-disk.ts';
 import { SimFile } from './sim-file.ts';
 import type { SimProcess } from './sim-process.ts';
 
+/** Whether a process lets the disk have small writes from its main thread. */
+interface Trust {
+  isLost: boolean;
+}
+
 /** What one process of the host sees of its disk; useless once the process is gone. */
 export class SimDiskView implements Disk {
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
+  private readonly trust: Trust = { isLost: false };
 
   constructor(disk: SimDisk, process: SimProcess) {
     this.disk = disk;
@@ -17,6 +23,16 @@ export class SimDiskView implements Disk {
   }
 
   open(path: string, mode: OpenMode): DiskFile {
+    const file = this.openFile(path, mode);
+    if (mode !== 'read') this.disk.changesInTurn(this.process);
+    return file;
+  }
+
+  distrust(): void {
+    this.trust.isLost = true;
+  }
+
+  private openFile(path: string, mode: OpenMode): DiskFile {
     this.needDescriptor(path);
     let file = this.tree.file(path);
     if (mode !== 'read' && this.disk.refusal(path) === 'EROFS') this.beginChange(path);
@@ -28,14 +44,14 @@ export class SimDiskView implements Disk {
     } else if (mode === 'create') {
       throw new FileSystemError('EEXIST', `${path} exists`);
     }
-    return new SimDiskFile({ path, mode, file, disk: this.disk, process: this.process });
+    return new SimDiskFile({ path, mode, file, disk: this.disk, process: this.process, trust: this.trust });
   }
 
   openAsync(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
     return this.aside(`open ${path}`, () => {
-      if (mode !== 'update') return this.open(path, mode);
+      if (mode !== 'update') return this.openFile(path, mode);
       if (this.tree.file(path) === undefined) throw new FileSystemError('ENOENT', `no file ${path}`);
-      return this.open(path, 'write');
+      return this.openFile(path, 'write');
     });
   }
 
@@ -76,13 +92,18 @@ export class SimDiskView implements Disk {
   }
 
   rename(from: string, to: string): void {
+    this.move(from, to);
+    this.disk.changesInTurn(this.process);
+  }
+
+  private move(from: string, to: string): void {
     this.beginChange(from);
     this.beginChange(to);
     this.disk.change({ kind: 'rename', from: canonical(from), to: canonical(to) });
   }
 
   renameAsync(from: string, to: string): Promise<void> {
-    return this.aside(`rename ${from}`, () => this.rename(from, to));
+    return this.aside(`rename ${from}`, () => this.move(from, to));
   }
 
   setModified(path: string, modifiedMs: number): void {
@@ -189,9 +210,18 @@ class SimDiskFile implements DiskFile {
   private readonly file: SimFile;
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
+  private readonly trust: Trust;
   private closed = false;
 
-  constructor(parts: { path: string; mode: OpenMode; file: SimFile; disk: SimDisk; process: SimProcess }) {
+  constructor(parts: {
+    path: string;
+    mode: OpenMode;
+    file: SimFile;
+    disk: SimDisk;
+    process: SimProcess;
+    trust: Trust;
+  }) {
+    this.trust = parts.trust;
     this.path = parts.path;
     this.mode = parts.mode;
     this.file = parts.file;
@@ -206,13 +236,22 @@ class SimDiskFile implements DiskFile {
   write(chunks: readonly Uint8Array[], position: number): void {
     this.checkOpen();
     this.put(chunks, position);
+    this.disk.changesInTurn(this.process);
   }
 
   writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined {
     this.checkOpen();
-    if (this.disk.writesAside()) return this.writeAside(chunks, position);
-    this.put(chunks, position);
+    if (this.disk.writesAside(this.trust.isLost)) return this.writeAside(chunks, position);
+    this.write(chunks, position);
     return undefined;
+  }
+
+  /** Every other time or so, as the real one does only on Linux. */
+  writeDurably(bytes: Uint8Array, position: number): Promise<void> | undefined {
+    this.checkOpen();
+    if (!this.trust.isLost || position % 2 === 0) return undefined;
+    assert(this.file.isSynced, `${this.path} has changes that this write would not sync`);
+    return this.writeAside([bytes], position).then(() => this.syncChanges());
   }
 
   private async writeAside(chunks: readonly Uint8Array[], position: number): Promise<void> {
@@ -276,6 +315,10 @@ class SimDiskFile implements DiskFile {
 
   sync(): Promise<void> {
     this.checkOpen();
+    return this.syncChanges();
+  }
+
+  private syncChanges(): Promise<void> {
     this.countCall();
     const covered = this.file.changeCount;
     return this.disk.inTime(this.process, `sync ${this.path}`, 'sync', () => {

@@ -16,6 +16,11 @@ export interface DiskFaults {
   maxSyncMs: number;
   /** How many of the writes that may go to another thread do. */
   asideProbability: number;
+  /**
+   * A stall gives no sign before it holds writes, new files and renames too: who makes one on the main thread stands still.
+   * Otherwise writes go to another thread from its beginning.
+   */
+  stallsSuddenly: boolean;
   /** How many of the reads that must not wait find their bytes in the page cache. */
   cachedProbability: number;
   /** Writes beyond this fail with ENOSPC, after taking what still fits. */
@@ -71,6 +76,7 @@ export class SimDisk {
     minSyncMs: 0.05,
     maxSyncMs: 2,
     asideProbability: 0.2,
+    stallsSuddenly: false,
     cachedProbability: 0.5,
     capacityBytes: 2 ** 40,
     broken: false,
@@ -177,6 +183,11 @@ export class SimDisk {
     if (this.isStalled) this.whenFlowing(process.suspend());
   }
 
+  /** A process changes something within a call. */
+  changesInTurn(process: DiskUser): void {
+    if (this.faults.stallsSuddenly) this.standStill(process);
+  }
+
   get isStalled(): boolean {
     return this.stalls > 0;
   }
@@ -221,9 +232,10 @@ export class SimDisk {
     return this.random.chance(0.9) ? this.random.between(0.01, 0.1) : this.random.between(0.1, maxSyncMs);
   }
 
-  /** Whether a write is made off the main thread: while it stalls all are. */
-  writesAside(): boolean {
-    return this.isStalled || this.random.chance(this.faults.asideProbability);
+  /** Whether a write is made off the main thread. Of a process that distrusts the disk some are not, as with other disks. */
+  writesAside(isDistrusted: boolean): boolean {
+    const isWarned = this.isStalled && (isDistrusted || !this.faults.stallsSuddenly);
+    return isWarned || this.random.chance(this.faults.asideProbability);
   }
 
   /** Whether the page cache has what a read wants. */

@@ -36,6 +36,10 @@ export class SimFile {
     return this.syncedCount + this.unsynced.length;
   }
 
+  get isSynced(): boolean {
+    return this.unsynced.length === 0;
+  }
+
   read(target: Uint8Array, position: number): number {
     return this.cached.read(target, position);
   }

@@ -1,4 +1,5 @@
 import type { LateBytes } from '../../base/byte-writer.ts';
+import type { FileSink } from '../../env/net.ts';
 import type { ReadableFile } from './file-io.ts';
 
 /** What was promised to a reader is not in the log's file any more. */
@@ -6,14 +7,22 @@ export class SliceGoneError extends Error {
   override name = 'SliceGoneError';
 }
 
+interface SlicedFile extends ReadableFile {
+  readonly path: string;
+  /** As {@link FileSink.sendFile}. */
+  sendTo(sink: FileSink, position: number, length: number): Promise<number> | undefined;
+}
+
 /** A part of a segment's file that is read later than it was promised. To be closed, whether it was read or not. */
 export class FileSlice implements LateBytes {
   readonly length: number;
   private readonly owner: FileSlices;
   private readonly position: number;
+  private readonly isCommitted: boolean;
   private isCut = false;
 
-  constructor(owner: FileSlices, position: number, length: number) {
+  constructor(owner: FileSlices, position: number, length: number, isCommitted: boolean) {
+    this.isCommitted = isCommitted;
     this.owner = owner;
     this.position = position;
     this.length = length;
@@ -30,6 +39,15 @@ export class FileSlice implements LateBytes {
     // Other records may have come there while the disk was waited for.
     this.check();
     if (count < target.length) throw new SliceGoneError(`${this.owner.file.path} ends too early`);
+  }
+
+  /** A socket refers to the file until its peer has read: so not for records that the next leader may replace. */
+  sendTo(sink: FileSink, from: number): Promise<number> | undefined {
+    if (!this.isCommitted || this.isCut) return undefined;
+    return this.owner.file.sendTo(sink, this.position + from, this.length - from)?.then((count) => {
+      this.check();
+      return count;
+    });
   }
 
   /** The file ends here from now on. */
@@ -51,12 +69,12 @@ export class FileSlice implements LateBytes {
  * nothing is ever overwritten in there, only cut off.
  */
 export class FileSlices {
-  readonly file: ReadableFile & { readonly path: string };
+  readonly file: SlicedFile;
   private readonly close: () => void;
   private readonly open = new Set<FileSlice>();
   private isLetGo = false;
 
-  constructor(file: FileSlices['file'], close: () => void) {
+  constructor(file: SlicedFile, close: () => void) {
     this.file = file;
     this.close = close;
   }
@@ -65,8 +83,9 @@ export class FileSlices {
     return this.isLetGo;
   }
 
-  take(position: number, length: number): FileSlice {
-    const slice = new FileSlice(this, position, length);
+  /** `isCommitted`: all of it lies below the high watermark. */
+  take(position: number, length: number, isCommitted = false): FileSlice {
+    const slice = new FileSlice(this, position, length, isCommitted);
     this.open.add(slice);
     return slice;
   }

@@ -57,6 +57,7 @@ export class LogDirectory {
   private readonly context: LogContext;
   private lock: DiskLock | undefined;
   private isLoaded = false;
+  private isDistrusted = false;
   private readonly recoveryPoints: OffsetCheckpoint;
   private readonly logStarts: OffsetCheckpoint;
   private readonly highWatermarks: OffsetCheckpoint;
@@ -102,6 +103,18 @@ export class LogDirectory {
     );
     this.cleanedOffsets = checkpoint('cleaner-offset-checkpoint', cleanedOnes);
     this.names = new Gathered(() => syncDirectoryAsync(disk, path));
+  }
+
+  /** From now on no append is written on the main thread, however quick the disk is. */
+  distrust(): void {
+    if (this.isDistrusted) return;
+    this.isDistrusted = true;
+    try {
+      this.env.disk.distrust?.(this.path);
+    } catch (error) {
+      if (!isDiskError(error)) throw error;
+      this.context.failures.fail(this.path, 'find its device', error);
+    }
   }
 
   /** Undefined once it has been given back. */

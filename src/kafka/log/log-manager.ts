@@ -157,22 +157,26 @@ export class LogManager {
     await Promise.all(left.map((log) => this.setDoubleAside(log)));
     const tookMs = Math.round(this.env.clock.monotonicMs() - startedMs);
     this.env.log.info(`Loaded ${this.logs.size} logs in ${tookMs} ms`);
+    if (this.directories.size > 1) this.distrustDisks();
     this.tasks.start();
     this.cleaner.start();
   }
 
+  /** Where a stalled disk must not stop the broker: it has other directories, or other brokers count on it. */
+  distrustDisks(): void {
+    for (const directory of this.directories.values()) directory.distrust();
+  }
+
   private async loadDirectory(directory: LogDirectory): Promise<void> {
     try {
-      await this.context.failures.guardAsync(directory.path, 'load logs', () => {
-        // With one directory a stall stops all partitions anyway; with several it must not stop the others.
-        if (this.directories.size > 1) this.env.disk.distrust?.(directory.path);
-        return directory.load({
+      await this.context.failures.guardAsync(directory.path, 'load logs', () =>
+        directory.load({
           configFor: this.options.configFor,
           onLoaded: (log, isFuture) => this.addLoaded(log, isFuture ? this.futures : this.logs),
           onUnreadable: (log) => this.unreadable.add(log),
           concurrency: this.options.recoveryThreadsPerDataDir,
-        });
-      });
+        }),
+      );
     } catch (error) {
       if (!(error instanceof LogError)) throw error;
       this.env.log.error(`Cannot load log directory ${directory.path}: ${error.message}`);

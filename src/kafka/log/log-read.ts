@@ -13,6 +13,8 @@ import type { AbortedTransactionEntry } from './transaction-index.ts';
 
 export interface ColdReadOptions extends HotReadOptions {
   readonly room?: ReadRoom | undefined;
+  /** The limit is not beyond the high watermark. */
+  readonly isCommitted?: boolean;
 }
 
 /** `slice` stands for the batches where there is no room for them in memory. */
@@ -44,7 +46,8 @@ function* readSegment(segment: LogSegment, options: ColdReadOptions): FileComput
   if (position === undefined || position >= segment.sizeBytes) return undefined;
   const restBytes = segment.sizeBytes - position;
   const wantedBytes = Math.min(Math.max(maxBytes, BATCH_OVERHEAD), restBytes);
-  if (room !== undefined && maxBytes > 0 && !room.take(wantedBytes)) {
+  const staysInFile = options.isCommitted === true && room?.prefersFile?.(wantedBytes, 'read') === true;
+  if (room !== undefined && maxBytes > 0 && (staysInFile || !room.take(wantedBytes))) {
     return yield* sliceSegment(segment, position, options, room);
   }
   const buffer = yield* readAt(segment.records, position, wantedBytes);
@@ -116,7 +119,7 @@ function* sliceSegment(
     segment.readEnds.moved(startOffset, { offset: lastOffset + 1, position: end });
   }
   const bytes = (firstEntryIncomplete ? Math.min(limit, sizeBytes) : end) - position;
-  const slice = bytes === 0 ? undefined : segment.slices.take(position, bytes);
+  const slice = bytes === 0 ? undefined : segment.slices.take(position, bytes, options.isCommitted);
   if (slice !== undefined) room.keep(slice);
   return {
     chunks: [],

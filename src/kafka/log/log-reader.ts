@@ -4,16 +4,33 @@ import type { LocalLog } from './local-log.ts';
 import { LogError } from './log-error.ts';
 import type { LogOffsets } from './log-offsets.ts';
 import { type ColdRead, collectAborted, readCold } from './log-read.ts';
-import { type LogReadResult, offsetOnly, type ReadOptions } from './log-types.ts';
+import { type LogOffsetMetadata, type LogReadResult, offsetOnly, type ReadOptions } from './log-types.ts';
 
-const EMPTY_READ = { chunks: [], bytes: 0, firstEntryIncomplete: false } as const;
+const EMPTY_READ: ColdRead = {
+  chunks: [],
+  bytes: 0,
+  lastOffset: undefined,
+  segmentBaseOffset: -1,
+  position: -1,
+  firstEntryIncomplete: false,
+};
 
 /** How a log has its files used: only while it is open, and with their failures as its own errors. */
 type Guard = <T>(action: () => T) => T;
 
+function readsCommitted({ isolation }: ReadOptions): boolean {
+  return isolation !== 'log-end';
+}
+
+/** False for bytes of the hot tail that are to be taken from their file all the same. */
+function takesRoom(options: ReadOptions, bytes: number): boolean {
+  const { room } = options;
+  if (room === undefined) return true;
+  return !(readsCommitted(options) && room.prefersFile?.(bytes, 'in memory') === true) && room.take(bytes);
+}
+
 /**
- * Reads of one log: from its hot tail where that reaches back far enough, otherwise from the segments. Spreads stand last: V8
- * is slow to add to an object that begins as one.
+ * Reads of one log: from its hot tail where that reaches back far enough, otherwise from the segments.
  */
 export class LogReader {
   private readonly local: LocalLog;
@@ -81,39 +98,42 @@ export class LogReader {
     const limit = this.offsets.limitOf(isolation);
     if (startOffset >= limit.messageOffset) {
       const fetchOffset = startOffset === limit.messageOffset ? limit : offsetOnly(startOffset);
-      return this.result(options, { fetchOffset, ...EMPTY_READ });
+      return this.complete(options, EMPTY_READ, fetchOffset);
     }
-    const read = this.hotTail.read({ limitOffset: limit.messageOffset, ...options });
-    if (read === undefined || (read.bytes > 0 && options.room?.take(read.bytes) === false)) return undefined;
+    const { maxBytes, minOneMessage } = options;
+    const read = this.hotTail.read({
+      startOffset,
+      limitOffset: limit.messageOffset,
+      maxBytes,
+      minOneMessage,
+    });
+    if (read === undefined || (read.bytes > 0 && !takesRoom(options, read.bytes))) return undefined;
     return this.complete(options, read);
   }
 
   private *readFiles(options: ReadOptions): FileComputation<LogReadResult> {
     const limitOffset = this.offsets.limitOf(options.isolation).messageOffset;
-    const read = yield* readCold(this.local.segments, { limitOffset, ...options });
-    if (read === undefined) return this.result(options, { fetchOffset: this.local.logEnd, ...EMPTY_READ });
+    const isCommitted = readsCommitted(options);
+    const read = yield* readCold(this.local.segments, { limitOffset, isCommitted, ...options });
+    if (read === undefined) return this.complete(options, EMPTY_READ, this.local.logEnd);
     return this.complete(options, read);
   }
 
-  private complete(options: ReadOptions, read: ColdRead): LogReadResult {
+  private complete(options: ReadOptions, read: ColdRead, at?: LogOffsetMetadata): LogReadResult {
     const { chunks, slice, bytes, firstEntryIncomplete, lastOffset } = read;
-    const fetchOffset = {
+    const fetchOffset = at ?? {
       messageOffset: options.startOffset,
       segmentBaseOffset: read.segmentBaseOffset,
       positionInSegment: read.position,
     };
-    return this.result(options, { chunks, slice, bytes, firstEntryIncomplete, fetchOffset }, lastOffset);
+    const abortedTransactions = this.abortedUpTo(options, lastOffset);
+    return { abortedTransactions, chunks, slice, bytes, firstEntryIncomplete, fetchOffset };
   }
 
-  private result(
-    options: ReadOptions,
-    result: Omit<LogReadResult, 'abortedTransactions'>,
-    lastOffset?: number,
-  ): LogReadResult {
-    if (options.isolation !== 'last-stable-offset') return { abortedTransactions: undefined, ...result };
-    const { segments } = this.local;
-    const abortedTransactions =
-      lastOffset === undefined ? [] : collectAborted(segments, options.startOffset, lastOffset + 1);
-    return { abortedTransactions, ...result };
+  private abortedUpTo(options: ReadOptions, lastOffset?: number): LogReadResult['abortedTransactions'] {
+    if (options.isolation !== 'last-stable-offset') return undefined;
+    return lastOffset === undefined
+      ? []
+      : collectAborted(this.local.segments, options.startOffset, lastOffset + 1);
   }
 }

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { DiskFile } from '../../env/disk.ts';
+import type { FileSink } from '../../env/net.ts';
 import { truncateAsync, writeAsync } from '../../env/off-thread.ts';
 import type { ReadableFile } from './file-io.ts';
 import { FileSlices } from './file-slices.ts';
@@ -166,6 +167,11 @@ export class RecordFile implements ReadableFile {
 
   readCached(target: Uint8Array, position: number): boolean {
     return position + target.length <= this.writtenBytes && this.file.readCached?.(target, position) === true;
+  }
+
+  /** As {@link FileSink.sendFile}. */
+  sendTo(sink: FileSink, position: number, length: number): Promise<number> | undefined {
+    return position + length <= this.writtenBytes ? sink.sendFile?.(this.file, position, length) : undefined;
   }
 
   /** Fills in what is on its way to the file; returns how many bytes before that are in the file. */

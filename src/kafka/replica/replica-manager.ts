@@ -219,6 +219,7 @@ export class ReplicaManager {
 
   private brokersChanged(image: ClusterImage, before: ClusterImage): void {
     if (image.brokers === before.brokers) return;
+    if (image.brokers.size > 1) this.options.logManager.distrustDisks();
     for (const [id, broker] of image.brokers) {
       if (isElsewhere(broker, before.broker(id))) this.fetchers.brokerChanged(id);
     }

@@ -16,6 +16,8 @@ export class AnswerBudget {
    * clients that stand still keep nobody waiting.
    */
   readonly leastBytes: number;
+  /** From here on a part of a file is worth a call of its own, by which it goes to the socket without being read. */
+  readonly directBytes: number;
   private readonly limitBytes: number;
   private takenBytes = 0;
   private readonly spare: Buffer[] = [];
@@ -25,6 +27,7 @@ export class AnswerBudget {
     this.answerBytes = Math.min(1024 * KIB, Math.ceil(limitBytes / 32));
     this.pieceBytes = Math.min(512 * KIB, Math.ceil(limitBytes / 64));
     this.leastBytes = Math.min(64 * KIB, Math.ceil(limitBytes / 512));
+    this.directBytes = 2 * this.leastBytes;
   }
 
   get usedBytes(): number {
@@ -59,8 +62,11 @@ export class AnswerHold implements ReadRoom {
   private heldBytes = 0;
   private slices: FileSlice[] = [];
   private isClosed = false;
+  /** Whether the connection takes bytes straight from files: so until it has declined once. */
+  sendsFiles: boolean;
 
-  constructor(budget: AnswerBudget) {
+  constructor(budget: AnswerBudget, sendsFiles: boolean) {
+    this.sendsFiles = sendsFiles;
     this.budget = budget;
   }
 
@@ -86,6 +92,11 @@ export class AnswerHold implements ReadRoom {
     const counted = Math.min(bytes, this.heldBytes);
     this.heldBytes -= counted;
     this.budget.release(counted);
+  }
+
+  prefersFile(bytes: number, otherwise: 'read' | 'in memory'): boolean {
+    const { directBytes, pieceBytes } = this.budget;
+    return this.sendsFiles && bytes >= (otherwise === 'read' ? directBytes : pieceBytes);
   }
 
   keep(slice: FileSlice): void {

@@ -85,7 +85,7 @@ export class ClientConnection {
     this.info = options.info;
     this.connection = options.connection;
     this.splitter = new FrameSplitter(options.maxRequestBytes);
-    this.hold = new AnswerHold(options.answers);
+    this.hold = new AnswerHold(options.answers, options.connection.sendFile !== undefined);
     this.lastActiveMs = options.env.clock.monotonicMs();
   }
 
@@ -214,11 +214,12 @@ export class ClientConnection {
       const result = this.underWay[0]?.result;
       if (result === undefined) return;
       this.underWay.shift();
-      this.answer(result);
+      // Only a producer has several requests under way, whose answers may come in one turn.
+      this.answer(result, !this.onlyProduces && this.waiting.length === 0);
     }
   }
 
-  private answer(result: DispatchResult): void {
+  private answer(result: DispatchResult, isLast = false): void {
     if (this.closed || result === noResponse) return;
     if (result === closeConnection) {
       this.destroy();
@@ -230,7 +231,7 @@ export class ClientConnection {
     if (isInMemory(result)) {
       const isSmall = hold.isSmall;
       if (isSmall) hold.clear();
-      this.blocked = !connection.write(result, !isSmall);
+      this.blocked = !connection.write(result, !isSmall, isLast);
       return;
     }
     this.blocked = true;

@@ -1,9 +1,8 @@
 import { ByteReader } from '../../base/byte-reader.ts';
-import { ByteWriter } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
-import { frame } from '../../wire/kafka/frame.ts';
+import { beginFrame, endFrame } from '../../wire/kafka/frame.ts';
 import { type RequestHeader, ResponseHeader, readRequestHeader } from '../../wire/kafka/headers.ts';
 import { unsupportedApiVersions } from '../api/18-api-versions.ts';
 import {
@@ -86,6 +85,7 @@ export class RequestDispatcher {
   }
 
   private run(handler: Handler, request: unknown, context: RequestContext): Answer<unknown> {
+    if (this.interceptors.length === 0) return handler.handle(request, context);
     let next = () => handler.handle(request, context);
     for (const interceptor of this.interceptors.toReversed()) {
       const inner = next;
@@ -111,10 +111,10 @@ export class RequestDispatcher {
     draft: unknown,
     version: number,
   ): readonly AnswerPart[] {
-    const writer = new ByteWriter();
+    const writer = beginFrame();
     const { correlationId } = header;
     ResponseHeader.at(api.responseHeaderVersion(version)).write(writer, { correlationId });
     handler.response.at(version).write(writer, draft);
-    return frame(writer.parts());
+    return endFrame(writer);
   }
 }

@@ -1,3 +1,4 @@
+import { ByteWriter, type LateBytes } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 
 const LENGTH_BYTES = 4;
@@ -101,10 +102,22 @@ export class FrameSplitter {
   }
 }
 
+/** A writer that has room for the length in front: a small frame is one chunk then. */
+export function beginFrame(): ByteWriter {
+  const writer = new ByteWriter();
+  writer.int32(0);
+  return writer;
+}
+
+/** The parts of a frame that {@link beginFrame} has begun. */
+export function endFrame(writer: ByteWriter): (Buffer | LateBytes)[] {
+  const parts = writer.parts();
+  (parts[0] as Buffer).writeInt32BE(writer.length - LENGTH_BYTES, 0);
+  return parts;
+}
+
 /** Puts the length in front of a frame's chunks. */
-export function frame<Chunk extends { readonly length: number } = Buffer>(
-  chunks: readonly Chunk[],
-): (Buffer | Chunk)[] {
+export function frame(chunks: readonly Buffer[]): Buffer[] {
   let length = 0;
   for (const chunk of chunks) length += chunk.length;
   const prefix = Buffer.allocUnsafe(LENGTH_BYTES);

@@ -1,7 +1,13 @@
 import { ByteWriter } from '../../base/byte-writer.ts';
 import type { DiskFile } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
-import { syncDirectoryAsync, truncateAsync, writeAsync } from '../../env/off-thread.ts';
+import {
+  openOrCreateAsync,
+  renameAsync,
+  syncDirectoryAsync,
+  truncateAsync,
+  writeAsync,
+} from '../../env/off-thread.ts';
 import type { Timers } from '../../env/timers.ts';
 import { int, long, ustring } from '../../wire/jute/types.ts';
 import type { ACL, StatPersisted } from '../../wire/zookeeper/data.ts';
@@ -211,7 +217,7 @@ class SnapshotWriter {
       const nodes = await this.writeFile();
       this.checkHeld?.();
       const { path } = this;
-      disk.rename(this.unfinishedPath, path);
+      await renameAsync(disk, this.unfinishedPath, path);
       await syncDirectoryAsync(disk, this.directory);
       return { path, zxid: this.zxid, bytes: this.position, nodes };
     } catch (cause) {
@@ -221,8 +227,9 @@ class SnapshotWriter {
 
   /** Gives the number of nodes. */
   private async writeFile(): Promise<number> {
-    const file = this.env.disk.open(this.unfinishedPath, 'write');
+    const file = await openOrCreateAsync(this.env.disk, this.unfinishedPath);
     try {
+      this.checkHeld?.();
       await truncateAsync(file, 0);
       await this.append(file, this.compressor.start());
       const { end, nodes } = await this.writeBody(file);

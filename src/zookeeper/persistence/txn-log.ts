@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { hex } from '../../base/hex.ts';
 import type { DiskFile } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
-import { syncDirectoryAsync, truncateAsync, writeAsync } from '../../env/off-thread.ts';
+import { openOrCreateAsync, syncDirectoryAsync, truncateAsync, writeAsync } from '../../env/off-thread.ts';
 import { encodeTxnEntry, type TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { logName } from './file-names.ts';
 import { PersistenceError } from './persistence-error.ts';
@@ -45,6 +45,11 @@ interface OpenLog {
   blockBytes: number;
   waiting: Buffer[];
   waitingBytes: number;
+}
+
+interface Write {
+  readonly bytes: Buffer;
+  readonly position: number;
 }
 
 interface Waiter {
@@ -182,39 +187,59 @@ export class TxnLog {
     for (const waiter of this.waiters.splice(0)) waiter.reject(this.failure);
   }
 
+  /** One log after the other: a later transaction must never be on disk without the earlier ones. */
   private async flush(): Promise<void> {
     this.flushing = true;
     while (this.waiters.length > 0) {
       const waiters = this.waiters;
       this.waiters = [];
       try {
-        await this.flushOnce();
+        for (const log of this.current === undefined ? [...this.rolled] : [...this.rolled, this.current]) {
+          if (log.waitingBytes === 0) continue;
+          const file = log.file ?? (await this.createFile(log));
+          const writes = this.takeWrites(log);
+          const startMs = this.env.clock.monotonicMs();
+          await (this.writeDurably(file, writes) ?? this.writeAndSync(file, writes));
+          if (this.options.forceSync) this.synced(file, startMs);
+        }
+        this.closeRolled();
         // What went to a directory that is another server's by now does not count.
-        if (this.failure !== undefined) throw this.failure;
+        this.checkHeld();
       } catch (error) {
         this.fail(error, waiters);
         return;
       }
+      const limit = this.options.sizeLimitBytes;
+      if (limit !== undefined && this.fileBytes > limit) this.roll();
       for (const waiter of waiters) waiter.resolve();
     }
     this.flushing = false;
   }
 
-  /** One log after the other: a later transaction must never be on disk without the earlier ones. */
-  private async flushOnce(): Promise<void> {
-    const logs = this.current === undefined ? [...this.rolled] : [...this.rolled, this.current];
-    for (const log of logs) {
-      if (log.waitingBytes === 0) continue;
-      const file = log.file ?? (await this.createFile(log));
-      await this.write(log, file);
-      if (this.options.forceSync) await this.syncFile(file);
-    }
-    this.closeRolled();
-    const limit = this.options.sizeLimitBytes;
-    if (limit !== undefined && this.fileBytes > limit) this.roll();
+  /** Records alone, as most groups are, may take one call. */
+  private writeDurably(file: DiskFile, [only, ...more]: readonly Write[]): Promise<void> | undefined {
+    if (!this.options.forceSync || only === undefined || more.length > 0) return undefined;
+    this.checkHeld();
+    return file.writeDurably?.(only.bytes, only.position);
   }
 
-  private async write(log: OpenLog, file: DiskFile): Promise<void> {
+  /** Goes on within the call for as long as the writes are done at once. */
+  private writeAndSync(file: DiskFile, writes: Write[]): Promise<void> | undefined {
+    for (let next = writes.shift(); next !== undefined; next = writes.shift()) {
+      this.checkHeld();
+      const writing = writeAsync(file, [next.bytes], next.position);
+      if (writing !== undefined) return writing.then(() => this.writeAndSync(file, writes));
+    }
+    return this.options.forceSync ? file.sync() : undefined;
+  }
+
+  /** Another process may have taken the directory over during the last wait for the disk. */
+  private checkHeld(): void {
+    if (this.failure !== undefined) throw this.failure;
+  }
+
+  /** What has to be written, in order, for the records that wait; the log counts it as written. */
+  private takeWrites(log: OpenLog): Write[] {
     const isNew = log.position === 0;
     const batch = Buffer.allocUnsafe(log.waitingBytes + (isNew ? LOG_HEADER_BYTES : 0));
     let at = 0;
@@ -229,22 +254,18 @@ export class TxnLog {
     const first = Math.max(log.position, LOG_HEADER_BYTES);
     const end = log.position + batch.length;
     const padded = paddedSize(first, log.fileBytes, this.options.preAllocSizeBytes);
-    if (padded > Math.max(end, log.fileBytes)) await this.put(file, Buffer.alloc(1), padded - 1);
+    const writes: Write[] = [];
+    if (padded > Math.max(end, log.fileBytes)) writes.push({ bytes: Buffer.alloc(1), position: padded - 1 });
     if (end > log.blockBytes) {
       log.blockBytes = Math.max(end, Math.min(end + ZEROS_AHEAD_BYTES, padded));
-      for (let from = end; from < log.blockBytes; from += ZEROS.length)
-        await this.put(file, ZEROS.subarray(0, log.blockBytes - from), from);
+      for (let position = end; position < log.blockBytes; position += ZEROS.length)
+        writes.push({ bytes: ZEROS.subarray(0, log.blockBytes - position), position });
     }
     // One chunk, so that a crash can only tear it where pages end.
-    await this.put(file, batch, log.position);
+    writes.push({ bytes: batch, position: log.position });
     log.position = end;
     log.fileBytes = Math.max(padded, end);
-  }
-
-  private async put(file: DiskFile, bytes: Buffer, position: number): Promise<void> {
-    // Another process may have taken the directory over during the last wait for the disk.
-    if (this.failure !== undefined) throw this.failure;
-    await writeAsync(file, [bytes], position);
+    return writes;
   }
 
   /**
@@ -254,16 +275,15 @@ export class TxnLog {
   private async createFile(log: OpenLog): Promise<DiskFile> {
     const { disk } = this.env;
     this.env.log.info('creating a transaction log', { path: log.path });
-    const file = disk.open(log.path, 'write');
+    const file = await openOrCreateAsync(disk, log.path);
     log.file = file;
+    this.checkHeld();
     if (file.size() > 0) await truncateAsync(file, 0);
     await syncDirectoryAsync(disk, this.options.directory);
     return file;
   }
 
-  private async syncFile(file: DiskFile): Promise<void> {
-    const startMs = this.env.clock.monotonicMs();
-    await file.sync();
+  private synced(file: DiskFile, startMs: number): void {
     this.syncMs = this.env.clock.monotonicMs() - startMs;
     if (this.syncMs > this.options.syncWarningThresholdMs) {
       this.env.log.warn('syncing the transaction log is slow, which delays every write', {
@@ -274,6 +294,7 @@ export class TxnLog {
   }
 
   private closeRolled(): void {
+    if (this.rolled.length === 0) return;
     const open = this.rolled.filter((log) => log.waitingBytes > 0);
     for (const log of this.rolled) if (log.waitingBytes === 0) log.file?.close();
     this.rolled = open;

@@ -1,5 +1,4 @@
 import type { Clock } from '../../env/clock.ts';
-import type { Timers } from '../../env/timers.ts';
 import type { EncodedTxn } from '../../wire/zookeeper/txn-entry.ts';
 import type { PipelineMetrics } from './pipeline-metrics.ts';
 
@@ -13,7 +12,8 @@ export interface TxnLog {
 
 export interface GroupCommitOptions {
   log: TxnLog;
-  timers: Timers;
+  /** Calls `action` when the turn under way has sent what it has to say. */
+  afterTurn(action: () => void): void;
   clock: Clock;
   metrics: PipelineMetrics;
   /** Transactions are durable: all that shared a sync, in order. */
@@ -24,7 +24,7 @@ export interface GroupCommitOptions {
 
 /**
  * Writes transactions to the log such that all that wait share one sync (SyncRequestProcessor of 3.9): those
- * of one turn of the event loop go together, and those that come while a sync is under way form the next group.
+ * of one turn go together, and those that come while a sync is under way form the next group.
  */
 export class GroupCommit {
   private readonly options: GroupCommitOptions;
@@ -52,7 +52,7 @@ export class GroupCommit {
     metrics.syncQueueSize.add(this.waiting.length);
     if (this.isBusy) return;
     this.isBusy = true;
-    this.options.timers.soon(() => this.writeGroup());
+    this.options.afterTurn(() => this.writeGroup());
   }
 
   /** Takes nothing more, and resolves when everything taken so far is durable, or has failed. */

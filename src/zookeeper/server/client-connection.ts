@@ -429,7 +429,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
       this.output = [];
       this.outputBytes = 0;
       const joined = output.length > 1 && outputBytes < JOIN_BELOW_BYTES ? [Buffer.concat(output)] : output;
-      if (!this.connection.write(joined) && !this.isSocketFull) {
+      if (!this.connection.write(joined, false, true) && !this.isSocketFull) {
         this.isSocketFull = true;
         this.connection.pause();
       }

@@ -54,7 +54,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
     const { env, core, database, ensemble } = host;
     this.groupCommit = new GroupCommit({
       log: memberLog(host),
-      timers: env.timers,
+      afterTurn: (action) => core.afterTurn(action),
       clock: env.clock,
       metrics: core.stats.pipeline,
       durable: (group) =>

@@ -53,7 +53,7 @@ export class LearnerTerm implements PeerTerm {
     const { tickTimeMs } = core.config;
     this.groupCommit = new GroupCommit({
       log: memberLog(host),
-      timers: env.timers,
+      afterTurn: (action) => core.afterTurn(action),
       clock: env.clock,
       metrics: core.stats.pipeline,
       durable: (group) => core.turn(() => this.learner.logged(group)),

@@ -223,7 +223,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     if (this.isClosed || this.awaited > 0 || this.output.length === 0) return;
     const { output } = this;
     this.output = [];
-    this.connection.write(output.length > 1 ? [Buffer.concat(output)] : output);
+    this.connection.write(output.length > 1 ? [Buffer.concat(output)] : output, false, true);
   }
 
   // Ending

@@ -97,6 +97,7 @@ export class ServerCore implements ConnectionHost {
   private readonly connectionsBySession = new Map<bigint, ClientConnection>();
   private readonly connectionsByAddress = new Map<string, number>();
   private readonly withOutput = new Set<Flushable>();
+  private readonly behindTurn: (() => void)[] = [];
   private listener: Listener | undefined;
   /** The address that the listener is bound to; undefined for every interface. */
   private clientHost: string | undefined;
@@ -231,7 +232,14 @@ export class ServerCore implements ConnectionHost {
       // Flushing can end connections, which can queue nothing new.
       for (const connection of this.withOutput) connection.flush();
       this.withOutput.clear();
+      for (let next = this.behindTurn.shift(); next !== undefined; next = this.behindTurn.shift()) next();
     }
+  }
+
+  /** Calls `action` when the turn has sent what it has queued: followers begin to log a proposal before their leader does. */
+  afterTurn(action: () => void): void {
+    if (this.isInTurn) this.behindTurn.push(action);
+    else this.soon(action);
   }
 
   hasOutput(connection: Flushable): void {

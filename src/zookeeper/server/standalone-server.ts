@@ -34,7 +34,7 @@ export class StandaloneServer {
     });
     this.groupCommit = new GroupCommit({
       log: storage,
-      timers: env.timers,
+      afterTurn: (action) => core.afterTurn(action),
       clock: env.clock,
       metrics: core.stats.pipeline,
       durable: (group) => core.turn(() => this.commitGroup(group)),

@@ -194,6 +194,8 @@ async function standalone({ env, config, store, hooks, failed }: Parts): Promise
 async function member(parts: Parts, ensemble: EnsembleConfig): Promise<Started> {
   const { env, config, store, hooks, failed } = parts;
   const { observer, guards } = hooks;
+  // The other members go on when this one's disk stalls, and so must its clients.
+  for (const directory of [config.dataDir, config.dataLogDir]) env.disk.distrust?.(`${directory}/version-2`);
   const peer = await QuorumPeer.load({ env, config, ensemble, store, observer, guards, failed });
   const { core } = peer;
   await leaveSnapshot(core);

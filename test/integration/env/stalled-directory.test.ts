@@ -90,6 +90,30 @@ describe('a directory whose disk has stalled', () => {
     assert.deepEqual([calls, log.writes.end.messageOffset], [0, 1]);
   });
 
+  it('takes a write and its sync as one call once it is distrusted', {
+    skip: process.platform !== 'linux',
+  }, async () => {
+    const path = join(workspace.path, 'log');
+    const descriptors = () => fs.readdirSync('/proc/self/fd').length;
+    const before = descriptors();
+    const file = disk.open(path, 'create');
+    assert.equal(file.writeDurably?.(Buffer.from('no'), 0), undefined);
+    disk.distrust(workspace.path);
+    const writes = mock.method(fs, 'write');
+    syncBuiltinESMExports();
+    let writing: Promise<void> | undefined;
+    while (writing === undefined) {
+      await new Promise(setImmediate);
+      writing = file.writeDurably?.(Buffer.from('yes'), 2);
+    }
+    const info = fs.readFileSync(`/proc/self/fdinfo/${writes.mock.calls[0]?.arguments[0]}`, 'utf8');
+    const flags = Number.parseInt(/^flags:\s+(\d+)/m.exec(info)?.[1] ?? '', 8);
+    file.close();
+    await writing;
+    assert.equal(flags & fs.constants.O_DSYNC, fs.constants.O_DSYNC);
+    assert.deepEqual([String(disk.readFile(path)), file.size(), descriptors()], ['\0\0yes', 5, before]);
+  });
+
   it('has its lock renewed by the main thread only when that cannot wait any longer', async (test) => {
     let nowMs = 0;
     mock.method(performance, 'now', () => nowMs);

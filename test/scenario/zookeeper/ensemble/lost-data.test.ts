@@ -10,7 +10,7 @@ import { create } from '../../../support/zk-simulation.ts';
  * guards against it, when it ends as it did there, and with it. What a power loss takes is drawn, so stories about
  * one are told for several seeds.
  */
-const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
+const SEEDS = Array.from({ length: 16 }, (_, index) => index + 1);
 
 type Guards = Partial<ZabGuards>;
 

@@ -46,6 +46,30 @@ describe('An ensemble whose disks stall', () => {
     });
   }
 
+  for (const who of ['leader', 'follower'] as const) {
+    it(`serves the clients of a ${who} whose disk holds writes, new logs and snapshots without a warning`, async () => {
+      await withEnsemble(async (zk) => {
+        await zk.startAll();
+        const leader = await zk.serving();
+        const stalled = who === 'leader' ? leader : zk.ids.find((id) => id !== leader);
+        assert.ok(stalled !== undefined);
+        const client = await zk.client(stalled);
+        const { disk } = zk.host(stalled);
+        disk.faults.stallsSuddenly = true;
+        // Stalls meet each step of the 20 transactions between two snapshots.
+        for (let round = 0; round < 12; round++) {
+          await slowestAnswer(zk, client, `before-${round}`, round + 1);
+          const goOn = disk.stall();
+          assert.ok((await slowestAnswer(zk, client, `during-${round}`, 25)) < PROMPT_MS);
+          goOn();
+        }
+        assert.equal(zk.leader, leader);
+        await zk.settled();
+        zk.assertSameTrees();
+      });
+    });
+  }
+
   it('loses nothing when the leader loses its power before its disk has come back', async () => {
     await withEnsemble(async (zk) => {
       await zk.startAll();

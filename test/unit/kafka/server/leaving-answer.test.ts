@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RefusalLog } from '../../../../src/base/refusal-log.ts';
-import { type FileSlice, FileSlices } from '../../../../src/kafka/log/file-slices.ts';
+import type { DiskFile } from '../../../../src/env/disk.ts';
+import type { FileSlice, FileSlices } from '../../../../src/kafka/log/file-slices.ts';
+import { RecordFile } from '../../../../src/kafka/log/record-file.ts';
 import { AnswerBudget } from '../../../../src/kafka/server/answer-budget.ts';
 import { ClientConnection } from '../../../../src/kafka/server/client-connection.ts';
 import { RequestBudget } from '../../../../src/kafka/server/request-budget.ts';
@@ -24,11 +26,10 @@ class Stage {
   constructor() {
     const file = this.env.disk.open('/records', 'create');
     file.write([RECORDS], 0);
-    this.slices = new FileSlices(file, () => file.close());
+    this.slices = new RecordFile(file).slices;
   }
 
-  client() {
-    const connection = new FakeConnection();
+  client(connection = new FakeConnection(), isCommitted = true) {
     const { env, budget } = this;
     let slice: FileSlice | undefined;
     const client = new ClientConnection({
@@ -49,7 +50,7 @@ class Stage {
           const inMemory = Buffer.alloc(150, 'm');
           room?.take(inMemory.length);
           if (String(request) === 'ready') return [inMemory];
-          slice = this.slices.take(0, RECORDS.length);
+          slice = this.slices.take(0, RECORDS.length, isCommitted);
           room?.keep(slice);
           return [Buffer.from('head '), slice, Buffer.from(' between '), inMemory, Buffer.from(' end')];
         },
@@ -149,7 +150,8 @@ describe('an answer that is not in memory', () => {
     const { connection } = stage.client();
     connection.send(request('late'));
     assert.equal(await takeAll(connection), WHOLE);
-    assert.ok(connection.written.every(({ length }) => length <= LEAST_BYTES));
+    // The last write is of what was in memory all along.
+    assert.ok(connection.written.slice(0, -1).every(({ length }) => length <= LEAST_BYTES));
     for (const { client } of standing) client.destroy();
     await settle();
     assert.equal(stage.budget.usedBytes, rest);
@@ -165,6 +167,70 @@ describe('an answer that is not in memory', () => {
     assert.equal(client.idleMs(nowMs), 0);
     stage.slices.closeFile();
     assert.equal(client.idleMs(nowMs), 1000);
+  });
+});
+
+/** Takes so many bytes from a file, call by call; undefined declines. */
+class FileTakingConnection extends FakeConnection {
+  takenBytes = 0;
+  private readonly rooms: (number | undefined)[];
+
+  constructor(...rooms: (number | undefined)[]) {
+    super();
+    this.rooms = rooms;
+  }
+
+  sendFile(file: DiskFile, position: number, length: number): Promise<number> | undefined {
+    const room = this.rooms.length > 0 ? this.rooms.shift() : length;
+    if (room === undefined) return undefined;
+    const bytes = Buffer.alloc(Math.min(room, length));
+    return file.readAsync(bytes, position).then((count) => {
+      this.written.push(String(bytes));
+      this.takenBytes += count;
+      return count;
+    });
+  }
+}
+
+describe('an answer on a connection that takes bytes from files', () => {
+  const cases: [story: string, rooms: (number | undefined)[], takenBytes: number][] = [
+    ['is not read at all where the socket has room', [], RECORDS.length],
+    [
+      'is read a small piece at a time where the socket is full',
+      [300, 0, 7],
+      RECORDS.length - 3 * LEAST_BYTES,
+    ],
+    ['has a small piece reach beyond the end of its records', [RECORDS.length - 5], RECORDS.length - 5],
+    ['is read from where the connection declines', [300, undefined], 300],
+  ];
+  for (const [story, rooms, takenBytes] of cases) {
+    it(story, async () => {
+      const stage = new Stage();
+      const connection = new FileTakingConnection(...rooms);
+      stage.client(connection);
+      connection.send(request('late'), request('next'));
+      assert.equal(await takeAll(connection), `${WHOLE}next`);
+      assert.deepEqual([connection.takenBytes, stage.budget.usedBytes], [takenBytes, 0]);
+    });
+  }
+
+  it('is read where its records are not committed', async () => {
+    const connection = new FileTakingConnection();
+    new Stage().client(connection, false);
+    connection.send(request('late'));
+    assert.equal(await takeAll(connection), WHOLE);
+    assert.equal(connection.takenBytes, 0);
+  });
+
+  it('closes the connection when the log is cut while the socket takes its records', async () => {
+    const stage = new Stage();
+    const connection = new FileTakingConnection();
+    stage.client(connection);
+    connection.send(request('late'));
+    const draining = connection.drain();
+    stage.slices.cut(0);
+    await draining;
+    assert.deepEqual([connection.isDestroyed, stage.budget.usedBytes], [true, 0]);
   });
 });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { openAsync } from '../../../../src/env/off-thread.ts';
 import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
@@ -37,9 +38,9 @@ describe('the transaction log', () => {
     await onMachine(async ({ env }) => {
       let syncs = 0;
       const disk = Object.create(env.disk, {
-        open: {
-          value: (path: string, mode: 'read' | 'write' | 'create') => {
-            const file = env.disk.open(path, mode);
+        openAsync: {
+          value: async (path: string, mode: 'read' | 'update' | 'create') => {
+            const file = await openAsync(env.disk, path, mode);
             const sync = file.sync.bind(file);
             file.sync = () => {
               syncs++;
@@ -101,9 +102,9 @@ describe('the transaction log', () => {
     await onMachine(async ({ env }) => {
       const zeros: [from: number, to: number][] = [];
       const disk = Object.create(env.disk, {
-        open: {
-          value: (path: string, mode: 'read' | 'write' | 'create') => {
-            const file = env.disk.open(path, mode);
+        openAsync: {
+          value: async (path: string, mode: 'read' | 'update' | 'create') => {
+            const file = await openAsync(env.disk, path, mode);
             assert.ok(file.writeAsync);
             const write = file.writeAsync.bind(file);
             file.writeAsync = (chunks, position) => {
