@@ -98,7 +98,10 @@ export class NodeConnection implements Connection {
 
   sendFile(file: DiskFile, position: number, length: number): Promise<number> | undefined {
     if (this.ending || this.socket.destroyed || this.pendingBytes > 0) return undefined;
-    return file instanceof NodeDiskFile ? sendFile(this.socket, file, position, length) : undefined;
+    // Who has wrapped the connection or the file wants to see the bytes.
+    const isPlain =
+      this.write === NodeConnection.prototype.write && file instanceof NodeDiskFile && file.isPlain;
+    return isPlain ? sendFile(this.socket, file, position, length) : undefined;
   }
 
   holdProcess(isHeld: boolean): void {

@@ -27,6 +27,18 @@ export class NodeDiskFile implements DiskFile {
     this.pace = paceOf(dev);
   }
 
+  /** False where somebody has put calls of their own in the place of those that a short cut would pass by. */
+  get isPlain(): boolean {
+    const plain = NodeDiskFile.prototype;
+    const readsPlainly = this.read === plain.read && this.readAsync === plain.readAsync;
+    return (
+      readsPlainly &&
+      this.write === plain.write &&
+      this.writeAsync === plain.writeAsync &&
+      this.sync === plain.sync
+    );
+  }
+
   size(): number {
     return this.length;
   }
@@ -70,7 +82,7 @@ export class NodeDiskFile implements DiskFile {
    */
   writeDurably(bytes: Uint8Array, position: number): Promise<void> | undefined {
     this.checkOpen();
-    if (process.platform !== 'linux' || !this.pace.isDistrusted) return undefined;
+    if (process.platform !== 'linux' || !this.pace.isDistrusted || !this.isPlain) return undefined;
     const { durable } = this;
     if (typeof durable === 'number') return this.writeThrough(durable, bytes, position);
     if (durable === 'unasked') this.openDurable();

@@ -1,5 +1,6 @@
 import { closeSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { isMainThread } from 'node:worker_threads';
 import { type CFunction, loadCLibrary } from './c-library.ts';
 import type { NodeDiskFile } from './node-disk-file.ts';
 
@@ -13,7 +14,7 @@ interface Calls {
 
 let calls: Calls | null | undefined;
 
-/** `Connection.sendFile` by Linux's `sendfile`; undefined elsewhere, and where descriptors have run out. */
+/** `Connection.sendFile` by Linux's `sendfile`; undefined elsewhere. */
 export function sendFile(
   socket: Socket,
   file: NodeDiskFile,
@@ -23,27 +24,25 @@ export function sendFile(
   if (calls === undefined) calls = loadCalls();
   if (calls === null) return undefined;
   const { fcntl, sendfile } = calls;
-  const own = (Reflect.get(socket, '_handle') as { readonly fd?: number } | null)?.fd ?? -1;
-  // The socket may be closed while the call waits for a thread, and its number be given to another client.
-  const target = Number(fcntl(own, F_DUPFD_CLOEXEC, 0));
-  if (target < 0) return undefined;
-  const sending = async (): Promise<number> => {
-    try {
-      return await file.inThread<number>((source, settle) =>
-        // A plain array is copied into the call's own memory. A typed one would be written to after it may have been collected.
-        sendfile.async(target, source, [position], length, (error, count) =>
-          settle(error, Math.max(0, Number(count))),
-        ),
-      );
-    } finally {
-      closeSync(target);
+  return file.inThread<number>((source, settle) => {
+    const own = (Reflect.get(socket, '_handle') as { readonly fd?: number } | null)?.fd ?? -1;
+    // The socket may be closed before the other thread makes the call, and its number be given to another client.
+    const target = Number(fcntl(own, F_DUPFD_CLOEXEC, 0));
+    if (target < 0) {
+      settle(null, 0);
+      return;
     }
-  };
-  return sending();
+    // A plain array is copied into the call's own memory. A typed one would be written to after it may have been collected.
+    sendfile.async(target, source, [position], length, (error, count) => {
+      closeSync(target);
+      settle(error, Math.max(0, Number(count)));
+    });
+  });
 }
 
 function loadCalls(): Calls | null {
-  const library = process.platform === 'linux' ? loadCLibrary() : undefined;
+  // A worker that is ended closes the descriptors that Node has opened for it, and would leave ours, with the client waiting.
+  const library = process.platform === 'linux' && isMainThread ? loadCLibrary() : undefined;
   if (library === undefined) return null;
   // The library is there for machines of 64 bits alone, whose offsets are as wide.
   return {

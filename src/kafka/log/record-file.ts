@@ -171,7 +171,9 @@ export class RecordFile implements ReadableFile {
 
   /** As {@link FileSink.sendFile}. */
   sendTo(sink: FileSink, position: number, length: number): Promise<number> | undefined {
-    return position + length <= this.writtenBytes ? sink.sendFile?.(this.file, position, length) : undefined;
+    // A follower may know records to be committed that are on their way to its file: those are read.
+    const written = Math.min(length, this.writtenBytes - position);
+    return written > 0 ? sink.sendFile?.(this.file, position, written) : Promise.resolve(0);
   }
 
   /** Fills in what is on its way to the file; returns how many bytes before that are in the file. */

@@ -79,6 +79,7 @@ export class TxnLog {
   /** Wait for transactions that have not been appended yet. */
   private nothingComes = false;
   private awaited: { readonly zxid: number; readonly waiter: Waiter }[] = [];
+  private syncBeganMs = 0;
   private syncMs = 0;
 
   /** `lastZxid` is the last transaction that is in the log already. */
@@ -198,9 +199,8 @@ export class TxnLog {
           if (log.waitingBytes === 0) continue;
           const file = log.file ?? (await this.createFile(log));
           const writes = this.takeWrites(log);
-          const startMs = this.env.clock.monotonicMs();
           await (this.writeDurably(file, writes) ?? this.writeAndSync(file, writes));
-          if (this.options.forceSync) this.synced(file, startMs);
+          if (this.options.forceSync) this.synced(file);
         }
         this.closeRolled();
         // What went to a directory that is another server's by now does not count.
@@ -220,6 +220,7 @@ export class TxnLog {
   private writeDurably(file: DiskFile, [only, ...more]: readonly Write[]): Promise<void> | undefined {
     if (!this.options.forceSync || only === undefined || more.length > 0) return undefined;
     this.checkHeld();
+    this.syncBeganMs = this.env.clock.monotonicMs();
     return file.writeDurably?.(only.bytes, only.position);
   }
 
@@ -230,6 +231,7 @@ export class TxnLog {
       const writing = writeAsync(file, [next.bytes], next.position);
       if (writing !== undefined) return writing.then(() => this.writeAndSync(file, writes));
     }
+    this.syncBeganMs = this.env.clock.monotonicMs();
     return this.options.forceSync ? file.sync() : undefined;
   }
 
@@ -276,15 +278,17 @@ export class TxnLog {
     const { disk } = this.env;
     this.env.log.info('creating a transaction log', { path: log.path });
     const file = await openOrCreateAsync(disk, log.path);
-    log.file = file;
+    // The log may have been closed meanwhile, without this file.
+    if (this.failure !== undefined) file.close();
     this.checkHeld();
+    log.file = file;
     if (file.size() > 0) await truncateAsync(file, 0);
     await syncDirectoryAsync(disk, this.options.directory);
     return file;
   }
 
-  private synced(file: DiskFile, startMs: number): void {
-    this.syncMs = this.env.clock.monotonicMs() - startMs;
+  private synced(file: DiskFile): void {
+    this.syncMs = this.env.clock.monotonicMs() - this.syncBeganMs;
     if (this.syncMs > this.options.syncWarningThresholdMs) {
       this.env.log.warn('syncing the transaction log is slow, which delays every write', {
         path: file.path,

@@ -5,6 +5,7 @@ import { readdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import { Worker } from 'node:worker_threads';
 import type { DiskFile } from '../../../src/env/disk.ts';
 import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
 import type { Connection, Listener } from '../../../src/env/net.ts';
@@ -68,6 +69,20 @@ describe('a file that is sent without being read', {
     assert.equal(server.sendFile?.(inMemory, 0, 1), undefined);
     server.write([Buffer.from('head')]);
     assert.equal(server.sendFile?.(file, 0, 1), undefined);
+  });
+
+  it('is declined where the file or the connection is wrapped', () => {
+    const wrapped: DiskFile = Object.create(file, { readAsync: { value: () => assert.fail() } });
+    assert.equal(server.sendFile?.(wrapped, 0, 1), undefined);
+    server.write = () => assert.fail();
+    assert.equal(server.sendFile?.(file, 0, 1), undefined);
+  });
+
+  it('is declined in a worker thread, whose end would leave the socket open', async () => {
+    const module = new URL('../../../src/env/node/send-file.js', import.meta.url);
+    const program = `import(${JSON.stringify(module)}).then(({ sendFile }) =>
+      require('node:worker_threads').parentPort.postMessage(sendFile({}, { inThread: () => 'sent' }, 0, 1)))`;
+    assert.deepEqual(await once(new Worker(program, { eval: true }), 'message'), [undefined]);
   });
 
   it('outlives the closing of socket and file, and leaves no descriptor', async () => {
