@@ -92,8 +92,10 @@ export class LogDirectory {
         `log directory ${path} is in use by another broker: stop it, or choose another log.dirs (streamkeeper start: --data)`,
       );
     }
+    // A directory that has failed meanwhile has no logs any more, which its checkpoints must not say.
+    const current = () => context.failures.guard(path, 'write a checkpoint', logs);
     const checkpoint = (name: string, offsets: (logs: readonly UnifiedLog[]) => PartitionOffset[]) =>
-      new OffsetCheckpoint(disk, `${path}/${name}`, () => offsets(logs()));
+      new OffsetCheckpoint(disk, `${path}/${name}`, () => offsets(current()));
     this.recoveryPoints = checkpoint('recovery-point-offset-checkpoint', (all) =>
       all.map((log) => entry(log, log.recoveryPoint)),
     );
@@ -268,7 +270,8 @@ export class LogDirectory {
   async writeAll(): Promise<void> {
     const number = this.removals;
     const all = [this.recoveryPoints, this.logStarts, this.highWatermarks, this.cleanedOffsets];
-    await Promise.all(all.map((checkpoint) => checkpoint.write()));
+    // One after the other, for each goes through all logs within a turn.
+    for (const checkpoint of all) await checkpoint.write();
     for (const [each, at] of this.leftovers) {
       if (at > number) break;
       this.leftovers.delete(each);
