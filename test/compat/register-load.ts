@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import type { ZooKeeperClient } from '../../src/clients/zookeeper/zookeeper-client.ts';
@@ -63,7 +66,13 @@ export class RegisterHistory {
    */
   async assertLinearizable(): Promise<void> {
     const judge = new Worker(new URL('./register-judge.js', import.meta.url), { workerData: this.calls });
-    const [wrong] = await once(judge, 'message');
+    const [wrong] = await once(judge, 'message').catch((cause: unknown) => {
+      const file = join(mkdtempSync(join(tmpdir(), 'registers-')), 'history.json');
+      writeFileSync(file, JSON.stringify([...this.calls]));
+      throw new Error(`the search for an order has given up (${cause}); the history is in ${file}`, {
+        cause,
+      });
+    });
     const calls = (this.calls.get(wrong[0]) ?? []).map((call) => JSON.stringify(call));
     assert.deepEqual(
       wrong,

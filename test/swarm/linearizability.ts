@@ -26,6 +26,9 @@ interface Entry<I, R> {
   match: Entry<I, R> | undefined;
   next: Entry<I, R> | undefined;
   previous: Entry<I, R> | undefined;
+  /** Of a call without an answer: the last earlier one that asked for the same, and had none either. */
+  twin: Entry<I, R> | undefined;
+  isPlaced: boolean;
 }
 
 /**
@@ -72,7 +75,9 @@ export function findNonLinearizable<S, I, R>(
     if (entry !== undefined && !entry.isReturn) {
       const { call, index } = entry;
       const isAnswered = call.output !== undefined;
-      const after = isAnswered === takesAnswered ? model.apply(state, call.input, call.output) : undefined;
+      // Of twins the earlier one can do all that the later one can: how many took effect is all that has to be tried.
+      const isDue = isAnswered === takesAnswered && entry.twin?.isPlaced !== false;
+      const after = isDue ? model.apply(state, call.input, call.output) : undefined;
       if (after !== undefined && (isAnswered || model.key(after) !== model.key(state))) {
         lift(entry);
         const latest = Math.max(last, index);
@@ -136,15 +141,22 @@ function linkEntries<I, R>(calls: readonly Call<I, R>[]): Entry<I, R> {
     match: undefined,
     next: undefined,
     previous: undefined,
+    twin: undefined,
+    isPlaced: false,
   });
+  const unanswered = new Map<string, Entry<I, R>>();
   calls.forEach((call, index) => {
     const begin = make(call, index, false);
     const end = make(call, index, true);
     begin.match = end;
     entries.push({ at: call.invokedAt, entry: begin });
     // What never ended constrains nothing: its return is left out.
-    if (call.output === undefined) begin.match = undefined;
-    else entries.push({ at: call.endedAt, entry: end });
+    if (call.output === undefined) {
+      const asked = JSON.stringify(call.input);
+      begin.match = undefined;
+      begin.twin = unanswered.get(asked);
+      unanswered.set(asked, begin);
+    } else entries.push({ at: call.endedAt, entry: end });
   });
   entries.sort((a, b) => a.at - b.at);
   const head = make(calls[0] ?? ({} as Call<I, R>), -1, true);
@@ -159,6 +171,7 @@ function linkEntries<I, R>(calls: readonly Call<I, R>[]): Entry<I, R> {
 
 /** Takes a call and its return out of the list. */
 function lift<I, R>(entry: Entry<I, R>): void {
+  entry.isPlaced = true;
   for (const each of [entry, entry.match]) {
     if (each === undefined) continue;
     if (each.previous !== undefined) each.previous.next = each.next;
@@ -168,6 +181,7 @@ function lift<I, R>(entry: Entry<I, R>): void {
 
 /** Puts them back, in the opposite order. */
 function unlift<I, R>(entry: Entry<I, R>): void {
+  entry.isPlaced = false;
   for (const each of [entry.match, entry]) {
     if (each === undefined) continue;
     if (each.previous !== undefined) each.previous.next = each;

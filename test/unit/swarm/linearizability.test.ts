@@ -155,3 +155,26 @@ describe('a witness', () => {
     );
   });
 });
+
+describe('many calls without an answer that ask for the same', () => {
+  const counter: SequentialModel<number, 'add' | 'read', number> = {
+    initial: 0,
+    apply: (state, input, output) => (input === 'add' ? state + 1 : output === state ? state : undefined),
+    key: String,
+  };
+  const add = (invokedAt: number) =>
+    ({ input: 'add', output: undefined, invokedAt, endedAt: Number.POSITIVE_INFINITY }) as const;
+  const sees = (output: number, at: number) =>
+    ({ input: 'read', output, invokedAt: at, endedAt: at + 1 }) as const;
+  const adds = Array.from({ length: 60 }, (_, at) => add(at));
+
+  it('are counted, not tried in all their combinations', () => {
+    assert.equal(findNonLinearizable(counter, [...adds, sees(30, 100), sees(60, 110)]), undefined);
+    assert.notEqual(findNonLinearizable(counter, [...adds, sees(30, 100), sees(29, 110)]), undefined);
+  });
+
+  it('take no effect before they began', () => {
+    assert.equal(findNonLinearizable(counter, [add(0), sees(1, 2), add(5), sees(2, 7)]), undefined);
+    assert.notEqual(findNonLinearizable(counter, [add(0), sees(2, 2), add(5)]), undefined);
+  });
+});
