@@ -4,12 +4,10 @@ import type { Timer } from '../../env/timers.ts';
 import { HandlerTable } from '../api/table.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller } from '../controller/controller.ts';
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
 import { LogManager } from '../log/log-manager.ts';
 import type { TopicPartition } from '../log/topic-partition.ts';
 import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/alter-partition.ts';
 import { MetadataCache } from '../metadata/metadata-cache.ts';
-import { groupMetadataTopic, transactionStateTopic } from '../metadata/topic-name.ts';
 import type { ReplicationGuards } from '../replica/guards.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { OpenSession } from '../zk/port.ts';
@@ -27,11 +25,11 @@ import { connectionLimits } from './config/connection-limits.ts';
 import { ConfigWatcher } from './config-watcher.ts';
 import { ControllerClient } from './controller-client.ts';
 import { controllerSettings } from './controller-settings.ts';
-import { coordinatorTopics } from './coordinator-topic.ts';
-import { createGroupCoordinator } from './coordinators.ts';
+import { type Coordination, createCoordination } from './coordination.ts';
 import { DynamicConfig } from './dynamic-config.ts';
 import { FeatureWatcher } from './feature-watcher.ts';
 import { forgetGoneTopics } from './gone-topics.ts';
+import { GroupConfigs } from './group-configs.ts';
 import { createHandlers } from './handlers.ts';
 import { interBrokerVersions } from './inter-broker-versions.ts';
 import { createReplication, type Replication } from './replication.ts';
@@ -39,7 +37,6 @@ import { ReplicationThrottles } from './replication-throttles.ts';
 import { RequestDispatcher, type RequestInterceptor } from './request-dispatcher.ts';
 import { type BoundListener, SocketServer } from './socket-server.ts';
 import { TopicConfigs } from './topic-configs.ts';
-import { createTransactions, type Transactions } from './transactions/transactions.ts';
 import { refuseUnsupportedGuards } from './unsupported-guards.ts';
 import { connectZooKeeper, linkTo, type ZooKeeperLink } from './zookeeper.ts';
 
@@ -121,6 +118,7 @@ class BrokerServer implements Broker {
   private readonly metadata = new MetadataCache();
   private readonly dynamicConfig: DynamicConfig;
   private readonly topicConfigs: TopicConfigs;
+  private readonly groupConfigs = new GroupConfigs(() => this.config);
   private readonly throttles: ReplicationThrottles;
   /** Epoch of the registration that stands (KIP-380). */
   private brokerEpoch = -1;
@@ -133,8 +131,7 @@ class BrokerServer implements Broker {
   private stores: ZkStores | undefined;
   private logs: LogManager | undefined;
   private replication: Replication | undefined;
-  private groups: GroupCoordinator | undefined;
-  private transactions: Transactions | undefined;
+  private coordination: Coordination | undefined;
   private controller: Controller | undefined;
   private channel: CommandChannel | undefined;
   private controllerClient: ControllerClient | undefined;
@@ -220,31 +217,20 @@ class BrokerServer implements Broker {
     logs: LogManager;
     replicas: ReplicaManager;
   }): Promise<void> {
-    const { env, metadata, topicConfigs, configWatcher } = this;
+    const { env, metadata, topicConfigs, groupConfigs, configWatcher } = this;
     const { stores, zk, replicas } = parts;
     const config = () => this.config;
-    const { offsetsTopic, stateTopic } = await coordinatorTopics(stores.topics, config);
-    const groups = createGroupCoordinator({
-      env,
-      config: this.config,
-      topicConfigs,
-      replicas,
-      metadata,
-      offsetsTopic,
-    });
-    this.groups = groups;
-    const transactions = createTransactions({
+    const coordination = await createCoordination({
       env,
       config,
       brokerId: this.brokerId,
       metadata,
       topicConfigs,
+      groupConfigs,
       replicas,
-      groups,
       stores,
-      stateTopic,
     });
-    this.transactions = transactions;
+    this.coordination = coordination;
     const commands = new BrokerCommands({
       brokerId: this.brokerId,
       log: env.log,
@@ -254,8 +240,7 @@ class BrokerServer implements Broker {
       brokerEpoch: () => this.brokerEpoch,
       async loadTopic(topic) {
         await configWatcher?.loadTopic(topic);
-        if (topic === groupMetadataTopic) await offsetsTopic.learn();
-        if (topic === transactionStateTopic) await stateTopic.learn();
+        await coordination.loadTopic(topic);
       },
     });
     const controller = this.createController(stores, commands);
@@ -278,8 +263,7 @@ class BrokerServer implements Broker {
       topicConfigs,
       controller,
       commands,
-      groups,
-      transactions,
+      coordination,
       guards: this.options.replicationGuards,
     });
     const dispatcher = new RequestDispatcher(
@@ -544,8 +528,7 @@ class BrokerServer implements Broker {
     try {
       await this.sockets?.stop();
       await this.stopController();
-      this.transactions?.close();
-      this.groups?.close();
+      this.coordination?.close();
       this.replication?.close();
     } finally {
       // Whatever went wrong before, the logs are closed properly and the cluster learns that the broker is gone.

@@ -1,6 +1,4 @@
-import { groupMetadataTopic, transactionStateTopic } from '../metadata/topic-name.ts';
 import type { ZkStores } from '../zk/stores.ts';
-import type { BrokerConfig } from './config/broker-config.ts';
 
 /**
  * How many partitions a coordinator's topic has, on which it depends where a group or a transactional id is kept. The topic
@@ -34,23 +32,4 @@ export class CoordinatorTopic {
   deleted(): void {
     this.known = undefined;
   }
-}
-
-/** The topics of groups and of transactions, as ZooKeeper knows them now. */
-export async function coordinatorTopics(
-  topics: Pick<ZkStores['topics'], 'assignment'>,
-  config: () => BrokerConfig,
-): Promise<{ readonly offsetsTopic: CoordinatorTopic; readonly stateTopic: CoordinatorTopic }> {
-  const offsetsTopic = new CoordinatorTopic(
-    groupMetadataTopic,
-    topics,
-    () => config().offsetsTopicNumPartitions,
-  );
-  const stateTopic = new CoordinatorTopic(
-    transactionStateTopic,
-    topics,
-    () => config().transactionStateLogNumPartitions,
-  );
-  await Promise.all([offsetsTopic.learn(), stateTopic.learn()]);
-  return { offsetsTopic, stateTopic };
 }

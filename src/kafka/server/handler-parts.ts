@@ -1,6 +1,5 @@
 import type { Env } from '../../env/env.ts';
 import type { Controller } from '../controller/controller.ts';
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { CommandTarget } from '../metadata/controller-commands.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
@@ -9,8 +8,8 @@ import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
 import type { BrokerIdentity } from './broker-identity.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
+import type { Coordination } from './coordination.ts';
 import type { TopicConfigs } from './topic-configs.ts';
-import type { Transactions } from './transactions/transactions.ts';
 
 /** The parts of a broker, as its handlers reach them. */
 export interface HandlerParts {
@@ -25,8 +24,7 @@ export interface HandlerParts {
   readonly replicas: ReplicaManager;
   readonly controller: Controller;
   readonly commands: CommandTarget;
-  readonly groups: GroupCoordinator;
-  readonly transactions: Transactions;
+  readonly coordination: Coordination;
   /** Rules of replication to go without; none by default. */
   readonly guards: Partial<ReplicationGuards> | undefined;
 }

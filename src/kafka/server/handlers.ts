@@ -40,7 +40,7 @@ export function createHandlers(parts: HandlerParts): Handler[] {
 
 function dataHandlers(parts: HandlerParts): Handler[] {
   const { env, config, metadata, logs, topicConfigs, replicas } = parts;
-  const { gate } = parts.transactions;
+  const { gate } = parts.coordination.transactions;
   const sessions = new FetchSessions({
     clock: env.clock,
     random: env.random,
@@ -82,8 +82,8 @@ function topicHandlers(parts: HandlerParts): Handler[] {
     transactionsTopic: () => transactionsTopic(config()),
     log,
   });
-  const { producerIds, coordinator, ends, gate } = parts.transactions;
-  const groupPartition = (groupId: string) => parts.groups.partitionFor(groupId);
+  const { producerIds, coordinator, ends, gate } = parts.coordination.transactions;
+  const groupPartition = (groupId: string) => parts.coordination.groups.partitionFor(groupId);
   const autoCreateTopicsEnable = () => config().autoCreateTopicsEnable;
   const isTopicQueuedForDeletion = (topic: string) => controller.isTopicQueuedForDeletion(topic);
   const { deleteTopicEnable } = config();
@@ -102,7 +102,7 @@ function topicHandlers(parts: HandlerParts): Handler[] {
     initProducerIdHandler({ producerIds, coordinator }),
     ...transactionHandlers({ coordinator, ends, groupPartition, image: () => metadata.image }),
     ...groupHandlers({
-      coordinator: parts.groups,
+      coordinator: parts.coordination.groups,
       image: () => metadata.image,
       zooKeeperOffsets: stores.consumerOffsets,
       offsetMetadataMaxBytes: config().offsetMetadataMaxBytes,

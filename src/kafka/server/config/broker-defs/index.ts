@@ -9,6 +9,7 @@ import { ownDefs } from './own.ts';
 import { remoteLogDefs } from './remote-log.ts';
 import { replicationDefs } from './replication.ts';
 import { securityDefs } from './security.ts';
+import { sharesDefs } from './shares.ts';
 import { transactionsDefs } from './transactions.ts';
 import { zookeeperDefs } from './zookeeper.ts';
 
@@ -27,8 +28,8 @@ export const brokerDefs = {
   ...generalDefs,
 };
 
-/** With those of this broker alone. */
-export const allBrokerDefs = { ...brokerDefs, ...ownDefs };
+/** With those of 4.x for share groups, and those of this broker alone. */
+export const allBrokerDefs = { ...brokerDefs, ...sharesDefs, ...ownDefs };
 
 /** Their values, under the names of the keys in camel case. */
 export type BrokerValues = ConfigValues<typeof allBrokerDefs>;

@@ -1,0 +1,53 @@
+import type { Env } from '../../env/env.ts';
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
+import type { MetadataCache } from '../metadata/metadata-cache.ts';
+import { groupMetadataTopic, transactionStateTopic } from '../metadata/topic-name.ts';
+import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { ZkStores } from '../zk/stores.ts';
+import type { BrokerConfig } from './config/broker-config.ts';
+import { CoordinatorTopic } from './coordinator-topic.ts';
+import { createGroupCoordinator } from './coordinators.ts';
+import type { GroupConfigs } from './group-configs.ts';
+import type { TopicConfigs } from './topic-configs.ts';
+import { createTransactions, type Transactions } from './transactions/transactions.ts';
+
+/** The coordinators of one broker. */
+export interface Coordination {
+  readonly groups: GroupCoordinator;
+  readonly transactions: Transactions;
+  /** To be awaited before this broker leads any partition of the topic. */
+  loadTopic(topic: string): Promise<void>;
+  close(): void;
+}
+
+export interface CoordinationParts {
+  readonly env: Env;
+  readonly config: () => BrokerConfig;
+  readonly brokerId: number;
+  readonly metadata: MetadataCache;
+  readonly topicConfigs: TopicConfigs;
+  readonly groupConfigs: GroupConfigs;
+  readonly replicas: ReplicaManager;
+  readonly stores: ZkStores;
+}
+
+export async function createCoordination(parts: CoordinationParts): Promise<Coordination> {
+  const { config, stores } = parts;
+  const topicOf = (name: string, partitions: () => number) =>
+    new CoordinatorTopic(name, stores.topics, partitions);
+  const offsetsTopic = topicOf(groupMetadataTopic, () => config().offsetsTopicNumPartitions);
+  const stateTopic = topicOf(transactionStateTopic, () => config().transactionStateLogNumPartitions);
+  const topics = [offsetsTopic, stateTopic];
+  await Promise.all(topics.map((topic) => topic.learn()));
+  const groups = createGroupCoordinator({ ...parts, config: config(), offsetsTopic });
+  const transactions = createTransactions({ ...parts, groups, stateTopic });
+  return {
+    groups,
+    transactions,
+    loadTopic: async (name) => topics.find((topic) => topic.name === name)?.learn(),
+    close() {
+      transactions.close();
+      groups.close();
+    },
+  };
+}
