@@ -2,7 +2,7 @@ import { strict as assert } from 'node:assert';
 import { apis } from '../../src/wire/kafka/apis.ts';
 import { hasVersion } from '../../src/wire/kafka/schema/index.ts';
 import type { GoldenCheck } from './check.ts';
-import { type Located, locate } from './message-catalog.ts';
+import { asKnownTo, type Located, locate } from './message-catalog.ts';
 import { addUnknownTags, draftFromJson, jsonFromValue, type TagFact } from './message-json.ts';
 
 interface Vector {
@@ -33,11 +33,12 @@ export const kafkaMessages: GoldenCheck = {
 };
 
 function checkVector(vector: Vector): void {
-  const { message, version, fieldName } = locate(vector.name, vector.version, vector.apiKey ?? undefined);
+  const located = locate(vector.name, vector.version, vector.apiKey ?? undefined);
+  const { message, version, fieldName } = asKnownTo(vector.json, located);
   const json = renameKeys(vector.json, fieldName);
   const tags = vector.unknownTags ?? [];
   assert.equal(hasVersion(message.flexible, version), vector.flexible, 'flexible');
-  checkHead(vector, message);
+  checkHead(vector, located.message);
 
   const bytes = Buffer.from(vector.hex, 'hex');
   const wide = message.wideAt(version);

@@ -2,7 +2,7 @@ import { strict as assert } from 'node:assert';
 import { type Field, type Fields, hasVersion, type Message } from '../../src/wire/kafka/schema/index.ts';
 import { parseVersionRange } from '../../src/wire/kafka/schema/version-range.ts';
 import type { GoldenCheck } from './check.ts';
-import { type Located, locate } from './message-catalog.ts';
+import { asKnownTo, type Located, locate } from './message-catalog.ts';
 
 interface FieldSpec {
   readonly name: string;
@@ -27,7 +27,7 @@ interface MessageSpec {
 }
 
 /**
- * Fields that 4.1 added to versions that 3.9 has already. As tagged fields they are compatible, and the schema
+ * Fields that 4.x added to versions that were there already. As tagged fields they are compatible, and the schema
  * has them.
  */
 const taggedLater: ReadonlyMap<string, readonly string[]> = new Map([
@@ -35,6 +35,8 @@ const taggedLater: ReadonlyMap<string, readonly string[]> = new Map([
   ['OffsetCommitValue', ['topicId']],
   ['RemoteLogSegmentMetadataRecord', ['txnIndexEmpty']],
   ['RemoteLogSegmentMetadataSnapshotRecord', ['txnIndexEmpty']],
+  ['ShareSnapshotValue', ['deliveryCompleteCount']],
+  ['ShareUpdateValue', ['deliveryCompleteCount']],
   [
     'TransactionLogValue',
     ['previousProducerId', 'nextProducerId', 'nextProducerEpoch', 'clientTransactionVersion'],
@@ -46,7 +48,6 @@ const taggedLater: ReadonlyMap<string, readonly string[]> = new Map([
  * apart; the schema follows 3.9.
  */
 const changedInPlace: ReadonlyMap<string, readonly string[]> = new Map([
-  ['ReadShareGroupStateSummaryResponse', ['leaderEpoch']],
   ['ShareGroupMetadataValue', ['metadataHash']],
 ]);
 
@@ -82,7 +83,7 @@ function versionsOf(range: string): number[] {
 }
 
 function checkVersion(name: string, spec: MessageSpec, version: number): void {
-  const located = locate(name, version, spec.apiKey);
+  const located = asKnownTo(spec, locate(name, version, spec.apiKey));
   const { message } = located;
   if (spec.type === 'request' || spec.type === 'response' || spec.type.startsWith('coordinator')) {
     assert.equal(message.key, spec.apiKey, 'key');

@@ -3,7 +3,7 @@ import { array, int8, int16, int32, int64, message, string, uuid } from '../sche
 
 export const WriteShareGroupStateRequest = message(
   'WriteShareGroupStateRequest',
-  { key: 85, kind: 'request', versions: '0', flexible: '0+' },
+  { key: 85, kind: 'request', versions: '0-1', flexible: '0+' },
   {
     groupId: string('0+'),
     topics: array('0+', {
@@ -13,6 +13,7 @@ export const WriteShareGroupStateRequest = message(
         stateEpoch: int32('0+'),
         leaderEpoch: int32('0+'),
         startOffset: int64('0+'),
+        deliveryCompleteCount: int32('1+', { default: -1, ignorable: true }),
         stateBatches: array('0+', {
           firstOffset: int64('0+'),
           lastOffset: int64('0+'),
@@ -26,7 +27,7 @@ export const WriteShareGroupStateRequest = message(
 
 export const WriteShareGroupStateResponse = message(
   'WriteShareGroupStateResponse',
-  { key: 85, kind: 'response', versions: '0', flexible: '0+' },
+  { key: 85, kind: 'response', versions: '0-1', flexible: '0+' },
   {
     results: array('0+', {
       topicId: uuid('0+'),

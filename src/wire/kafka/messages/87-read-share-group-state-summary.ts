@@ -3,7 +3,7 @@ import { array, int16, int32, int64, message, string, uuid } from '../schema/ind
 
 export const ReadShareGroupStateSummaryRequest = message(
   'ReadShareGroupStateSummaryRequest',
-  { key: 87, kind: 'request', versions: '0', flexible: '0+' },
+  { key: 87, kind: 'request', versions: '0-1', flexible: '0+' },
   {
     groupId: string('0+'),
     topics: array('0+', {
@@ -16,10 +16,10 @@ export const ReadShareGroupStateSummaryRequest = message(
   },
 );
 
-/** As in 3.9; 4.1 added the leader epoch to the unstable version 0 without a new version. */
+/** 4.1 added the leader epoch to version 0, which was unstable in 3.9 and never sent. */
 export const ReadShareGroupStateSummaryResponse = message(
   'ReadShareGroupStateSummaryResponse',
-  { key: 87, kind: 'response', versions: '0', flexible: '0+' },
+  { key: 87, kind: 'response', versions: '0-1', flexible: '0+' },
   {
     results: array('0+', {
       topicId: uuid('0+'),
@@ -28,7 +28,9 @@ export const ReadShareGroupStateSummaryResponse = message(
         errorCode: int16('0+'),
         errorMessage: string('0+', { nullable: '0+', default: null }),
         stateEpoch: int32('0+'),
+        leaderEpoch: int32('0+'),
         startOffset: int64('0+'),
+        deliveryCompleteCount: int32('1+', { default: -1, ignorable: true }),
       }),
     }),
   },

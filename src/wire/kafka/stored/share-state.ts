@@ -19,6 +19,7 @@ export const ShareSnapshotValue = message(
     stateEpoch: int32('0+'),
     leaderEpoch: int32('0+'),
     startOffset: int64('0+'),
+    deliveryCompleteCount: int32('0+', { tag: 0, default: -1 }),
     createTimestamp: int64('0+'),
     writeTimestamp: int64('0+'),
     stateBatches: array('0+', {
@@ -47,6 +48,7 @@ export const ShareUpdateValue = message(
     snapshotEpoch: int32('0+'),
     leaderEpoch: int32('0+'),
     startOffset: int64('0+'),
+    deliveryCompleteCount: int32('0+', { tag: 0, default: -1 }),
     stateBatches: array('0+', {
       firstOffset: int64('0+'),
       lastOffset: int64('0+'),
