@@ -1,18 +1,11 @@
+import { isoDurationMs } from '../base/iso-duration.ts';
 import { JavaError } from './java-error.ts';
 
 /** A duration as `Duration.parse` reads it, `P3DT4H5M6.5S`, in ms. Throws {@link JavaError}. */
 export function parseDurationMs(text: string): number {
-  const number = '([-+]?\\d+)';
-  const time = `T(?:${number}H)?(?:${number}M)?(?:([-+]?)(\\d+)(?:[.,](\\d{0,9}))?S)?`;
-  const match = new RegExp(`^([-+]?)P(?:${number}D)?(?:${time})?$`, 'i').exec(text);
-  const [, sign, days, hours, minutes, secondsSign, seconds, fraction] = match ?? [];
-  const isEmpty = [days, hours, minutes, seconds].every((part) => part === undefined);
-  if (match === null || isEmpty || /T$/i.test(text)) {
-    throw new JavaError('java.time.format.DateTimeParseException', 'Text cannot be parsed to a Duration');
-  }
-  const wholeSeconds = Number(`${seconds ?? 0}.${fraction ?? 0}`) * (secondsSign === '-' ? -1 : 1);
-  const minutesAll = (Number(days ?? 0) * 24 + Number(hours ?? 0)) * 60 + Number(minutes ?? 0);
-  return (minutesAll * 60_000 + wholeSeconds * 1000) * (sign === '-' ? -1 : 1);
+  const durationMs = isoDurationMs(text);
+  if (durationMs !== undefined) return durationMs;
+  throw new JavaError('java.time.format.DateTimeParseException', 'Text cannot be parsed to a Duration');
 }
 
 /** A time as `Utils.getDateTime` reads it, `2026-11-28T15:00:00.000`, UTC unless it says otherwise, in ms. Throws {@link JavaError}. */

@@ -49,7 +49,20 @@ const singleBroker = {
   'offsets.topic.replication.factor': '1',
   'transaction.state.log.replication.factor': '1',
   'transaction.state.log.min.isr': '1',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
   'group.initial.rebalance.delay.ms': '0',
+};
+
+/** Members of the new groups learn of each step at their next heartbeat, which Apache has 5 s apart. */
+const quickGroups = {
+  'group.consumer.heartbeat.interval.ms': '200',
+  'group.consumer.min.heartbeat.interval.ms': '50',
+  'group.consumer.min.session.timeout.ms': '1000',
+  'group.share.heartbeat.interval.ms': '200',
+  'group.share.min.heartbeat.interval.ms': '50',
+  'group.share.min.session.timeout.ms': '1000',
+  'group.share.min.record.lock.duration.ms': '1000',
 };
 
 /** The same for ZooKeeper, whose clients all have one address here. */
@@ -167,20 +180,30 @@ async function startKafka(
   place: { directory: string; host: string; zookeeperConnect: string },
 ): Promise<Broker> {
   const port = options.kafka?.port ?? 9092;
+  const config = texts(options.kafka?.config);
   const properties = {
     ...singleBroker,
+    ...quickGroupsBeside(config),
     listeners: `PLAINTEXT://${place.host}:${port}`,
     'log.dirs': `${place.directory}/kafka`,
     'zookeeper.connect': place.zookeeperConnect,
-    ...texts(options.kafka?.config),
+    ...config,
   };
   const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the options' }));
-  const { config, warnings } = loadBrokerConfig(given);
-  for (const warning of warnings) env.log.warn(warning);
+  const loaded = loadBrokerConfig(given);
+  for (const warning of loaded.warnings) env.log.warn(warning);
   const fatal = options.onFatal;
-  return startBroker(env, config, fatal === undefined ? {} : { onFatal: fatal }).catch((error: unknown) => {
-    throw portTaken(error, port, place.host, '--kafka-port');
-  });
+  return startBroker(env, loaded.config, fatal === undefined ? {} : { onFatal: fatal }).catch(
+    (error: unknown) => {
+      throw portTaken(error, port, place.host, '--kafka-port');
+    },
+  );
+}
+
+/** Who sets a minimum has Apache's default for what it bounds, which ours may be below. */
+function quickGroupsBeside(config: Readonly<Record<string, string>>): Record<string, string> {
+  const minimumOf = (key: string) => key.replace('.heartbeat.', '.min.heartbeat.');
+  return Object.fromEntries(Object.entries(quickGroups).filter(([key]) => !(minimumOf(key) in config)));
 }
 
 function codeOf(error: unknown): string {

@@ -61,6 +61,13 @@ export const kafkaBrokerQuotas: GoldenCheck = {
 /** Keys that came with a later patch release than the tables. */
 const laterKeys = ['alter.config.policy.kraft.compatibility.enable'];
 
+/** Keys of the groups that 3.9 does not serve in ZooKeeper mode, which have their defaults from 4.3. */
+const defaultsOf43: Readonly<Record<string, unknown>> = {
+  'group.consumer.migration.policy': 'bidirectional',
+  'group.coordinator.rebalance.protocols': ['classic', 'consumer', 'share'],
+  'group.share.partition.max.record.locks': 2000,
+};
+
 function sameNames(defs: ConfigDefs, facts: readonly ConfigFact[]): GoldenCase {
   return {
     label: 'these keys and no others',
@@ -75,7 +82,7 @@ function sameNames(defs: ConfigDefs, facts: readonly ConfigFact[]): GoldenCase {
 function checkKey(fact: ConfigFact, definition: ConfigDef | undefined): void {
   assert(definition !== undefined, 'unknown key');
   assert.equal(definition.type, fact.type, 'type');
-  checkDefault(fact.default, definition);
+  checkDefault(defaultsOf43[fact.name] ?? fact.default, definition);
   // One validator's text is a sentence of Apache's; the others are notations.
   if (fact.valid?.startsWith('The default value') !== true) {
     assert.equal(definition.valid?.text, fact.valid, 'valid');

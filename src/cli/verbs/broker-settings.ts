@@ -17,6 +17,8 @@ export function settingsForSeveral(brokers: number): Record<string, string> {
     'offsets.topic.replication.factor': `${replicas}`,
     'transaction.state.log.replication.factor': `${replicas}`,
     'transaction.state.log.min.isr': `${Math.min(replicas, 2)}`,
+    'share.coordinator.state.topic.replication.factor': `${replicas}`,
+    'share.coordinator.state.topic.min.isr': `${Math.min(replicas, 2)}`,
   };
 }
 

@@ -11,6 +11,7 @@ import { envelopeHandler } from '../api/58-envelope.ts';
 import { describeProducersHandler } from '../api/61-describe-producers.ts';
 import { consumerGroupHeartbeatHandler } from '../api/68-consumer-group-heartbeat.ts';
 import { consumerGroupDescribeHandler } from '../api/69-consumer-group-describe.ts';
+import { listConfigResourcesHandler } from '../api/74-list-config-resources.ts';
 import { ConfigAdmin } from '../api/configs/config-admin.ts';
 import { ConfigAlterations } from '../api/configs/config-alterations.ts';
 import type { Handler } from '../api/handler.ts';
@@ -30,18 +31,22 @@ export function adminHandlers(parts: HandlerParts): Handler[] {
   ];
 }
 
-function configHandlers({ env, config, identity, metadata, stores }: HandlerParts): Handler[] {
+function configHandlers({ env, config, identity, metadata, stores, groupConfigs }: HandlerParts): Handler[] {
+  const rules = configRules(config);
+  const configuredGroups = () => groupConfigs.groupIds();
   const configAdmin = new ConfigAdmin({
     brokerId: identity.brokerId,
     metadata,
     configs: stores.configs,
-    rules: configRules(config),
+    rules,
+    groupWritten: (groupId, overrides) => groupConfigs.set(groupId, overrides),
     log: env.log,
   });
   return [
     describeConfigsHandler({ configAdmin }),
     alterConfigsHandler({ configAdmin }),
     incrementalAlterConfigsHandler({ configAdmin }),
+    ...(rules.hasGroups() ? [listConfigResourcesHandler({ metadata, configuredGroups })] : []),
   ];
 }
 

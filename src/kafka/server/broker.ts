@@ -22,6 +22,7 @@ import { localCommandPath, NetworkCommandPath } from './command-paths.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import { cleanerConfig } from './config/cleaner-config.ts';
 import { connectionLimits } from './config/connection-limits.ts';
+import { hasGroupConfigs } from './config/group-rules.ts';
 import { ConfigWatcher } from './config-watcher.ts';
 import { ControllerClient } from './controller-client.ts';
 import { controllerSettings } from './controller-settings.ts';
@@ -118,7 +119,7 @@ class BrokerServer implements Broker {
   private readonly metadata = new MetadataCache();
   private readonly dynamicConfig: DynamicConfig;
   private readonly topicConfigs: TopicConfigs;
-  private readonly groupConfigs = new GroupConfigs(() => this.config);
+  private readonly groupConfigs: GroupConfigs;
   private readonly throttles: ReplicationThrottles;
   /** Epoch of the registration that stands (KIP-380). */
   private brokerEpoch = -1;
@@ -148,6 +149,7 @@ class BrokerServer implements Broker {
     this.dynamicConfig = new DynamicConfig(config, this.env.log);
     this.options = options;
     this.topicConfigs = new TopicConfigs(config, this.env.log);
+    this.groupConfigs = new GroupConfigs(config, this.env.log);
     this.throttles = new ReplicationThrottles(config);
   }
 
@@ -261,6 +263,7 @@ class BrokerServer implements Broker {
       config,
       metadata,
       topicConfigs,
+      groupConfigs,
       controller,
       commands,
       coordination,
@@ -341,6 +344,7 @@ class BrokerServer implements Broker {
         logs.updateTopicConfig(topic);
       },
       brokerChanged: (forAll, forThis) => this.dynamicConfig.apply(forAll, forThis),
+      groups: hasGroupConfigs(this.config) ? this.groupConfigs : undefined,
     });
     this.dynamicConfig.react((config, before) => {
       this.topicConfigs.setBroker(config);

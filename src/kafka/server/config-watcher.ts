@@ -3,6 +3,8 @@ import type { Env } from '../../env/env.ts';
 import type { ConfigStore } from '../zk/config-store.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
 import type { ConfigChange } from '../zk/znodes/config-change.ts';
+import { desanitize, groupEntity } from '../zk/znodes/entity-config.ts';
+import type { GroupConfigs } from './group-configs.ts';
 
 export interface ConfigListener {
   topicChanged(topic: string, overrides: ReadonlyMap<string, string>): void;
@@ -13,6 +15,8 @@ export interface ConfigListener {
     dynamicDefault: ReadonlyMap<string, string>,
     dynamicBroker: ReadonlyMap<string, string>,
   ): Promise<void>;
+  /** Undefined where groups have no configuration. */
+  readonly groups: GroupConfigs | undefined;
 }
 
 const BROKER_DEFAULT = '<default>';
@@ -73,7 +77,11 @@ export class ConfigWatcher {
     const nodes = await this.configs.changeNodes(() => this.enqueue(() => this.changes()));
     this.lastSequence = nodes.at(-1)?.sequence ?? -1;
     const topics = await this.configs.entities('topics');
-    await Promise.all([this.loadBroker(), ...topics.map((topic) => this.loadTopic(topic))]);
+    await Promise.all([
+      this.loadBroker(),
+      this.loadGroups(),
+      ...topics.map((topic) => this.loadTopic(topic)),
+    ]);
   }
 
   private async changes(): Promise<void> {
@@ -88,8 +96,28 @@ export class ConfigWatcher {
 
   private async apply({ type, entity }: ConfigChange): Promise<void> {
     if (type === 'topics') await this.loadTopic(entity);
+    else if (type === 'groups') await this.loadGroup(desanitize(entity));
     else if (type === 'brokers' && (entity === BROKER_DEFAULT || entity === String(this.brokerId))) {
       await this.loadBroker();
+    }
+  }
+
+  private async loadGroups(): Promise<void> {
+    const { groups } = this.listener;
+    if (groups === undefined) return;
+    const stored = (await this.configs.entities('groups')).map(desanitize);
+    // Those that are known may have lost their nodes meanwhile.
+    const groupIds = new Set([...stored, ...groups.groupIds()]);
+    await Promise.all(Array.from(groupIds, (groupId) => this.loadGroup(groupId)));
+  }
+
+  private async loadGroup(groupId: string): Promise<void> {
+    const { groups } = this.listener;
+    try {
+      groups?.set(groupId, await this.configs.get('groups', groupEntity(groupId)));
+    } catch (error) {
+      if (!(error instanceof MalformedError)) throw error;
+      groups?.setUnusable(groupId, error.message);
     }
   }
 

@@ -9,6 +9,7 @@ import type { ZkStores } from '../zk/stores.ts';
 import type { BrokerIdentity } from './broker-identity.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import type { Coordination } from './coordination.ts';
+import type { GroupConfigs } from './group-configs.ts';
 import type { TopicConfigs } from './topic-configs.ts';
 
 /** The parts of a broker, as its handlers reach them. */
@@ -21,6 +22,7 @@ export interface HandlerParts {
   readonly metadata: MetadataCache;
   readonly logs: LogManager;
   readonly topicConfigs: TopicConfigs;
+  readonly groupConfigs: GroupConfigs;
   readonly replicas: ReplicaManager;
   readonly controller: Controller;
   readonly commands: CommandTarget;

@@ -25,7 +25,7 @@ export class ConfigChangedError extends Error {
   override name = 'ConfigChangedError';
 }
 
-/** Dynamic configuration of topics, brokers, users, clients and addresses, and the news of its changes. */
+/** Dynamic configuration of topics, brokers, groups, users, clients and addresses, and the news of its changes. */
 export class ConfigStore {
   readonly #zk: ZkConnection;
 
@@ -95,14 +95,14 @@ export class ConfigStore {
   }
 
   /**
-   * As {@link ConfigStore.set}, for users, clients and addresses: nodes that then say nothing are removed, a user's with
+   * As {@link ConfigStore.set}, for groups, users, clients and addresses: nodes that then say nothing are removed, a user's with
    * them that was there for its client alone (`AdminZkClient.tryCleanQuotaNodes`).
    */
   async setOrRemove(
-    type: 'users' | 'clients' | 'ips',
+    type: 'groups' | 'users' | 'clients' | 'ips',
     entity: string,
     config: ReadonlyMap<string, string>,
-    before: ReadonlyMap<string, string>,
+    before?: ReadonlyMap<string, string>,
   ): Promise<void> {
     const path = entityConfigPath(type, entity);
     if (config.size > 0 || (await this.#children(path)).length > 0) {
@@ -110,7 +110,7 @@ export class ConfigStore {
     }
     const [user = '', , client] = entity.split('/');
     const found = await this.#node(path);
-    this.#assertUnchanged(path, found, before);
+    if (before !== undefined) this.#assertUnchanged(path, found, before);
     await this.#remove(path, found?.stat.version);
     if (client === undefined || !(await this.#remove(clientsPath(user)))) return;
     if ((await this.get('users', user)).size === 0) await this.#remove(entityConfigPath('users', user));

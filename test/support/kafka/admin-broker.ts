@@ -2,19 +2,11 @@ import type { Env } from '../../../src/env/env.ts';
 import { ConfigAdmin } from '../../../src/kafka/api/configs/config-admin.ts';
 import { AutoTopicCreation } from '../../../src/kafka/api/topics/auto-topic-creation.ts';
 import { TopicAdmin } from '../../../src/kafka/api/topics/topic-admin.ts';
-import {
-  alterBroker,
-  alterTopic,
-  checkTopicConfigs,
-  replaceBrokerConfigs,
-  replaceTopicConfigs,
-} from '../../../src/kafka/server/config/alter-configs.ts';
+import { checkTopicConfigs } from '../../../src/kafka/server/config/alter-configs.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
-import {
-  describeBroker,
-  describeBrokerDefaults,
-  describeTopic,
-} from '../../../src/kafka/server/config/describe-configs.ts';
+import { describeTopic } from '../../../src/kafka/server/config/describe-configs.ts';
+import { configRules } from '../../../src/kafka/server/config-rules.ts';
+import { GroupConfigs } from '../../../src/kafka/server/group-configs.ts';
 import type { FakeBroker } from './fake-cluster.ts';
 
 /** What the handlers of one broker need, put together as a broker does it. */
@@ -45,21 +37,14 @@ export function adminOf(broker: FakeBroker, env: Env, properties: Readonly<Recor
     }),
     transactionsTopic: () => ({ numPartitions: 50, replicationFactor: 1, configs: new Map() }),
   });
+  const groupConfigs = new GroupConfigs(config, log);
   const configAdmin = new ConfigAdmin({
     brokerId: broker.id,
     metadata,
     configs: stores.configs,
     log,
-    rules: {
-      describeTopic: (overrides, options) => describeTopic(config, overrides, options),
-      describeBroker: (options) => describeBroker(config, options),
-      describeBrokerDefaults: (options) => describeBrokerDefaults(config, options),
-      alterTopic: (topic, current, alterations) => alterTopic(config, topic, current, alterations),
-      replaceTopic: (topic, entries) => replaceTopicConfigs(config, topic, entries),
-      alterBroker: (scope, current, alterations) => alterBroker(config, scope, current, alterations),
-      replaceBroker: (scope, entries) => replaceBrokerConfigs(config, scope, entries),
-      isSecret: (name) => name.endsWith('.password'),
-    },
+    rules: configRules(() => config),
+    groupWritten: (groupId, overrides) => groupConfigs.set(groupId, overrides),
   });
   const options = { keys: null, includeSynonyms: false, includeDocumentation: false };
   return {

@@ -19,6 +19,7 @@ export const conversationSettings: Readonly<Record<string, string>> = {
   'transaction.state.log.min.isr': '1',
   'transaction.state.log.num.partitions': '4',
   'group.initial.rebalance.delay.ms': '0',
+  'group.coordinator.rebalance.protocols': 'classic',
   'num.partitions': '2',
   'socket.request.max.bytes': '2000000',
   'log.retention.check.interval.ms': '3600000',

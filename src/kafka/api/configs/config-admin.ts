@@ -4,7 +4,7 @@ import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import { topicNameError } from '../../metadata/topic-name.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import type { ZkStores } from '../../zk/stores.ts';
-import { defaultEntity } from '../../zk/znodes/entity-config.ts';
+import { defaultEntity, groupEntity } from '../../zk/znodes/entity-config.ts';
 import { type ApiError, apiError, isApiError, noError } from '../api-error.ts';
 import { configSizeError } from '../znode-size.ts';
 import { ConfigAlterations } from './config-alterations.ts';
@@ -26,14 +26,17 @@ export interface Resource {
 export interface ConfigAdminParts {
   brokerId: number;
   metadata: MetadataCache;
-  configs: Pick<ZkStores['configs'], 'get' | 'set' | 'notify'>;
+  configs: Pick<ZkStores['configs'], 'get' | 'set' | 'setOrRemove' | 'notify'>;
   rules: ConfigRules;
+  /** Told before the client is, which may start the group's members at once. */
+  groupWritten(groupId: string, overrides: ReadonlyMap<string, string>): void;
   log: Log;
 }
 
 /** Where the overrides of a resource are kept. */
 type Target =
   | { type: 'topics'; entity: string }
+  | { type: 'groups'; entity: string; groupId: string }
   | { type: 'brokers'; entity: string; scope: 'broker' | 'default' };
 
 /**
@@ -60,6 +63,10 @@ export class ConfigAdmin {
       }
       return rules.describeTopic(await configs.get('topics', resourceName), options);
     }
+    if (resourceType === ResourceType.group && rules.hasGroups()) {
+      if (resourceName === '') return apiError(ErrorCode.INVALID_REQUEST, 'Group name must not be empty');
+      return rules.describeGroup(await configs.get('groups', groupEntity(resourceName)), options);
+    }
     if (resourceType !== ResourceType.broker && resourceType !== ResourceType.brokerLogger) {
       return apiError(ErrorCode.INVALID_REQUEST, `Unsupported resource type: ${resourceType}`);
     }
@@ -83,6 +90,7 @@ export class ConfigAdmin {
     return this.#change(resource, validateOnly, async (target) => {
       const { rules, configs } = this.#parts;
       const current = await configs.get(target.type, target.entity);
+      if (target.type === 'groups') return { current, outcome: rules.alterGroup(current, alterations) };
       const outcome =
         target.type === 'topics'
           ? rules.alterTopic(target.entity, current, alterations)
@@ -95,6 +103,7 @@ export class ConfigAdmin {
   replace(resource: Resource, given: readonly GivenConfig[], validateOnly: boolean): Promise<ApiError> {
     return this.#change(resource, validateOnly, async (target) => {
       const { rules } = this.#parts;
+      if (target.type === 'groups') return { current: undefined, outcome: rules.replaceGroup(given) };
       const outcome =
         target.type === 'topics'
           ? rules.replaceTopic(target.entity, given)
@@ -141,7 +150,12 @@ export class ConfigAdmin {
     const { configs, log } = this.#parts;
     const { type, entity } = target;
     try {
-      await configs.set(type, entity, values, before);
+      if (target.type === 'groups') {
+        await configs.setOrRemove('groups', entity, values, before);
+        this.#parts.groupWritten(target.groupId, values);
+      } else {
+        await configs.set(type, entity, values, before);
+      }
     } catch (error) {
       if (error instanceof ControllerMovedError) return apiError(ErrorCode.NOT_CONTROLLER, error.message);
       throw error;
@@ -152,7 +166,7 @@ export class ConfigAdmin {
   }
 
   #target({ resourceType, resourceName }: Resource): Target | ApiError {
-    const { metadata, brokerId } = this.#parts;
+    const { metadata, brokerId, rules } = this.#parts;
     if (resourceType === ResourceType.topic) {
       if (resourceName === '') {
         return apiError(ErrorCode.INVALID_REQUEST, 'Default topic resources are not allowed.');
@@ -161,6 +175,12 @@ export class ConfigAdmin {
         return apiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${resourceName}' does not exist.`);
       }
       return { type: 'topics', entity: resourceName };
+    }
+    if (resourceType === ResourceType.group && rules.hasGroups()) {
+      if (resourceName === '') {
+        return apiError(ErrorCode.INVALID_REQUEST, 'Default group resources are not allowed.');
+      }
+      return { type: 'groups', entity: groupEntity(resourceName), groupId: resourceName };
     }
     if (resourceType !== ResourceType.broker) {
       return apiError(ErrorCode.INVALID_REQUEST, `Unknown resource type ${resourceType}`);

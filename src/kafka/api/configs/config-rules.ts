@@ -43,9 +43,14 @@ export interface ConfigRules {
     alterations: readonly ConfigAlteration[],
   ): AlterOutcome;
   replaceBroker(scope: 'broker' | 'default', given: readonly GivenConfig[]): AlterOutcome;
+  /** Whether groups are resources: with the classic protocol alone they are none, as in 3.9. */
+  hasGroups(): boolean;
+  describeGroup(overrides: ReadonlyMap<string, string>, options: DescribeOptions): readonly ConfigEntry[];
+  alterGroup(current: ReadonlyMap<string, string>, alterations: readonly ConfigAlteration[]): AlterOutcome;
+  replaceGroup(given: readonly GivenConfig[]): AlterOutcome;
   /** A key whose value must not stand in the clear in ZooKeeper. */
   isSecret(name: string): boolean;
 }
 
 /** Kinds of resources (`org.apache.kafka.common.config.ConfigResource.Type`). */
-export const ResourceType = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16 } as const;
+export const ResourceType = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32 } as const;

@@ -7,6 +7,8 @@ import { type BrokerConfig, buildBrokerConfig, definitionOf } from './broker-con
 import { allBrokerDefs, brokerDefs } from './broker-defs/index.ts';
 import { compactionLagConflict } from './broker-rules.ts';
 import { baseKey, isDynamic, isPerBroker, needsListenerPrefix } from './dynamic-keys.ts';
+import { checkGroupOverrides } from './group-config.ts';
+import { groupDefs } from './group-defs.ts';
 import { checkReconfiguration } from './reconfiguration.ts';
 import { checkedTopicConfig } from './topic-config.ts';
 import { topicDefs } from './topic-defs.ts';
@@ -111,6 +113,35 @@ function checkTopicRules(
     );
   }
   return undefined;
+}
+
+/** Applies single operations to the overrides of a group. */
+export function alterGroup(
+  config: BrokerConfig,
+  current: ReadonlyMap<string, string>,
+  alterations: readonly ConfigAlteration[],
+): AlterOutcome {
+  const applied = checkAlterations(alterations) ?? applyAlterations(alterations, current, groupDefs);
+  if ('errorCode' in applied) return applied;
+  try {
+    checkGroupOverrides(config, applied.configs);
+    return applied;
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return refusal(ErrorCode.INVALID_CONFIG, error.message);
+  }
+}
+
+/** Replaces all overrides of a group. */
+export function replaceGroupConfigs(
+  config: BrokerConfig,
+  given: readonly { readonly name: string; readonly value: string | null }[],
+): AlterOutcome {
+  return alterGroup(
+    config,
+    new Map(),
+    given.map((entry) => ({ operation: AlterOperation.set, ...entry })),
+  );
 }
 
 /** Which broker's dynamic configuration is altered. */

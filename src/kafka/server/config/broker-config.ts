@@ -23,6 +23,7 @@ import {
   isPerBroker,
   needsListenerPrefix,
 } from './dynamic-keys.ts';
+import { checkGroupRules, groupWarnings, servedAssignors } from './group-rules.ts';
 import { type Listeners, resolveListeners } from './listeners.ts';
 import { topicDefaults } from './topic-config.ts';
 
@@ -86,7 +87,7 @@ export function loadBrokerConfig(given: readonly GivenProperty[]): LoadedBrokerC
       dynamicDefault: NO_LAYER,
       dynamicBroker: NO_LAYER,
     });
-    return { config, warnings: warningsOf(config, places) };
+    return { config, warnings: [...warningsOf(config, places), ...groupWarnings(config.checked)] };
   } catch (error) {
     if (error instanceof ConfigError) throw located(error, given);
     throw error;
@@ -157,12 +158,14 @@ export function buildBrokerConfig(layers: ConfigLayers): BrokerConfig {
   const logDirectories = logDirectoriesOf(values);
   const topics = topicDefaults(checked);
   checkBrokerConfig(values, logDirectories, topics);
+  checkGroupRules(values, checked);
   const resolvedListeners = resolveListeners({
     ...values,
     securityInterBrokerProtocolGiven: given.has('security.inter.broker.protocol'),
   });
   return Object.freeze({
     ...values,
+    groupConsumerAssignors: servedAssignors(values.groupConsumerAssignors),
     layers,
     checked,
     logDirectories,

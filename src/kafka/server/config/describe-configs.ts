@@ -6,6 +6,8 @@ import type { Draft } from '../../../wire/kafka/schema/index.ts';
 import { type BrokerConfig, definitionOf } from './broker-config.ts';
 import { allBrokerDefs, brokerDefs } from './broker-defs/index.ts';
 import { brokerSynonyms, isDynamic } from './dynamic-keys.ts';
+import { checkedGroupConfig } from './group-config.ts';
+import { groupDefs } from './group-defs.ts';
 import { checkedTopicConfig } from './topic-config.ts';
 import { topicDefs } from './topic-defs.ts';
 
@@ -19,6 +21,7 @@ export const ConfigSource = {
   default: 5,
   dynamicBrokerLogger: 6,
   clientMetrics: 7,
+  group: 8,
 } as const;
 
 const typeNumbers: Readonly<Record<ConfigType, number>> = {
@@ -70,6 +73,29 @@ function topicSynonyms(
 ): ConfigSynonym[] {
   const first = (topicDefs as ConfigDefs)[name]?.synonyms?.[0]?.name;
   return first === undefined ? [] : synonymsOf(config, first, isSensitive(definition));
+}
+
+/** All configuration of a group with these overrides, by name. Throws ConfigError for an invalid override. */
+export function describeGroup(
+  config: BrokerConfig,
+  overrides: ReadonlyMap<string, string>,
+  options: DescribeOptions,
+): ConfigEntry[] {
+  const values = checkedGroupConfig(config, overrides);
+  return wanted([...values.keys()], options).map((name) => {
+    const definition = (groupDefs as ConfigDefs)[name];
+    const value = values.get(name)?.text ?? null;
+    const inherited = synonymsOf(config, definition?.synonyms?.[0]?.name ?? '', false);
+    // A key of our own is told of only where it is set.
+    const synonyms = inherited.filter(
+      (one) => Object.hasOwn(brokerDefs, one.name) || one.source !== ConfigSource.default,
+    );
+    if (synonyms.at(-1)?.source !== ConfigSource.default) {
+      synonyms.push({ name, value: definition?.defaultText ?? null, source: ConfigSource.default });
+    }
+    if (overrides.has(name)) synonyms.unshift({ name, value, source: ConfigSource.group });
+    return entry({ name, value, definition, synonyms, readOnly: false }, options);
+  });
 }
 
 /** All configuration of this broker, by name. */

@@ -3,8 +3,13 @@ import { encodeJson, members, ZnodeObject } from '../json.ts';
 
 export const configPath = '/config';
 
-/** The kinds of entities that have dynamic configuration, in the order in which Kafka creates their parents. */
-export const configEntityTypes = ['topics', 'clients', 'users', 'brokers', 'ips'] as const;
+/** The kinds of entities that have dynamic configuration in 3.9, in the order in which Kafka creates their parents. */
+export const apacheEntityTypes = ['topics', 'clients', 'users', 'brokers', 'ips'] as const;
+/**
+ * The parent of groups is made on first use. Apache's brokers never read it; of a notification that names a group they log
+ * an error and go on with the next (`ZkNodeChangeNotificationListener`, 3.9.2).
+ */
+export const configEntityTypes = [...apacheEntityTypes, 'groups'] as const;
 export type ConfigEntityType = (typeof configEntityTypes)[number];
 
 /** Name of the entity that stands for all entities without a configuration of their own. */
@@ -49,6 +54,11 @@ export function sanitize(name: string): string {
     /[!'()*~]/g,
     (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
   );
+}
+
+/** The name of a group's node. `.` and `..` are ids like any other, but no names of nodes. */
+export function groupEntity(groupId: string): string {
+  return groupId === '.' || groupId === '..' ? groupId.replaceAll('.', '%2E') : sanitize(groupId);
 }
 
 /** What is no encoded name, which only other tools write, stands for itself. */

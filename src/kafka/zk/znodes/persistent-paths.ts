@@ -2,7 +2,7 @@ import { deleteTopicsPath } from './admin.ts';
 import { brokerIdsPath } from './broker-id.ts';
 import { configChangesPath } from './config-change.ts';
 import { consumersPath } from './consumer-offset.ts';
-import { configEntityTypes, configTypePath } from './entity-config.ts';
+import { apacheEntityTypes, configTypePath } from './entity-config.ts';
 import { isrChangesPath } from './isr-change.ts';
 import { logDirEventsPath } from './log-dir-event.ts';
 import { producerIdBlockPath } from './producer-id-block.ts';
@@ -19,7 +19,7 @@ export const persistentPaths: readonly string[] = [
   isrChangesPath,
   producerIdBlockPath,
   logDirEventsPath,
-  ...configEntityTypes.map(configTypePath),
+  ...apacheEntityTypes.map(configTypePath),
 ];
 
 /** Nodes of delegation tokens (KIP-48), created by the first broker after its registration. */

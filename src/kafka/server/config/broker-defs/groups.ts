@@ -1,5 +1,6 @@
 import { bool, int, list, long, short, string } from '../../../../base/config-keys/config-def.ts';
 import { atLeast, between, oneOf, oneOfAnyCase } from '../../../../base/config-keys/validators.ts';
+import { shareStart } from '../share-start.ts';
 
 /** Group coordination and committed offsets. */
 export const groupsDefs = {
@@ -70,4 +71,12 @@ export const groupsDefs = {
     doc: 'Replicas of __consumer_offsets; creation waits until there are as many brokers.',
   }),
   'offsets.topic.segment.bytes': int(104_857_600, { valid: atLeast(1), importance: 'HIGH' }),
+};
+
+/** For a key of groups to which Apache's broker gives a fixed default. */
+export const ownGroupsDefs = {
+  'streamkeeper.share.auto.offset.reset': string('latest', {
+    valid: shareStart,
+    doc: 'share.auto.offset.reset of groups that do not set it.',
+  }),
 };

@@ -1,6 +1,6 @@
 import type { ConfigValues } from '../../../../base/config-keys/config-def.ts';
 import { generalDefs } from './general.ts';
-import { groupsDefs } from './groups.ts';
+import { groupsDefs, ownGroupsDefs } from './groups.ts';
 import { kraftDefs } from './kraft.ts';
 import { logDefs } from './log.ts';
 import { metricsAndQuotasDefs } from './metrics-and-quotas.ts';
@@ -29,7 +29,7 @@ export const brokerDefs = {
 };
 
 /** With those of 4.x for share groups, and those of this broker alone. */
-export const allBrokerDefs = { ...brokerDefs, ...sharesDefs, ...ownDefs };
+export const allBrokerDefs = { ...brokerDefs, ...sharesDefs, ...ownGroupsDefs, ...ownDefs };
 
 /** Their values, under the names of the keys in camel case. */
 export type BrokerValues = ConfigValues<typeof allBrokerDefs>;

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type ConfigDef, camelCase } from '../../../../../src/base/config-keys/config-def.ts';
 import { brokerDefs } from '../../../../../src/kafka/server/config/broker-defs/index.ts';
+import { groupBounds } from '../../../../../src/kafka/server/config/group-rules.ts';
 import { topicDefs } from '../../../../../src/kafka/server/config/topic-defs.ts';
 
 const root = new URL('../../../../../../', import.meta.url);
@@ -26,10 +27,12 @@ test('keys that are not listed there are asked for somewhere', () => {
   const ofTopics = new Set(
     Object.values<ConfigDef>(topicDefs).flatMap(({ synonyms = [] }) => synonyms.map(({ name }) => name)),
   );
+  const ofGroups = groupBounds.flatMap(({ name, minKey, maxKey }) => [`group.${name}`, minKey, maxKey]);
   const unused = Object.entries<ConfigDef>(brokerDefs).filter(
     ([key, { inert }]) =>
       inert !== true &&
       !ofTopics.has(key) &&
+      !ofGroups.includes(key) &&
       !sources.includes(`'${key}'`) &&
       !new RegExp(`\\b${camelCase(key)}\\b`).test(sources),
   );

@@ -1,0 +1,12 @@
+/** A duration as Java's `Duration.parse` reads it, `P3DT4H5M6.5S`, in ms; undefined for another text. */
+export function isoDurationMs(text: string): number | undefined {
+  const number = '([-+]?\\d+)';
+  const time = `T(?:${number}H)?(?:${number}M)?(?:([-+]?)(\\d+)(?:[.,](\\d{0,9}))?S)?`;
+  const match = new RegExp(`^([-+]?)P(?:${number}D)?(?:${time})?$`, 'i').exec(text);
+  const [, sign, days, hours, minutes, secondsSign, seconds, fraction] = match ?? [];
+  const isEmpty = [days, hours, minutes, seconds].every((part) => part === undefined);
+  if (match === null || isEmpty || /T$/i.test(text)) return undefined;
+  const wholeSeconds = Number(`${seconds ?? 0}.${fraction ?? 0}`) * (secondsSign === '-' ? -1 : 1);
+  const minutesAll = (Number(days ?? 0) * 24 + Number(hours ?? 0)) * 60 + Number(minutes ?? 0);
+  return (minutesAll * 60_000 + wholeSeconds * 1000) * (sign === '-' ? -1 : 1);
+}

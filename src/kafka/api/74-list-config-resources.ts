@@ -1,0 +1,44 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import {
+  ListConfigResourcesRequest,
+  ListConfigResourcesResponse,
+} from '../../wire/kafka/messages/74-list-config-resources.ts';
+import type { MetadataCache } from '../metadata/metadata-cache.ts';
+import { ResourceType } from './configs/config-rules.ts';
+import { type Handler, handler } from './handler.ts';
+
+interface Parts {
+  readonly metadata: MetadataCache;
+  readonly configuredGroups: () => readonly string[];
+}
+
+/** ListConfigResources: topics, brokers, and the groups that have a configuration of their own (KIP-1142). */
+export function listConfigResourcesHandler(parts: Parts): Handler {
+  return handler({
+    request: ListConfigResourcesRequest,
+    response: ListConfigResourcesResponse,
+    versions: [0, 1],
+    handle({ resourceTypes }, { apiVersion }) {
+      const known = namesByType(parts);
+      const asked = apiVersion === 0 ? [ResourceType.clientMetrics] : resourceTypes;
+      if (!asked.every((type) => known.has(type))) {
+        return { throttleTimeMs: 0, errorCode: ErrorCode.UNSUPPORTED_VERSION, configResources: [] };
+      }
+      const configResources = [...known]
+        .filter(([type]) => asked.length === 0 || asked.includes(type))
+        .flatMap(([resourceType, names]) => names.map((resourceName) => ({ resourceType, resourceName })));
+      return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, configResources };
+    },
+  });
+}
+
+function namesByType({ metadata: { image }, configuredGroups }: Parts): Map<number, readonly string[]> {
+  const brokers = Array.from(image.brokers.keys(), String);
+  return new Map([
+    [ResourceType.group, configuredGroups()],
+    [ResourceType.clientMetrics, []],
+    [ResourceType.brokerLogger, brokers],
+    [ResourceType.broker, brokers],
+    [ResourceType.topic, Array.from(image.topics(), ({ name }) => name)],
+  ]);
+}
