@@ -10,7 +10,7 @@ import {
 } from '../../wire/kafka/records/batch.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import type { ProducerIdentity } from '../coordinator/transaction/transaction.ts';
-import type { TransactionRequest } from '../coordinator/transaction/transaction-shard.ts';
+import type { ProtocolRequest } from '../coordinator/transaction/verdicts.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { PartitionAppend, PartitionAppended } from '../replica/delayed-produce.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
@@ -37,6 +37,8 @@ const ZSTD_VERSION = 7;
 const LEADER_HINT_VERSION = 10;
 /** From here on clients know that a transaction may have to be aborted. */
 const ABORTABLE_VERSION = 11;
+/** From here on the records of a transaction add their partitions to it (KIP-890). */
+const PROTOCOL_2_VERSION = 12;
 /** What a coordinator, or the way to it, may have against being asked just now. */
 const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
@@ -70,7 +72,7 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
   return handler({
     request: ProduceRequest,
     response: ProduceResponse,
-    versions: [0, 11],
+    versions: [0, gate.servesProtocol2 ? PROTOCOL_2_VERSION : ABORTABLE_VERSION],
     handle(request, context) {
       const { acks, timeoutMs } = request;
       const { apiVersion, connection } = context;
@@ -106,9 +108,15 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
         return results instanceof Promise ? results.then(finish) : finish(results);
       };
       const { transactionalId } = request;
-      if (producer === undefined || transactionalId === null || accepted.length === 0)
+      if (
+        producer === undefined ||
+        producer === 'several' ||
+        transactionalId === null ||
+        accepted.length === 0
+      )
         return append(accepted);
-      const transaction = { transactionalId, ...producer };
+      const protocol = apiVersion >= PROTOCOL_2_VERSION ? 2 : 1;
+      const transaction = { transactionalId, protocol, ...producer } as const;
       const knowsAbortable = apiVersion >= ABORTABLE_VERSION;
       // One that needs no word of the coordinator must not overtake one that waits for it: they may share a partition.
       const inOrder = Promise.all([
@@ -129,25 +137,33 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
   });
 }
 
-/** Whose transaction the records are part of: of one producer, as its first batch says. Undefined outside of transactions. */
-function transactionalProducer(request: Request): ProducerIdentity | undefined {
+/** Whose transaction the records are part of, as the first batch of each partition says. Undefined outside of transactions. */
+function transactionalProducer(request: Request): ProducerIdentity | 'several' | undefined {
+  let producer: ProducerIdentity | undefined;
   for (const { partitionData } of request.topicData) {
     for (const { records } of partitionData) {
       if (records === null || !isTransactional(records)) continue;
       const producerId = records.readBigInt64BE(BatchField.producerId);
-      return { producerId, producerEpoch: records.readInt16BE(BatchField.producerEpoch) };
+      const producerEpoch = records.readInt16BE(BatchField.producerEpoch);
+      producer ??= { producerId, producerEpoch };
+      if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch) return 'several';
     }
   }
-  return undefined;
+  return producer;
 }
 
-/** Records of a transaction need a transactional id, which `KafkaApis.handleProduceRequest` checks for the request as a whole. */
+/** Records of a transaction need a transactional id, and are those of one producer in one epoch: the coordinator is asked of no other. */
 function refusalOfWhole(
   request: Request,
-  producer: ProducerIdentity | undefined,
+  producer: ProducerIdentity | 'several' | undefined,
 ): PartitionAppended | undefined {
-  const isNameless = producer !== undefined && request.transactionalId === null;
-  return isNameless ? failure(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) : undefined;
+  if (producer === undefined) return undefined;
+  if (request.transactionalId === null) return failure(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  if (producer !== 'several') return undefined;
+  return failure(
+    ErrorCode.INVALID_PRODUCER_ID_MAPPING,
+    'The records of a request are those of one producer in one epoch',
+  );
 }
 
 /** Looks at the first batch's attributes alone; whether it is a batch at all is found out later. */
@@ -159,7 +175,7 @@ function isTransactional(records: Buffer): boolean {
 /** Those partitions that the transaction has; the others are answered. */
 async function admit(
   gate: TransactionGate,
-  transaction: TransactionRequest,
+  transaction: ProtocolRequest,
   accepted: readonly Accepted[],
   knowsAbortable: boolean,
 ): Promise<Accepted[]> {
@@ -171,7 +187,8 @@ async function admit(
   return accepted.flatMap(({ entry, append }, at) => {
     const { error, verification } = admissions[at] ?? { error: ErrorCode.UNKNOWN_SERVER_ERROR };
     if (error === ErrorCode.NONE) return [{ entry, append: { ...append, verification } }];
-    entry.result = notInTransaction(error);
+    const isKnown = error === ErrorCode.CONCURRENT_TRANSACTIONS && transaction.protocol === 2;
+    entry.result = isKnown ? failure(error) : notInTransaction(error);
     return [];
   });
 }

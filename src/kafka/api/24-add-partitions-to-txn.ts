@@ -4,7 +4,7 @@ import {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from '../../wire/kafka/messages/24-add-partitions-to-txn.ts';
-import type { TransactionRequest } from '../coordinator/transaction/transaction-shard.ts';
+import type { ProtocolRequest, TransactionRequest } from '../coordinator/transaction/verdicts.ts';
 import { fencedAs } from './fenced-as.ts';
 import { type Handler, handler } from './handler.ts';
 import type { TransactionApi } from './transaction-api.ts';
@@ -21,7 +21,7 @@ interface Topic {
 /** An error for each partition. */
 type ErrorOf = (topic: string, partition: number) => number;
 
-/** AddPartitionsToTxn: what a transaction is about to write to; or, for other brokers, whether it has said so. */
+/** AddPartitionsToTxn: what a transaction is about to write to; other brokers tell so in protocol 2, and ask in protocol 1. */
 export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
   return handler({
     request: AddPartitionsToTxnRequest,
@@ -33,7 +33,8 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
           transactionalId: request.v3AndBelowTransactionalId,
           producerId: request.v3AndBelowProducerId,
           producerEpoch: request.v3AndBelowProducerEpoch,
-        };
+          protocol: 1,
+        } as const;
         const topics = request.v3AndBelowTopics;
         const errorOf = await add(api, transaction, topics, apiVersion >= FENCED_VERSION);
         return { throttleTimeMs: 0, resultsByTopicV3AndBelow: results(topics, errorOf) };
@@ -42,7 +43,7 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
         request.transactions.map(async ({ topics, verifyOnly, ...transaction }) => {
           const errorOf = verifyOnly
             ? verify(api, transaction, topics)
-            : await add(api, transaction, topics, true);
+            : await add(api, { protocol: api.servesProtocol2 ? 2 : 1, ...transaction }, topics, true);
           return { transactionalId: transaction.transactionalId, topicResults: results(topics, errorOf) };
         }),
       );
@@ -53,7 +54,7 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
 
 async function add(
   api: TransactionApi,
-  transaction: TransactionRequest,
+  transaction: ProtocolRequest,
   topics: readonly Topic[],
   knowsFenced: boolean,
 ): Promise<ErrorOf> {

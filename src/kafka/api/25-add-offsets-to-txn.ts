@@ -17,7 +17,7 @@ export function addOffsetsToTxnHandler({ coordinator, groupPartition }: Transact
     versions: [0, 4],
     async handle({ groupId, ...transaction }, { apiVersion }) {
       const partitions = new Map([[groupMetadataTopic, new Set([groupPartition(groupId)])]]);
-      const error = await coordinator.addPartitions(transaction, partitions);
+      const error = await coordinator.addPartitions({ protocol: 1, ...transaction }, partitions);
       return { throttleTimeMs: 0, errorCode: fencedAs(error, apiVersion >= FENCED_VERSION) };
     },
   });

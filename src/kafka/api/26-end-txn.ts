@@ -4,16 +4,19 @@ import { type Handler, handler } from './handler.ts';
 import type { TransactionApi } from './transaction-api.ts';
 
 const FENCED_VERSION = 2;
+/** From here on an end brings the next epoch (KIP-890). */
+const PROTOCOL_2_VERSION = 5;
 
 /** EndTxn: commits or aborts. */
-export function endTxnHandler({ coordinator }: Pick<TransactionApi, 'coordinator'>): Handler {
+export function endTxnHandler({ coordinator, servesProtocol2 }: TransactionApi): Handler {
   return handler({
     request: EndTxnRequest,
     response: EndTxnResponse,
-    versions: [0, 4],
-    async handle({ committed, ...transaction }, { apiVersion }) {
-      const error = await coordinator.end(transaction, committed);
-      return { throttleTimeMs: 0, errorCode: fencedAs(error, apiVersion >= FENCED_VERSION) };
+    versions: [0, servesProtocol2 ? PROTOCOL_2_VERSION : 4],
+    async handle({ committed: isCommit, ...transaction }, { apiVersion }) {
+      const protocol = apiVersion >= PROTOCOL_2_VERSION ? 2 : 1;
+      const { error, ...producer } = await coordinator.end({ isCommit, protocol, ...transaction });
+      return { throttleTimeMs: 0, errorCode: fencedAs(error, apiVersion >= FENCED_VERSION), ...producer };
     },
   });
 }

@@ -16,6 +16,8 @@ import type { TransactionGate } from './transaction-gate.ts';
 const LOADING_VERSION = 2;
 /** From here on they know that a transaction may have to be aborted. */
 const ABORTABLE_VERSION = 4;
+/** From here on the offsets add their partition to the transaction (KIP-890). */
+const PROTOCOL_2_VERSION = 5;
 
 type Request = Infer<typeof TxnOffsetCommitRequest>;
 
@@ -28,10 +30,10 @@ export function txnOffsetCommitHandler(api: TxnOffsetCommitApi): Handler {
   return handler({
     request: TxnOffsetCommitRequest,
     response: TxnOffsetCommitResponse,
-    versions: [0, 4],
+    versions: [0, api.gate.servesProtocol2 ? PROTOCOL_2_VERSION : ABORTABLE_VERSION],
     async handle(request, { apiVersion }) {
       const topics = await commitExisting(api.image(), request.topics, (offsets) =>
-        commit(api, request, offsets, apiVersion >= ABORTABLE_VERSION),
+        commit(api, request, offsets, apiVersion),
       );
       const isUnknown = (error: number): boolean =>
         error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS && apiVersion < LOADING_VERSION;
@@ -53,15 +55,18 @@ async function commit(
   { coordinator, gate }: TxnOffsetCommitApi,
   request: Request,
   offsets: readonly OffsetToCommit[],
-  knowsAbortable: boolean,
+  apiVersion: number,
 ): Promise<readonly number[]> {
   const { transactionalId, producerId, producerEpoch, groupId, memberId, groupInstanceId } = request;
   const topicPartition = { topic: groupMetadataTopic, partition: coordinator.partitionFor(groupId) };
   const entering = { topicPartition, firstSequence: 0 };
-  const transaction = { transactionalId, producerId, producerEpoch };
+  const protocol = apiVersion >= PROTOCOL_2_VERSION ? 2 : 1;
+  const transaction = { transactionalId, producerId, producerEpoch, protocol } as const;
+  const knowsAbortable = apiVersion >= ABORTABLE_VERSION;
   const [entry] = await gate.open(transaction, [entering], { knowsAbortable });
   if (entry !== undefined && entry.error !== ErrorCode.NONE) {
-    const error = offsetWriteError(entry.error);
+    const isElsewhere = entry.error === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    const error = isElsewhere ? ErrorCode.NOT_COORDINATOR : offsetWriteError(entry.error);
     return offsets.map(() => error);
   }
   return coordinator.commitInTransaction(

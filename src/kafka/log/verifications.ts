@@ -12,6 +12,8 @@ export interface TransactionalWrite {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly firstSequence: number;
+  /** Each transaction of this producer has an epoch of its own, and so begins at sequence 0 (protocol 2). */
+  readonly hasOwnEpoch: boolean;
 }
 
 interface Begun {
@@ -19,6 +21,7 @@ interface Begun {
   readonly producerEpoch: number;
   /** Of all requests that have come: the first may have found no coordinator, and comes again. */
   readonly lowestSequence: number;
+  readonly hasOwnEpoch: boolean;
 }
 
 /** More producers than ever wait for a coordinator's word at a time; the oldest have given up. */
@@ -38,8 +41,12 @@ export class Verifications {
   }
 
   /** What a producer needs for its first records in a transaction; undefined when it has begun one here. */
-  begin({ producerId, producerEpoch, firstSequence }: TransactionalWrite): symbol | undefined {
-    if (this.producers.hasOpenTransaction(producerId)) return undefined;
+  begin(write: TransactionalWrite): symbol | undefined {
+    const { producerId, producerEpoch, hasOwnEpoch } = write;
+    // What is open in an earlier epoch is the transaction before, whose end is on its way.
+    const isNext = hasOwnEpoch && producerEpoch > (this.producers.entry(producerId)?.producerEpoch ?? -1);
+    if (!isNext && this.producers.hasOpenTransaction(producerId)) return undefined;
+    const firstSequence = hasOwnEpoch ? 0 : write.firstSequence;
     const known = this.begun.get(producerId);
     const isBehind =
       known?.producerEpoch === producerEpoch
@@ -47,7 +54,7 @@ export class Verifications {
         : (known?.producerEpoch ?? -1) > producerEpoch;
     if (known !== undefined && isBehind) return known.verification;
     const verification = known?.verification ?? Symbol();
-    this.begun.set(producerId, { verification, producerEpoch, lowestSequence: firstSequence });
+    this.begun.set(producerId, { verification, producerEpoch, lowestSequence: firstSequence, hasOwnEpoch });
     const [oldest] = this.begun.keys();
     if (this.begun.size > MOST && oldest !== undefined) this.begun.delete(oldest);
     return verification;
@@ -69,7 +76,7 @@ export class Verifications {
       if (baseSequence <= begun.lowestSequence || this.producers.entry(producerId) !== undefined) continue;
       throw new LogError(
         'OUT_OF_ORDER_SEQUENCE_NUMBER',
-        `producer ${producerId}: sequence ${baseSequence} before ${begun.lowestSequence}, which came first`,
+        `producer ${producerId}: sequence ${baseSequence} before ${begun.lowestSequence}, which comes first`,
       );
     }
   }
@@ -77,6 +84,25 @@ export class Verifications {
   /** Transactions have been begun or ended here. */
   appended(batches: readonly RecordBatch[]): void {
     if (this.begun.size === 0) return;
-    for (const { isTransactional, producerId } of batches) if (isTransactional) this.begun.delete(producerId);
+    for (const { isTransactional, isControl, producerId, producerEpoch } of batches) {
+      const begun = isTransactional ? this.begun.get(producerId) : undefined;
+      if (begun === undefined) continue;
+      // Records of the transaction before have an earlier epoch, and its end has this one.
+      const isOfEarlier = isControl
+        ? producerEpoch <= begun.producerEpoch
+        : producerEpoch < begun.producerEpoch;
+      if (!begun.hasOwnEpoch || !isOfEarlier) this.begun.delete(producerId);
+    }
+  }
+
+  /**
+   * Whether an end of protocol 2 comes once more when the producer's next transaction has begun, in the epoch that this end brought:
+   * it would end that one too (KIP-1228).
+   */
+  isLateEnd(producerId: bigint, producerEpoch: number): boolean {
+    const { producers } = this;
+    return (
+      producers.hasOpenTransaction(producerId) && producers.entry(producerId)?.producerEpoch === producerEpoch
+    );
   }
 }

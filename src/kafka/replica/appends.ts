@@ -180,7 +180,8 @@ export class Appends {
     if (isRefused(log)) return failedAppend(log.error);
     if (this.closed) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     try {
-      const verified = this.options.verifiesTransactions() ? { verification } : undefined;
+      const verified =
+        verification !== undefined || this.options.verifiesTransactions() ? { verification } : undefined;
       const info = partition.append(records, { acks, origin, verified });
       if (isRefused(info)) return failedAppend(info.error);
       this.options.onAppended(partition.topicPartition);

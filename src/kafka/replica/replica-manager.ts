@@ -328,13 +328,13 @@ export class ReplicaManager {
 
   /**
    * What a producer's first records in a transaction have to come with, once the transaction's coordinator has said that it
-   * has this partition; undefined when it has begun one here, or there is nothing to append to.
+   * has this partition; undefined when it has begun one here. In protocol 2 the coordinator learns of partitions no other way.
    */
-  beginVerification(topicPartition: TopicPartition, write: TransactionalWrite): symbol | undefined {
-    if (!this.options.verifiesTransactions()) return undefined;
+  beginVerification(topicPartition: TopicPartition, write: TransactionalWrite): symbol | Refused | undefined {
+    if (!write.hasOwnEpoch && !this.options.verifiesTransactions()) return undefined;
     const partition = this.lookup(topicPartition);
     const log = isRefused(partition) ? partition : partition.logFor(-1, true);
-    return isRefused(log) ? undefined : log.verifications.begin(write);
+    return isRefused(log) ? log : log.verifications.begin(write);
   }
 
   // --- deleting

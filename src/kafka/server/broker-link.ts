@@ -1,3 +1,4 @@
+import type { BrokerApiVersions } from '../../clients/kafka/network/api-versions.ts';
 import { BrokerConnection } from '../../clients/kafka/network/broker-connection.ts';
 import type { Env } from '../../env/env.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
@@ -53,6 +54,8 @@ export class BrokerLink {
   private connection: BrokerConnection | undefined;
   /** For all who ask while it is being made. */
   private connecting: Promise<BrokerConnection> | undefined;
+  /** By connection: behind the next one may be a broker of another make or release. */
+  private readonly versions = new WeakMap<BrokerConnection, Promise<BrokerApiVersions>>();
   /** Connections that failed, since the last that came about. */
   private failures = 0;
   private closed = false;
@@ -72,6 +75,14 @@ export class BrokerLink {
   ): Promise<Infer<R>> {
     const connection = await this.connected();
     return connection.request(messages, version, body);
+  }
+
+  /** Whether the other broker knows a request in this version. Rejects as {@link request} does. */
+  async serves(request: Message, version: number): Promise<boolean> {
+    const connection = await this.connected();
+    const versions = this.versions.get(connection) ?? connection.apiVersions();
+    this.versions.set(connection, versions);
+    return (await versions).serves(request, version);
   }
 
   /** For good; what is under way rejects. */

@@ -253,7 +253,7 @@ class BrokerServer implements Broker {
       controller,
       ...this.interBrokerSettings(),
     });
-    const features = new FeatureWatcher(env, stores.election);
+    const features = new FeatureWatcher(env, stores.election, this.config);
     this.featureWatcher = features;
     await features.start(zk);
     this.stopForgetting = forgetGoneTopics(env, metadata, stores.topics, () => this.brokerEpoch);

@@ -1,7 +1,8 @@
 import type { Env } from '../../env/env.ts';
-import { type FinalizedFeatures, noFeatures } from '../api/finalized-features.ts';
+import { type FinalizedFeatures, noFeatures, withTransactionProtocol2 } from '../api/finalized-features.ts';
 import type { ZkStores } from '../zk/stores.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
+import type { BrokerConfig } from './config/broker-config.ts';
 
 const RETRY_MS = 1000;
 
@@ -9,20 +10,22 @@ const RETRY_MS = 1000;
 export class FeatureWatcher {
   private readonly env: Env;
   private readonly store: ZkStores['election'];
+  private readonly hasProtocol2: boolean;
   private known = noFeatures;
   private tail: Promise<void> = Promise.resolve();
   /** Watches that are out belong to this reading; those of an earlier session or reading do nothing. */
   private reading = 0;
   private stopped = false;
 
-  constructor(env: Env, store: ZkStores['election']) {
+  constructor(env: Env, store: ZkStores['election'], config: BrokerConfig) {
     this.env = env;
     this.store = store;
+    this.hasProtocol2 = config.streamkeeperTransactionsV2 === 'on';
   }
 
   /** As they are now. */
   get features(): FinalizedFeatures {
-    return this.known;
+    return this.hasProtocol2 ? withTransactionProtocol2(this.known) : this.known;
   }
 
   async start(zk: ZkConnection): Promise<void> {

@@ -100,7 +100,13 @@ function topicHandlers(parts: HandlerParts): Handler[] {
     createPartitionsHandler({ admin, metadata, timers, isController, isTopicQueuedForDeletion }),
     describeClusterHandler({ metadata, clusterId }),
     initProducerIdHandler({ producerIds, coordinator }),
-    ...transactionHandlers({ coordinator, ends, groupPartition, image: () => metadata.image }),
+    ...transactionHandlers({
+      coordinator,
+      ends,
+      groupPartition,
+      servesProtocol2: gate.servesProtocol2,
+      image: () => metadata.image,
+    }),
     ...groupHandlers({
       coordinator: parts.coordination.groups,
       image: () => metadata.image,

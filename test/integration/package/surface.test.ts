@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 /** Differences that harm no program. */
 const COMPATIBLE = [
   // Programs get both from `loadBrokerConfig`, which fills these in.
-  'BrokerConfig needs: +streamkeeperQueuedMaxResponseBytes',
+  'BrokerConfig needs: +streamkeeperQueuedMaxResponseBytes +streamkeeperTransactionsV2',
   'Listeners needs: +controlPlaneListener',
   // Accepted all the same, with a warning that it has no effect.
   'zoo.cfg oraclePath takes: gone',

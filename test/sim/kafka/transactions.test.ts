@@ -3,8 +3,9 @@ import { describe, it } from 'node:test';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { isKafkaError, KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
-import { DeleteTopics } from '../../support/kafka/pairs.ts';
+import { DeleteTopics, DescribeTransactions, WriteTxnMarkers } from '../../support/kafka/pairs.ts';
 
 const BROKERS = 'broker-1:9092,broker-2:9092,broker-3:9092';
 const SETTINGS = {
@@ -15,15 +16,17 @@ const SETTINGS = {
   'offsets.topic.replication.factor': '3',
 };
 const ROUNDS = 12;
+const protocol2 = (value: string) => ({ 'streamkeeper.transactions.v2': value });
 
 function story(
   name: string,
   seeds: readonly number[],
   tell: (cluster: ClusterSimulation) => Promise<void>,
+  settings: Readonly<Record<string, string>> = {},
 ): void {
   it(name, async () => {
     for (const seed of seeds) {
-      const cluster = new ClusterSimulation(seed, SETTINGS);
+      const cluster = new ClusterSimulation(seed, { ...SETTINGS, ...settings });
       await cluster.sim.run(
         async () => {
           await cluster.start(3);
@@ -63,46 +66,48 @@ async function committedValues(cluster: ClusterSimulation): Promise<string[][]> 
   return values.map((each) => each.slice(0, -1));
 }
 
-describe('a transaction', () => {
-  story('is seen whole or not at all, whoever dies meanwhile', [1, 2, 3, 4], async (cluster) => {
-    const { sim } = cluster;
-    const random = sim.random.fork();
-    let isOver = false;
-    const killing = async (): Promise<void> => {
-      while (!isOver) {
-        await sim.advance(random.between(0, 3000));
-        const id = 1 + random.below(3);
-        cluster.kill(id);
-        await sim.advance(random.between(0, 6000));
-        await cluster.startBroker(id);
-      }
-    };
-    const trouble = killing();
-    const acknowledged: string[] = [];
-    let producer = producerOf(cluster);
-    await producer.initTransactions();
-    for (let round = 0; round < ROUNDS; round++) {
-      const value = `round ${round}`;
-      try {
-        await producer.transaction(async () => {
-          await Promise.all([0, 1].map((partition) => producer.send({ topic: 'ledger', partition, value })));
-        });
-        acknowledged.push(value);
-      } catch (error) {
-        if (!(error instanceof KafkaError)) throw error;
-        await producer.close();
-        producer = producerOf(cluster);
-        await producer.initTransactions();
-      }
+async function writeWhileBrokersDie(cluster: ClusterSimulation): Promise<void> {
+  const { sim } = cluster;
+  const random = sim.random.fork();
+  let isOver = false;
+  const killing = async (): Promise<void> => {
+    while (!isOver) {
+      await sim.advance(random.between(0, 3000));
+      const id = 1 + random.below(3);
+      cluster.kill(id);
+      await sim.advance(random.between(0, 6000));
+      await cluster.startBroker(id);
     }
-    await producer.close();
-    isOver = true;
-    await trouble;
-    const [first, second] = await committedValues(cluster);
-    assert.deepEqual(first, second);
-    assert.equal(new Set(first).size, first?.length, 'nothing twice');
-    for (const value of acknowledged) assert.ok(first?.includes(value), `${value} was acknowledged`);
-  });
+  };
+  const trouble = killing();
+  const acknowledged: string[] = [];
+  let producer = producerOf(cluster);
+  await producer.initTransactions();
+  for (let round = 0; round < ROUNDS; round++) {
+    const value = `round ${round}`;
+    try {
+      await producer.transaction(async () => {
+        await Promise.all([0, 1].map((partition) => producer.send({ topic: 'ledger', partition, value })));
+      });
+      acknowledged.push(value);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      await producer.close();
+      producer = producerOf(cluster);
+      await producer.initTransactions();
+    }
+  }
+  await producer.close();
+  isOver = true;
+  await trouble;
+  const [first, second] = await committedValues(cluster);
+  assert.deepEqual(first, second);
+  assert.equal(new Set(first).size, first?.length, 'nothing twice');
+  for (const value of acknowledged) assert.ok(first?.includes(value), `${value} was acknowledged`);
+}
+
+describe('a transaction', () => {
+  story('is seen whole or not at all, whoever dies meanwhile', [1, 2, 3, 4], writeWhileBrokersDie);
 
   story('whose producer says nothing more is aborted when its time is over', [1], async (cluster) => {
     const silent = producerOf(cluster, { transactionTimeoutMs: 2000 });
@@ -167,5 +172,136 @@ describe('a transaction', () => {
     });
     assert.ok(sim.nowMs - startedMs < 1000, `took ${sim.nowMs - startedMs} ms`);
     await Promise.all([a.close(), b.close()]);
+  });
+});
+
+/** A transaction with one record in each partition. */
+function writeBoth(producer: Producer, value: string): Promise<unknown> {
+  return producer.transaction(() =>
+    Promise.all([0, 1].map((partition) => producer.send({ topic: 'ledger', partition, value }))),
+  );
+}
+
+/** As the coordinator of `teller` knows its producer. */
+async function tellerIn(cluster: ClusterSimulation) {
+  for (const id of cluster.brokers.keys()) {
+    const answer = await cluster.ask(id, DescribeTransactions, 0, { transactionalIds: ['teller'] });
+    const found = answer.transactionStates.find(({ errorCode }) => errorCode === ErrorCode.NONE);
+    if (found !== undefined) return found;
+  }
+  assert.fail('no broker knows the producer');
+}
+
+describe('a transaction of protocol 2', () => {
+  const on = protocol2('on');
+
+  story('is seen whole or not at all, whoever dies meanwhile', [1, 2, 3], writeWhileBrokersDie, on);
+
+  for (const verifies of [true, false]) {
+    story(
+      `follows the one before at once, in the next epoch, ${verifies ? 'with' : 'without'} verification`,
+      [1],
+      async (cluster) => {
+        const producer = producerOf(cluster, { retryBackoffMs: 1000, retryBackoffMaxMs: 1000 });
+        await producer.initTransactions();
+        await writeBoth(producer, 'first');
+        const startedMs = cluster.sim.nowMs;
+        for (const value of ['second', 'third']) await writeBoth(producer, value);
+        assert.ok(cluster.sim.nowMs - startedMs < 1000, 'the producer has had to ask again');
+        await producer.close();
+        assert.equal((await tellerIn(cluster)).producerEpoch, 3);
+        const values = ['first', 'second', 'third'];
+        assert.deepEqual(await committedValues(cluster), [values, values]);
+      },
+      { ...on, 'transaction.partition.verification.enable': String(verifies) },
+    );
+  }
+
+  story(
+    'is not ended by a marker of the one before that comes once more',
+    [1],
+    async (cluster) => {
+      const producer = producerOf(cluster);
+      await producer.initTransactions();
+      await writeBoth(producer, 'kept');
+      producer.beginTransaction();
+      await producer.send({ topic: 'ledger', partition: 0, value: 'aborted' });
+      const { producerId, producerEpoch } = await tellerIn(cluster);
+      const end = { producerId, producerEpoch, coordinatorEpoch: 0, transactionResult: true };
+      const topics = [{ name: 'ledger', partitionIndexes: [0] }];
+      const { markers } = await cluster.ask(1, WriteTxnMarkers, 2, {
+        markers: [{ transactionVersion: 2, topics, ...end }],
+      });
+      assert.equal(markers[0]?.topics[0]?.partitions[0]?.errorCode, ErrorCode.INVALID_PRODUCER_EPOCH);
+      await producer.abortTransaction();
+      await producer.close();
+      assert.deepEqual(await committedValues(cluster), [['kept'], ['kept']]);
+    },
+    on,
+  );
+
+  story(
+    'is aborted when its time is over, and its producer goes on',
+    [1],
+    async (cluster) => {
+      const producer = producerOf(cluster, { transactionTimeoutMs: 2000 });
+      await producer.initTransactions();
+      const slow = producer.transaction(async () => {
+        await producer.send({ topic: 'ledger', partition: 0, value: 'half' });
+        await cluster.sim.advance(4000);
+        await producer.send({ topic: 'ledger', partition: 1, value: 'half' });
+      });
+      await assert.rejects(slow, KafkaError);
+      await writeBoth(producer, 'whole');
+      await producer.close();
+      assert.deepEqual(await committedValues(cluster), [['whole'], ['whole']]);
+    },
+    on,
+  );
+
+  story('comes and goes, broker by broker, with no transaction failing', [1], async (cluster) => {
+    const values: string[] = [];
+    let producer = producerOf(cluster);
+    await producer.initTransactions();
+    const write = async (): Promise<void> => {
+      values.push(`value ${values.length}`);
+      await writeBoth(producer, `value ${values.length - 1}`);
+    };
+    const roll = async (value: string): Promise<void> => {
+      for (const id of [1, 2, 3]) {
+        await cluster.stop(id);
+        await write();
+        await cluster.startBroker(id, protocol2(value));
+        await cluster.sim.advance(3000);
+        await write();
+      }
+    };
+    const protocolInUse = async (): Promise<number> => {
+      const before = await tellerIn(cluster);
+      await write();
+      return (await tellerIn(cluster)).producerEpoch === before.producerEpoch ? 1 : 2;
+    };
+    await roll('served');
+    assert.equal(await protocolInUse(), 1);
+    await roll('on');
+    assert.equal(await protocolInUse(), 2);
+    // Is left open, and aborted by brokers that are off.
+    const forgotten = new Producer(cluster.sim.host('other').env, {
+      bootstrapServers: BROKERS,
+      transactionalId: 'other',
+      transactionTimeoutMs: 120_000,
+    });
+    await forgotten.initTransactions();
+    forgotten.beginTransaction();
+    for (const partition of [0, 1]) await forgotten.send({ topic: 'ledger', partition, value: 'forgotten' });
+    cluster.sim.host('other').kill();
+    await roll('served');
+    await producer.close();
+    producer = producerOf(cluster);
+    await producer.initTransactions();
+    assert.equal(await protocolInUse(), 1);
+    await roll('off');
+    await producer.close();
+    assert.deepEqual(await committedValues(cluster), [values, values]);
   });
 });

@@ -13,8 +13,10 @@ import {
 } from './transaction.ts';
 
 const KEY_VERSION = 0;
-/** As Apache 3.9 writes it; the next one is for clients of transaction protocol 2. */
+/** As Apache 3.9 writes it. */
 const VALUE_VERSION = 0;
+/** Has room for what protocol 2 needs, which Apache's brokers since 3.5 pass over. */
+const TAGGED_VERSION = 1;
 
 function encodeValue(value: Transaction): Buffer {
   const { partitions, state } = value;
@@ -22,7 +24,7 @@ function encodeValue(value: Transaction): Buffer {
     topic,
     partitionIds: [...indexes],
   }));
-  return prefixed(VALUE_VERSION, TransactionLogValue.at(VALUE_VERSION), {
+  const fields = {
     producerId: value.producerId,
     producerEpoch: value.producerEpoch,
     transactionTimeoutMs: value.timeoutMs,
@@ -30,6 +32,13 @@ function encodeValue(value: Transaction): Buffer {
     transactionPartitions: state === 'Empty' ? null : transactionPartitions,
     transactionLastUpdateTimestampMs: value.updatedMs,
     transactionStartTimestampMs: value.startedMs,
+  };
+  if (value.protocol === 1) return prefixed(VALUE_VERSION, TransactionLogValue.at(VALUE_VERSION), fields);
+  return prefixed(TAGGED_VERSION, TransactionLogValue.at(TAGGED_VERSION), {
+    previousProducerId: value.lastProducerId,
+    nextProducerId: value.nextProducerId,
+    clientTransactionVersion: value.protocol,
+    ...fields,
   });
 }
 
@@ -43,6 +52,8 @@ function decodeValue(buffer: Buffer): Transaction {
     producerEpoch: value.producerEpoch,
     lastProducerId: value.previousProducerId,
     lastProducerEpoch: NO_PRODUCER_EPOCH,
+    nextProducerId: value.nextProducerId,
+    protocol: value.clientTransactionVersion >= 2 ? 2 : 1,
     timeoutMs: value.transactionTimeoutMs,
     state,
     partitions: byTopic(value.transactionPartitions),
@@ -58,7 +69,7 @@ function byTopic(
   return new Map(topics.map(({ topic, partitionIds }) => [topic, new Set(partitionIds)]));
 }
 
-/** Records of `__transaction_state` as Apache 3.9 writes them; reads those of 4.x too. */
+/** Records of `__transaction_state` as Apache 3.9 writes them, and as 4.x does for producers of protocol 2. */
 export const transactionCodec: CoordinatorCodec<TransactionRecord> = {
   encode: ({ transactionalId, value }) => ({
     key: prefixed(KEY_VERSION, TransactionLogKey.at(KEY_VERSION), { transactionalId }),

@@ -9,15 +9,16 @@ import type { PartitionsByTopic, Transaction, TransactionRecord, TransactionStat
 import { transactionCodec } from './transaction-codec.ts';
 import {
   type EndedTransaction,
+  type EndRequest,
   type InitRequest,
   type InitResult,
   initError,
   NEEDS_PRODUCER_ID,
-  type TransactionRequest,
   type TransactionResult,
   TransactionShard,
   type TransactionTimer,
 } from './transaction-shard.ts';
+import type { ProtocolRequest, TransactionRequest } from './verdicts.ts';
 
 export interface TransactionConfig {
   /** `transaction.max.timeout.ms` */
@@ -149,43 +150,52 @@ export class TransactionCoordinator {
     if (transactionalId === '') return initError(ErrorCode.INVALID_REQUEST);
     if (timeoutMs <= 0 || timeoutMs > this.options.config.maxTimeoutMs())
       return initError(ErrorCode.INVALID_TRANSACTION_TIMEOUT);
+    return this.withProducerId(transactionalId, (shard, newId, respond) =>
+      shard.init(request, newId, respond),
+    );
+  }
+
+  /** Commits or aborts; gives the id and epoch of the producer's next transaction. */
+  end(request: EndRequest): Promise<InitResult> {
+    return this.withProducerId(request.transactionalId, (shard, newId, respond) =>
+      shard.end(request, newId, respond),
+    );
+  }
+
+  /** Runs a handler, and once more with a new producer id if it needs one. */
+  private async withProducerId(
+    transactionalId: string,
+    handler: (
+      shard: TransactionShard,
+      newId: bigint | undefined,
+      respond: (result: InitResult | typeof NEEDS_PRODUCER_ID) => void,
+    ) => TransactionResult,
+  ): Promise<InitResult> {
     const status = this.status(transactionalId);
     if (status !== ErrorCode.NONE) return initError(status);
-    const first = await this.tryInit(request, undefined);
+    const attempt = (newId: bigint | undefined) =>
+      new Promise<InitResult | typeof NEEDS_PRODUCER_ID>((resolve) => {
+        this.write(
+          transactionalId,
+          (shard) => handler(shard, newId, resolve),
+          (error) => resolve(initError(error)),
+        );
+      });
+    const first = await attempt(undefined);
     if (first !== NEEDS_PRODUCER_ID) return first;
-    const second = await this.tryInit(request, await this.options.producerIds.next());
+    const second = await attempt(await this.options.producerIds.next());
     return second === NEEDS_PRODUCER_ID ? initError(ErrorCode.CONCURRENT_TRANSACTIONS) : second;
   }
 
-  private tryInit(
-    request: InitRequest,
-    newId: bigint | undefined,
-  ): Promise<InitResult | typeof NEEDS_PRODUCER_ID> {
-    return new Promise((resolve) => {
-      this.write(
-        request.transactionalId,
-        (shard) => shard.init(request, newId, resolve),
-        (error) => resolve(initError(error)),
-      );
-    });
-  }
-
-  addPartitions(request: TransactionRequest, partitions: PartitionsByTopic): Promise<number> {
-    return this.answered(request, (shard, respond) => shard.addPartitions(request, partitions, respond));
-  }
-
-  end(request: TransactionRequest, isCommit: boolean): Promise<number> {
-    return this.answered(request, (shard, respond) => shard.end(request, isCommit, respond));
-  }
-
-  private answered(
-    request: TransactionRequest,
-    handler: (shard: TransactionShard, respond: (error: number) => void) => TransactionResult,
-  ): Promise<number> {
+  addPartitions(request: ProtocolRequest, partitions: PartitionsByTopic): Promise<number> {
     const status = this.status(request.transactionalId);
     if (status !== ErrorCode.NONE) return Promise.resolve(status);
     return new Promise((resolve) => {
-      this.write(request.transactionalId, (shard) => handler(shard, resolve), resolve);
+      this.write(
+        request.transactionalId,
+        (shard) => shard.addPartitions(request, partitions, resolve),
+        resolve,
+      );
     });
   }
 

@@ -10,18 +10,29 @@ import {
   ended,
   ending,
   extended,
+  fenced,
   hasAll,
   isEnding,
+  isExhausted,
   isSuccessor,
   mustRotate,
   newTransaction,
   type PartitionsByTopic,
   type ProducerIdentity,
+  producerAfter,
   renewed,
   rotated,
   type Transaction,
+  type TransactionProtocol,
   type TransactionRecord,
 } from './transaction.ts';
+import {
+  additionError,
+  endVerdict,
+  identityError,
+  type ProtocolRequest,
+  type TransactionRequest,
+} from './verdicts.ts';
 
 const EXPIRY_TIMER = 'expire';
 /** Ids that are taken away at a time. */
@@ -42,6 +53,7 @@ export interface EndedTransaction extends ProducerIdentity {
   /** Of `__transaction_state`. */
   readonly statePartition: number;
   readonly committed: boolean;
+  readonly protocol: TransactionProtocol;
   readonly partitions: PartitionsByTopic;
 }
 
@@ -63,6 +75,7 @@ export interface InitRequest {
   readonly expected: ProducerIdentity | undefined;
 }
 
+/** Who the producer is from now on, unless there is an error. */
 export interface InitResult extends ProducerIdentity {
   readonly error: number;
 }
@@ -74,12 +87,13 @@ export function initError(error: number): InitResult {
   return { error, producerId: -1n, producerEpoch: NO_PRODUCER_EPOCH };
 }
 
-export interface TransactionRequest extends ProducerIdentity {
-  readonly transactionalId: string;
+export interface EndRequest extends ProtocolRequest {
+  readonly isCommit: boolean;
 }
 
 /**
- * The transactional ids of one partition of `__transaction_state`, as Kafka 3.9's `TransactionCoordinator` keeps them.
+ * The transactional ids of one partition of `__transaction_state`, as Kafka 3.9's `TransactionCoordinator` keeps them,
+ * and that of 4.3 for producers of protocol 2.
  *
  * Departures: a transaction whose time is over is aborted at once, and not by the next look at all of them. A write that
  * timed out and takes effect later has the consequences of any other.
@@ -168,7 +182,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     if (known !== undefined && isEnding(known)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS);
     if (known?.state === 'Ongoing') {
       // The epoch of the fence is told to nobody: asked again, the producer gets one behind it.
-      return this.fence(transactionalId, known, (error) =>
+      const why = expected === undefined ? 'replaced' : 'given up';
+      return this.fence({ transactionalId, why }, known, (error) =>
         respond(initError(error === ErrorCode.NONE ? ErrorCode.CONCURRENT_TRANSACTIONS : error)),
       );
     }
@@ -198,105 +213,81 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
 
   /** The transaction is about to write to these partitions. */
   addPartitions(
-    request: TransactionRequest,
+    request: ProtocolRequest,
     partitions: PartitionsByTopic,
     respond: (error: number) => void,
   ): TransactionResult {
-    const { transactionalId } = request;
-    const transaction = this.find(transactionalId);
-    const error = this.refusal(transaction, request);
-    if (transaction === undefined || error !== ErrorCode.NONE) {
+    const { transactionalId, protocol } = request;
+    const answer = (error: number): undefined => {
       respond(error);
       return undefined;
-    }
-    if (this.changing.has(transactionalId) || isEnding(transaction)) {
-      respond(ErrorCode.CONCURRENT_TRANSACTIONS);
-      return undefined;
-    }
-    if (transaction.state === 'Ongoing' && hasAll(transaction, partitions)) {
-      respond(ErrorCode.NONE);
-      return undefined;
-    }
-    return this.write(
-      transactionalId,
-      extended(transaction, partitions, this.options.clock.nowMs()),
-      respond,
-    );
+    };
+    const transaction = this.find(transactionalId);
+    if (transaction === undefined) return answer(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+    const error = additionError(transaction, request, this.changing.has(transactionalId));
+    if (error !== ErrorCode.NONE) return answer(error);
+    if (transaction.state === 'Ongoing' && hasAll(transaction, partitions)) return answer(ErrorCode.NONE);
+    const nowMs = this.options.clock.nowMs();
+    return this.write(transactionalId, extended(transaction, partitions, { protocol, nowMs }), respond);
   }
 
   /** Whether the transaction may write to a partition: an error for each, for a leader that has not seen it yet. */
   verify(request: TransactionRequest, topic: string, partition: number): number {
     const transaction = this.find(request.transactionalId);
-    const error = this.refusal(transaction, request);
-    if (transaction === undefined || error !== ErrorCode.NONE) return error;
+    if (transaction === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
+    const error = identityError(transaction, request);
+    if (error !== ErrorCode.NONE) return error;
     if (isEnding(transaction)) return ErrorCode.CONCURRENT_TRANSACTIONS;
     const isIn = transaction.partitions.get(topic)?.has(partition) === true;
     return isIn ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE;
   }
 
-  private refusal(
-    transaction: Transaction | undefined,
-    { producerId, producerEpoch }: ProducerIdentity,
-  ): number {
-    if (transaction === undefined || transaction.producerId !== producerId)
-      return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
-    return transaction.producerEpoch === producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED;
-  }
-
-  /** Commits or aborts. The answer comes when that is certain; the partitions hear of it later. */
-  end(request: TransactionRequest, isCommit: boolean, respond: (error: number) => void): TransactionResult {
-    const { transactionalId } = request;
-    const transaction = this.find(transactionalId);
-    const error = this.refusal(transaction, request);
-    const answer = (code: number): undefined => {
-      respond(code);
+  /**
+   * Commits or aborts. The answer comes when that is certain; the partitions hear of it later. `newId` is there when the last
+   * try needed one.
+   */
+  end(
+    request: EndRequest,
+    newId: bigint | undefined,
+    respond: (result: InitResult | typeof NEEDS_PRODUCER_ID) => void,
+  ): TransactionResult {
+    const { transactionalId, protocol, isCommit } = request;
+    const answer = (result: InitResult | typeof NEEDS_PRODUCER_ID): undefined => {
+      respond(result);
       return undefined;
     };
-    if (transaction === undefined || error !== ErrorCode.NONE) return answer(error);
-    if (this.changing.has(transactionalId)) return answer(ErrorCode.CONCURRENT_TRANSACTIONS);
-    switch (transaction.state) {
-      case 'Ongoing':
-        return this.write(
-          transactionalId,
-          ending(transaction, isCommit, this.options.clock.nowMs()),
-          respond,
-        );
-      case 'CompleteCommit':
-      case 'CompleteAbort':
-        return answer(
-          isCommit === (transaction.state === 'CompleteCommit')
-            ? ErrorCode.NONE
-            : ErrorCode.INVALID_TXN_STATE,
-        );
-      case 'PrepareCommit':
-      case 'PrepareAbort':
-        return answer(
-          isCommit === (transaction.state === 'PrepareCommit')
-            ? ErrorCode.CONCURRENT_TRANSACTIONS
-            : ErrorCode.INVALID_TXN_STATE,
-        );
-      default:
-        return answer(ErrorCode.INVALID_TXN_STATE);
-    }
+    const transaction = this.find(transactionalId);
+    if (transaction === undefined) return answer(initError(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
+    const verdict = endVerdict(transaction, request, this.changing.has(transactionalId));
+    if (verdict === 'repeated') return answer({ error: ErrorCode.NONE, ...producerAfter(transaction) });
+    if (verdict !== 'end') return answer(initError(verdict));
+    const needsId = protocol === 2 && isExhausted(transaction.producerEpoch);
+    if (needsId && newId === undefined) return answer(NEEDS_PRODUCER_ID);
+    const step = { protocol, nowMs: this.options.clock.nowMs(), nextProducerId: needsId ? newId : undefined };
+    const decided = ending(transaction, isCommit, step);
+    return this.write(transactionalId, decided, (error) =>
+      respond(error === ErrorCode.NONE ? { error, ...producerAfter(decided) } : initError(error)),
+    );
   }
 
-  /** Aborts a transaction in an epoch of its own, so that its producer cannot go on with it. */
+  /**
+   * Aborts a transaction in an epoch of its own, so that its producer cannot go on with it. One of protocol 2 is told that epoch
+   * when it aborts too, and goes on in it; not one that is replaced, nor in its last epoch. `TransactionCoordinator` (4.3) tells
+   * those too, and the replaced one may begin again each time before its successor has asked again.
+   */
   private fence(
-    transactionalId: string,
+    { transactionalId, why }: { transactionalId: string; why: 'replaced' | 'given up' },
     transaction: Transaction,
     respond: (error: number) => void,
   ): TransactionResult {
+    const nowMs = this.options.clock.nowMs();
+    if (transaction.protocol === 2 && why === 'given up' && !isExhausted(transaction.producerEpoch))
+      return this.write(transactionalId, ending(transaction, false, { protocol: 2, nowMs }), respond);
     // One that could not be written was told to nobody, and is used again.
     const isRetry = this.fences.has(transactionalId);
-    const producerEpoch = isRetry ? transaction.producerEpoch : transaction.producerEpoch + 1;
-    const nowMs = this.options.clock.nowMs();
-    const aborted = {
-      ...ending(transaction, false, nowMs),
-      producerEpoch,
-      lastProducerEpoch: NO_PRODUCER_EPOCH,
-    };
+    const aborted = fenced(transaction, transaction.producerEpoch + (isRetry ? 0 : 1), nowMs);
     return this.write(transactionalId, aborted, (error) => {
-      if (error !== ErrorCode.NONE && this.isActive) this.fences.set(transactionalId, producerEpoch);
+      if (error !== ErrorCode.NONE && this.isActive) this.fences.set(transactionalId, aborted.producerEpoch);
       respond(error);
     });
   }
@@ -327,10 +318,11 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     if (!this.isActive || transaction === undefined || !isEnding(transaction)) return;
     if (this.endings.has(transactionalId)) return;
     this.endings.set(transactionalId, 'telling');
-    const { producerId, producerEpoch, partitions, state } = transaction;
+    const { producerId, producerEpoch, partitions, protocol, state } = transaction;
     const committed = state === 'PrepareCommit';
     const statePartition = this.partition;
-    this.options.tell({ transactionalId, statePartition, producerId, producerEpoch, committed, partitions });
+    const producer = { transactionalId, producerId, producerEpoch };
+    this.options.tell({ ...producer, statePartition, committed, protocol, partitions });
   }
 
   /** All partitions have the end of this transaction. */
@@ -391,7 +383,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       return undefined;
     }
     const { log } = this.options;
-    return this.fence(transactionalId, transaction, (error) => {
+    return this.fence({ transactionalId, why: 'given up' }, transaction, (error) => {
       if (error === ErrorCode.NONE)
         log.info('aborted a transaction whose time was over', { transactionalId });
       else if (this.isActive) again();

@@ -10,20 +10,32 @@ export const NO_PARTITIONS: PartitionsByTopic = new Map();
 export const NO_TIMESTAMP = -1;
 
 /** The last epoch that a producer gets. The one behind it is left for fencing that producer. */
-const LAST_EPOCH = 0x7fff - 1;
+export const LAST_EPOCH = 0x7fff - 1;
+
+/**
+ * How a producer has its transactions (KIP-890). In protocol 1 it names their partitions itself and keeps its epoch. In
+ * protocol 2 leaders add the partitions, and each end brings the next epoch: what comes late cannot get into the next transaction.
+ */
+export type TransactionProtocol = 1 | 2;
 
 /**
  * What the log says of a transactional id: its producer, and its present or last transaction.
  *
  *   Empty -> Ongoing -> PrepareCommit -> CompleteCommit -> Ongoing ...
  *                    -> PrepareAbort  -> CompleteAbort  -> Ongoing ...
+ *
+ * Protocol 2 also aborts where nothing has begun: its producer cannot know whether a leader has added a partition.
  */
 export interface Transaction {
   readonly producerId: bigint;
   readonly producerEpoch: number;
-  /** What the producer had before, for who repeats a request of then. Not in the log: after a restart nobody is known by it. */
+  /** What the producer had before, for who repeats a request of then. The log has the id in protocol 2, and never the epoch. */
   readonly lastProducerId: bigint;
   readonly lastProducerEpoch: number;
+  /** While an end uses up the last epoch: the id that the producer has when it is complete. */
+  readonly nextProducerId: bigint;
+  /** In which the last partition was added, or the transaction was ended. */
+  readonly protocol: TransactionProtocol;
   readonly timeoutMs: number;
   readonly state: TransactionState;
   /** Those that the transaction has written to, or is about to. */
@@ -51,6 +63,8 @@ export function newTransaction(producerId: bigint, timeoutMs: number, nowMs: num
     producerEpoch: NO_PRODUCER_EPOCH,
     lastProducerId: NO_PRODUCER_ID,
     lastProducerEpoch: NO_PRODUCER_EPOCH,
+    nextProducerId: NO_PRODUCER_ID,
+    protocol: 1,
     timeoutMs,
     state: 'Empty',
     partitions: NO_PARTITIONS,
@@ -124,21 +138,83 @@ export function hasAll({ partitions }: Transaction, wanted: PartitionsByTopic): 
   });
 }
 
+interface Step {
+  readonly protocol: TransactionProtocol;
+  readonly nowMs: number;
+}
+
 /** With more partitions; it begins with the first. */
-export function extended(transaction: Transaction, added: PartitionsByTopic, nowMs: number): Transaction {
+export function extended(
+  transaction: Transaction,
+  added: PartitionsByTopic,
+  { protocol, nowMs }: Step,
+): Transaction {
   const isOngoing = transaction.state === 'Ongoing';
   const partitions = new Map(isOngoing ? transaction.partitions : []);
   for (const [topic, indexes] of added)
     partitions.set(topic, new Set([...(partitions.get(topic) ?? []), ...indexes]));
   const startedMs = isOngoing ? transaction.startedMs : nowMs;
-  return { ...transaction, state: 'Ongoing', partitions, startedMs, updatedMs: nowMs };
+  // Who writes has heard of its id: nobody is to be taken for it by the one before.
+  const lastProducerId = transaction.producerId;
+  return {
+    ...transaction,
+    state: 'Ongoing',
+    partitions,
+    protocol,
+    lastProducerId,
+    startedMs,
+    updatedMs: nowMs,
+  };
 }
 
-export function ending(transaction: Transaction, isCommit: boolean, nowMs: number): Transaction {
-  return { ...transaction, state: isCommit ? 'PrepareCommit' : 'PrepareAbort', updatedMs: nowMs };
+/** Its end is decided. `nextProducerId` is for protocol 2, where the epochs are used up. */
+export function ending(
+  transaction: Transaction,
+  isCommit: boolean,
+  {
+    protocol,
+    nowMs,
+    nextProducerId = NO_PRODUCER_ID,
+  }: Step & { readonly nextProducerId?: bigint | undefined },
+): Transaction {
+  const state = isCommit ? 'PrepareCommit' : 'PrepareAbort';
+  if (protocol === 1) return { ...transaction, state, protocol, updatedMs: nowMs };
+  const { producerId, producerEpoch } = transaction;
+  return {
+    ...transaction,
+    state,
+    protocol,
+    producerEpoch: producerEpoch + 1,
+    lastProducerId: producerId,
+    lastProducerEpoch: producerEpoch,
+    nextProducerId,
+    startedMs: transaction.state === 'Ongoing' ? transaction.startedMs : nowMs,
+    updatedMs: nowMs,
+  };
+}
+
+/** Aborted in an epoch that its producer is never told. */
+export function fenced(transaction: Transaction, producerEpoch: number, nowMs: number): Transaction {
+  return {
+    ...ending(transaction, false, { protocol: 1, nowMs }),
+    producerEpoch: Math.min(producerEpoch, LAST_EPOCH + 1),
+    lastProducerEpoch: NO_PRODUCER_EPOCH,
+  };
+}
+
+/** Who its producer is in the next transaction. */
+export function producerAfter({ producerId, producerEpoch, nextProducerId }: Transaction): ProducerIdentity {
+  if (nextProducerId === NO_PRODUCER_ID) return { producerId, producerEpoch };
+  return { producerId: nextProducerId, producerEpoch: 0 };
 }
 
 export function ended(transaction: Transaction, nowMs: number): Transaction {
-  const state = transaction.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort';
-  return { ...transaction, state, partitions: NO_PARTITIONS, updatedMs: nowMs };
+  return {
+    ...transaction,
+    ...producerAfter(transaction),
+    state: transaction.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort',
+    nextProducerId: NO_PRODUCER_ID,
+    partitions: NO_PARTITIONS,
+    updatedMs: nowMs,
+  };
 }

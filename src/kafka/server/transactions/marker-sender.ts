@@ -1,19 +1,23 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import {
   WriteTxnMarkersRequest,
   WriteTxnMarkersResponse,
 } from '../../../wire/kafka/messages/27-write-txn-markers.ts';
+import type { MarkedEnd } from '../../api/27-write-txn-markers.ts';
 import { byTopic } from '../../api/by-topic.ts';
-import type { TransactionEnd } from '../../coordinator/shard.ts';
 import type { TransactionMarkers } from '../../coordinator/transaction/transaction-coordinator.ts';
 import { type TopicPartition, topicPartitionKey } from '../../log/topic-partition.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import type { BrokerLinks } from './broker-links.ts';
+import { GatheringChannel } from './gathering-channel.ts';
 import type { EndErrors, TransactionEnds } from './transaction-ends.ts';
 
 /** Until partitions that could not be told are told again. */
 const RETRY_MS = 100;
+/** Of WriteTxnMarkers, which names the protocol. */
+const PROTOCOL_2_VERSION = 2;
 
 export interface MarkerSenderOptions {
   readonly brokerId: number;
@@ -47,7 +51,7 @@ const WITHOUT_TRANSACTIONS: ReadonlySet<ErrorCode> = new Set([
 export class MarkerSender implements TransactionMarkers {
   private readonly env: Env;
   private readonly options: MarkerSenderOptions;
-  private readonly channels = new Map<number, MarkerChannel>();
+  private readonly channels = new Map<number, GatheringChannel<bigint, Marker, MarkerAnswer>>();
   /** One object for each time that this broker keeps a partition of `__transaction_state`. */
   private readonly terms = new Map<number, { isOver: boolean }>();
 
@@ -105,8 +109,8 @@ export class MarkerSender implements TransactionMarkers {
     }
     // Their records have gone with them.
     for (const each of await this.gone(unknown)) errors.set(topicPartitionKey(each), ErrorCode.NONE);
-    const { producerId, producerEpoch, committed, coordinatorEpoch } = ended;
-    const end = { producerId, producerEpoch, committed, coordinatorEpoch };
+    const { producerId, producerEpoch, committed, coordinatorEpoch, protocol } = ended;
+    const end = { producerId, producerEpoch, committed, coordinatorEpoch, protocol };
     const answers = await Promise.all(Array.from(byLeader, ([leader, led]) => this.tell(leader, end, led)));
     for (const answer of answers) for (const [key, error] of answer) errors.set(key, error);
     return errors;
@@ -124,30 +128,45 @@ export class MarkerSender implements TransactionMarkers {
     return unknown.filter(({ topic, partition }) => present.get(topic)?.has(partition) !== true);
   }
 
-  private tell(
+  private async tell(
     leader: number,
-    end: TransactionEnd,
+    end: MarkedEnd,
     partitions: readonly TopicPartition[],
   ): Promise<EndErrors> {
-    const { brokerId, ends, links, version } = this.options;
-    if (leader === brokerId) return ends.write(end, partitions);
-    let channel = this.channels.get(leader);
-    if (channel === undefined) {
-      channel = new MarkerChannel(async (markers) => {
-        const messages = { request: WriteTxnMarkersRequest, response: WriteTxnMarkersResponse };
-        try {
-          return (await links.to(leader).request(messages, version(), { markers })).markers;
-        } catch (error) {
-          this.env.log.info('a broker could not be told of the end of transactions', {
-            broker: leader,
-            error,
-          });
-          return [];
-        }
-      });
-      this.channels.set(leader, channel);
+    if (leader === this.options.brokerId) return this.options.ends.write(end, partitions);
+    const channel = getOrPut(
+      this.channels,
+      leader,
+      () =>
+        new GatheringChannel<bigint, Marker, MarkerAnswer>({
+          keyOf: ({ producerId }) => producerId,
+          ask: (markers) => this.ask(leader, markers),
+        }),
+    );
+    const { committed: transactionResult, protocol, ...producer } = end;
+    const topics = Array.from(byTopic(partitions), ([name, each]) => ({
+      name,
+      partitionIndexes: each.map(({ partition }) => partition),
+    }));
+    const transactionVersion = protocol === 2 ? 2 : 0;
+    return errorsIn(await channel.send({ transactionResult, transactionVersion, topics, ...producer }));
+  }
+
+  private async ask(leader: number, markers: Marker[]): Promise<ReadonlyMap<bigint, MarkerAnswer>> {
+    const link = this.options.links.to(leader);
+    const messages = { request: WriteTxnMarkersRequest, response: WriteTxnMarkersResponse };
+    try {
+      // A transaction of protocol 2 may be left when that has been turned off.
+      const namesProtocol =
+        markers.some(({ transactionVersion }) => transactionVersion > 0) &&
+        (await link.serves(WriteTxnMarkersRequest, PROTOCOL_2_VERSION));
+      const version = namesProtocol ? PROTOCOL_2_VERSION : this.options.version();
+      const answer = await link.request(messages, version, { markers });
+      return new Map(answer.markers.map((each) => [each.producerId, each]));
+    } catch (error) {
+      this.env.log.info('a broker could not be told of the end of transactions', { broker: leader, error });
+      return new Map();
     }
-    return channel.send(end, partitions);
   }
 }
 
@@ -156,6 +175,7 @@ interface Marker {
   readonly producerEpoch: number;
   readonly transactionResult: boolean;
   readonly coordinatorEpoch: number;
+  readonly transactionVersion: number;
   readonly topics: { name: string; partitionIndexes: number[] }[];
 }
 
@@ -165,57 +185,6 @@ interface MarkerAnswer {
     readonly name: string;
     readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[];
   }[];
-}
-
-interface Waiting {
-  readonly marker: Marker;
-  readonly settle: (errors: EndErrors) => void;
-}
-
-/** What is to be told to one broker: a request at a time, in which each producer is named once, as answers go by producers. */
-class MarkerChannel {
-  private readonly request: (markers: Marker[]) => Promise<readonly MarkerAnswer[]>;
-  private waiting: Waiting[] = [];
-  private isBusy = false;
-
-  constructor(request: (markers: Marker[]) => Promise<readonly MarkerAnswer[]>) {
-    this.request = request;
-  }
-
-  send(
-    { producerId, producerEpoch, committed, coordinatorEpoch }: TransactionEnd,
-    partitions: readonly TopicPartition[],
-  ): Promise<EndErrors> {
-    const marker = {
-      ...{ producerId, producerEpoch, transactionResult: committed, coordinatorEpoch },
-      topics: Array.from(byTopic(partitions), ([name, each]) => ({
-        name,
-        partitionIndexes: each.map(({ partition }) => partition),
-      })),
-    };
-    return new Promise((settle) => {
-      this.waiting.push({ marker, settle });
-      void this.work();
-    });
-  }
-
-  private async work(): Promise<void> {
-    if (this.isBusy) return;
-    this.isBusy = true;
-    while (this.waiting.length > 0) {
-      const now = new Map<bigint, Waiting>();
-      const later: Waiting[] = [];
-      for (const each of this.waiting) {
-        if (now.has(each.marker.producerId)) later.push(each);
-        else now.set(each.marker.producerId, each);
-      }
-      this.waiting = later;
-      const answers = await this.request(Array.from(now.values(), ({ marker }) => marker));
-      const byProducer = new Map(answers.map((answer) => [answer.producerId, answer]));
-      for (const [producerId, { settle }] of now) settle(errorsIn(byProducer.get(producerId)));
-    }
-    this.isBusy = false;
-  }
 }
 
 function errorsIn(answer: MarkerAnswer | undefined): EndErrors {

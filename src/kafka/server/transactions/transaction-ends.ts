@@ -1,6 +1,7 @@
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { buildEndTransactionMarker } from '../../../wire/kafka/records/control.ts';
+import type { MarkedEnd } from '../../api/27-write-txn-markers.ts';
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
 import type { TransactionEnd } from '../../coordinator/shard.ts';
 import { type TopicPartition, topicPartitionKey } from '../../log/topic-partition.ts';
@@ -28,12 +29,12 @@ export class TransactionEnds {
   }
 
   /** Resolves when all in-sync replicas have them. */
-  async write(end: TransactionEnd, partitions: readonly TopicPartition[]): Promise<EndErrors> {
+  async write({ protocol, ...end }: MarkedEnd, partitions: readonly TopicPartition[]): Promise<EndErrors> {
     const errors = new Map<string, ErrorCode>();
     const plain: TopicPartition[] = [];
     const ofGroups: TopicPartition[] = [];
     for (const topicPartition of partitions) {
-      const error = this.refusal(topicPartition);
+      const error = this.refusal(topicPartition, protocol === 2 ? end : undefined);
       if (error !== undefined) errors.set(topicPartitionKey(topicPartition), error);
       else (topicPartition.topic === groupMetadataTopic ? ofGroups : plain).push(topicPartition);
     }
@@ -49,11 +50,18 @@ export class TransactionEnds {
     return errors;
   }
 
-  private refusal(topicPartition: TopicPartition): ErrorCode | undefined {
+  /** `bumping`: an end that brings an epoch of its own. */
+  private refusal(
+    topicPartition: TopicPartition,
+    bumping: TransactionEnd | undefined,
+  ): ErrorCode | undefined {
     const partition = this.options.replicas.lookup(topicPartition);
-    const magic = isRefused(partition) ? undefined : partition.localLog?.config.messageFormatMagic;
-    if (magic === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    return magic < 2 ? ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT : undefined;
+    const log = isRefused(partition) ? undefined : partition.localLog;
+    if (log === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (log.config.messageFormatMagic < 2) return ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT;
+    const isLate =
+      bumping !== undefined && log.verifications.isLateEnd(bumping.producerId, bumping.producerEpoch);
+    return isLate ? ErrorCode.INVALID_PRODUCER_EPOCH : undefined;
   }
 
   private async append(

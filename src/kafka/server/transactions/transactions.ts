@@ -53,7 +53,8 @@ export function createTransactions(parts: TransactionsParts): Transactions {
   };
   // Ends wait for replicas, and all that comes behind them on their connection: producers do not.
   const markerLinks = new BrokerLinks(env, linkOptions);
-  const verifierLinks = new BrokerLinks(env, linkOptions);
+  const verifyingLinks = new BrokerLinks(env, linkOptions);
+  const addingLinks = new BrokerLinks(env, linkOptions);
   const ends = new TransactionEnds({ clock: env.clock, replicas, groups, timeoutMs });
   const markers = new MarkerSender(env, {
     brokerId,
@@ -86,16 +87,25 @@ export function createTransactions(parts: TransactionsParts): Transactions {
     markers,
   });
   bindCoordinator(coordinator, { env, topic: stateTopic, replicas, metadata });
-  const verifier = new TransactionVerifier(env, { brokerId, metadata, coordinator, links: verifierLinks });
+  const verifier = new TransactionVerifier(env, {
+    brokerId,
+    metadata,
+    coordinator,
+    verifyingLinks,
+    addingLinks,
+  });
   return {
     coordinator,
     producerIds,
     ends,
-    gate: new TransactionGate({ replicas, verifier }),
+    gate: new TransactionGate({
+      replicas,
+      verifier,
+      servesProtocol2: now.streamkeeperTransactionsV2 !== 'off',
+    }),
     close() {
       coordinator.close();
-      markerLinks.close();
-      verifierLinks.close();
+      for (const links of [markerLinks, verifyingLinks, addingLinks]) links.close();
     },
   };
 }

@@ -1,9 +1,13 @@
-/** WriteTxnMarkers: the transaction coordinator has leaders write commit or abort markers (KIP-98). */
-import { array, bigint64, bool, int16, int32, message, string } from '../schema/index.ts';
+/**
+ * WriteTxnMarkers: the transaction coordinator has leaders write commit or abort markers (KIP-98).
+ *
+ * Version 2 tells whether a marker has an epoch of its own (KIP-1228).
+ */
+import { array, bigint64, bool, int8, int16, int32, message, string } from '../schema/index.ts';
 
 export const WriteTxnMarkersRequest = message(
   'WriteTxnMarkersRequest',
-  { key: 27, kind: 'request', versions: '0-1', flexible: '1+' },
+  { key: 27, kind: 'request', versions: '0-2', flexible: '1+' },
   {
     markers: array('0+', {
       producerId: bigint64('0+'),
@@ -14,13 +18,14 @@ export const WriteTxnMarkersRequest = message(
         partitionIndexes: array('0+', 'int32'),
       }),
       coordinatorEpoch: int32('0+'),
+      transactionVersion: int8('2+', { default: 0, ignorable: true }),
     }),
   },
 );
 
 export const WriteTxnMarkersResponse = message(
   'WriteTxnMarkersResponse',
-  { key: 27, kind: 'response', versions: '0-1', flexible: '1+' },
+  { key: 27, kind: 'response', versions: '0-2', flexible: '1+' },
   {
     markers: array('0+', {
       producerId: bigint64('0+'),

@@ -41,7 +41,12 @@ describe('AddPartitionsToTxn', () => {
       ...common,
     }));
     const image = ClusterImage.empty.with({ partitions });
-    const handler = addPartitionsToTxnHandler({ coordinator, image: () => image, groupPartition: () => 0 });
+    const handler = addPartitionsToTxnHandler({
+      coordinator,
+      image: () => image,
+      groupPartition: () => 0,
+      servesProtocol2: false,
+    });
     const messages = { request: AddPartitionsToTxnRequest, response: AddPartitionsToTxnResponse };
     const answer = await callHandler(handler, messages, 3, {
       v3AndBelowTransactionalId: 'x',

@@ -61,6 +61,7 @@ class Api {
       gate: new TransactionGate({
         replicas: { beginVerification: () => undefined },
         verifier: { verify: async () => new Map() },
+        servesProtocol2: false,
       }),
       transactionPartition: () => 0,
       createInternalTopic: (topic) => this.created.push(topic),

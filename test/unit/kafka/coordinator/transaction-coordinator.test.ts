@@ -1,14 +1,26 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Pace } from '../../../../src/base/pace.ts';
-import type { Transaction } from '../../../../src/kafka/coordinator/transaction/transaction.ts';
+import {
+  LAST_EPOCH,
+  newTransaction,
+  type ProducerIdentity,
+  type Transaction,
+  type TransactionProtocol,
+} from '../../../../src/kafka/coordinator/transaction/transaction.ts';
+import { transactionCodec } from '../../../../src/kafka/coordinator/transaction/transaction-codec.ts';
 import {
   TransactionCoordinator,
   type TransactionMarkers,
 } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts';
+import { ErrorCode, errorOf } from '../../../../src/wire/kafka/errors.ts';
+import { batchAt } from '../../../../src/wire/kafka/records/batch.ts';
+import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
+import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
 import { flush, MemoryPartitionLog, quietLog } from '../../../support/group-harness.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
+const EXPIRATION_MS = 86_400_000;
 const IDS = ['one', 'two', 'three'];
 
 function coordinatorOn(
@@ -22,7 +34,7 @@ function coordinatorOn(
     pace: new Pace(time, parts.shareUs),
     config: {
       maxTimeoutMs: () => 900_000,
-      expirationMs: 604_800_000,
+      expirationMs: EXPIRATION_MS,
       expiryIntervalMs: 3_600_000,
       loadBufferBytes: 1_000_000,
       writeTimeoutMs: 30_000,
@@ -45,9 +57,9 @@ describe('the next transaction coordinator', () => {
     await first.elect(0, 0);
     for (const transactionalId of IDS) {
       const producer = await first.init({ transactionalId, timeoutMs: 60_000, expected: undefined });
-      const request = { transactionalId, ...producer };
+      const request = { transactionalId, protocol: 1, ...producer } as const;
       assert.equal(await first.addPartitions(request, new Map([['ledger', new Set([0])]])), 0);
-      assert.equal(await first.end(request, true), 0);
+      assert.equal((await first.end({ isCommit: true, ...request })).error, 0);
     }
     time.dropTimers();
 
@@ -71,13 +83,196 @@ describe('a transaction coordinator that has missed the term of another one', ()
     await coordinator.elect(0, 0);
     const transactionalId = 'one';
     const producer = await coordinator.init({ transactionalId, timeoutMs: 60_000, expected: undefined });
-    const request = { transactionalId, ...producer };
+    const request = { transactionalId, protocol: 1, ...producer } as const;
     await coordinator.addPartitions(request, new Map([['ledger', new Set([0])]]));
-    assert.equal(await coordinator.end(request, true), 0);
+    assert.equal((await coordinator.end({ isCommit: true, ...request })).error, 0);
     await flush();
     assert.equal(coordinator.describe(transactionalId).transaction?.state, 'PrepareCommit');
     await coordinator.elect(0, 2);
     await flush();
     assert.equal(coordinator.describe(transactionalId).transaction?.state, 'CompleteCommit');
+  });
+});
+
+const TIMEOUT_MS = 60_000;
+const OLD_ID = 70n;
+const at = (producerEpoch: number, producerId = OLD_ID): ProducerIdentity => ({ producerId, producerEpoch });
+
+/** One transactional id, whose producer is {@link OLD_ID} at first. Answers are `ID/EPOCH`, or the name of an error. */
+class Teller {
+  readonly log = new MemoryPartitionLog();
+  readonly time = new VirtualTime();
+  /** What partitions were told. */
+  readonly markers: string[] = [];
+  /** Whether they answer. */
+  isHeard = true;
+  private coordinator = this.next();
+  private term = 0;
+
+  static async inEpoch(producerEpoch: number): Promise<Teller> {
+    const teller = new Teller();
+    const timestamp = teller.time.nowMs();
+    const value = { ...newTransaction(OLD_ID, TIMEOUT_MS, timestamp), producerEpoch };
+    teller.log.appendRaw(
+      buildBatch([{ timestamp, ...transactionCodec.encode({ transactionalId: 'id', value }) }]),
+    );
+    await teller.failOver();
+    return teller;
+  }
+
+  private next(): TransactionCoordinator {
+    return coordinatorOn(this.log, this.time, {
+      tell: ({ producerId, producerEpoch, committed }) => {
+        this.markers.push(`${committed ? 'commit' : 'abort'} ${producerId}/${producerEpoch}`);
+        return this.isHeard ? Promise.resolve(true) : new Promise(() => undefined);
+      },
+      shareUs: Number.POSITIVE_INFINITY,
+    });
+  }
+
+  async failOver(): Promise<void> {
+    this.coordinator.close();
+    this.coordinator = this.next();
+    await this.coordinator.elect(0, this.term++);
+    await flush();
+  }
+
+  async pass(ms: number): Promise<void> {
+    this.time.advance(ms);
+    await flush();
+  }
+
+  get state(): string | undefined {
+    return this.coordinator.describe('id').transaction?.state;
+  }
+
+  init(expected?: ProducerIdentity): Promise<string> {
+    return said(this.coordinator.init({ transactionalId: 'id', timeoutMs: TIMEOUT_MS, expected }));
+  }
+
+  async add(protocol: TransactionProtocol, producer: ProducerIdentity): Promise<string> {
+    const request = { transactionalId: 'id', protocol, ...producer };
+    return errorOf(await this.coordinator.addPartitions(request, new Map([['ledger', new Set([0])]]))).name;
+  }
+
+  end(protocol: TransactionProtocol, how: 'commit' | 'abort', producer: ProducerIdentity): Promise<string> {
+    return said(
+      this.coordinator.end({ transactionalId: 'id', protocol, isCommit: how === 'commit', ...producer }),
+    );
+  }
+}
+
+async function said(answer: Promise<ProducerIdentity & { error: number }>): Promise<string> {
+  const { error, producerId, producerEpoch } = await answer;
+  await flush();
+  return error === ErrorCode.NONE ? `${producerId}/${producerEpoch}` : errorOf(error).name;
+}
+
+describe('a producer in its last epoch', () => {
+  it('gets a new id when it begins anew, and the same again when it did not hear', async () => {
+    const teller = await Teller.inEpoch(LAST_EPOCH);
+    assert.equal(await teller.init(at(LAST_EPOCH)), '0/0');
+    assert.equal(await teller.init(at(LAST_EPOCH)), '0/0');
+    assert.equal(await teller.add(1, at(LAST_EPOCH)), 'INVALID_PRODUCER_ID_MAPPING');
+  });
+
+  for (const protocol of [1, 2] as const) {
+    it(`is fenced in an epoch that nobody can use, in protocol ${protocol}`, async () => {
+      const teller = await Teller.inEpoch(LAST_EPOCH);
+      await teller.add(protocol, at(LAST_EPOCH));
+      await teller.pass(TIMEOUT_MS);
+      assert.deepEqual(teller.markers, ['abort 70/32767']);
+      assert.equal(await teller.end(protocol, 'abort', at(LAST_EPOCH)), 'PRODUCER_FENCED');
+      assert.equal(await teller.add(protocol, at(LAST_EPOCH + 1)), 'PRODUCER_FENCED');
+      assert.equal(await teller.init(), '0/0');
+    });
+  }
+
+  it('gets a new id with an end of protocol 2, whichever coordinator completes that', async () => {
+    const teller = await Teller.inEpoch(LAST_EPOCH);
+    await teller.add(2, at(LAST_EPOCH));
+    teller.isHeard = false;
+    assert.equal(await teller.end(2, 'commit', at(LAST_EPOCH)), '0/0');
+    assert.equal(await teller.add(2, at(0, 0n)), 'CONCURRENT_TRANSACTIONS');
+    teller.isHeard = true;
+    await teller.failOver();
+    assert.deepEqual(teller.markers, ['commit 70/32767', 'commit 70/32767']);
+    await teller.failOver();
+    assert.equal(await teller.end(2, 'commit', at(LAST_EPOCH)), '0/0');
+    assert.equal(await teller.end(2, 'abort', at(LAST_EPOCH)), 'INVALID_TXN_STATE');
+    assert.equal(await teller.add(2, at(0, 0n)), 'NONE');
+    assert.equal(await teller.end(2, 'commit', at(LAST_EPOCH)), 'INVALID_PRODUCER_ID_MAPPING');
+  });
+});
+
+describe('a producer of protocol 2', () => {
+  it('goes on after a transaction whose time was over, once it has aborted too', async () => {
+    const teller = await Teller.inEpoch(3);
+    await teller.add(2, at(3));
+    await teller.pass(TIMEOUT_MS);
+    assert.equal(await teller.add(2, at(3)), 'PRODUCER_FENCED');
+    assert.equal(await teller.end(2, 'commit', at(3)), 'INVALID_TXN_STATE');
+    assert.equal(await teller.end(2, 'abort', at(3)), '70/4');
+    assert.equal(await teller.add(2, at(4)), 'NONE');
+  });
+
+  it('does not go on while its successor waits to ask again', async () => {
+    const teller = await Teller.inEpoch(3);
+    await teller.add(2, at(3));
+    assert.equal(await teller.init(), 'CONCURRENT_TRANSACTIONS');
+    assert.equal(await teller.end(2, 'abort', at(3)), 'PRODUCER_FENCED');
+    assert.equal(await teller.init(), '70/5');
+  });
+
+  it('is not told that it has committed when its successor has', async () => {
+    const teller = await Teller.inEpoch(3);
+    assert.equal(await teller.init(), '70/4');
+    await teller.add(1, at(4));
+    await teller.end(1, 'commit', at(4));
+    assert.equal(await teller.end(2, 'commit', at(3)), 'PRODUCER_FENCED');
+  });
+
+  it('is alone in having records of version 1', async () => {
+    const teller = await Teller.inEpoch(3);
+    for (const protocol of [1, 2] as const) {
+      await teller.add(protocol, at(3));
+      await teller.end(protocol, 'commit', at(3));
+    }
+    const versions = teller.log.batches.flatMap(({ bytes }) => {
+      const batch = batchAt(bytes, 0);
+      return batch === undefined ? [] : Array.from(readBatch(batch), ({ value }) => value?.readInt16BE(0));
+    });
+    assert.deepEqual(versions, [0, 0, 0, 0, 1, 1, 1]);
+  });
+});
+
+describe('a transactional id', () => {
+  it('is asked again for any end while partitions are told of one', async () => {
+    const teller = await Teller.inEpoch(3);
+    await teller.add(1, at(3));
+    teller.isHeard = false;
+    await teller.end(1, 'commit', at(3));
+    for (const how of ['commit', 'abort'] as const)
+      assert.equal(await teller.end(1, how, at(3)), 'CONCURRENT_TRANSACTIONS');
+  });
+
+  it('is forgotten, by the next coordinator too, when nobody has used it for long', async () => {
+    const teller = await Teller.inEpoch(3);
+    await teller.pass(EXPIRATION_MS - 1);
+    assert.equal(teller.state, 'Empty');
+    await teller.pass(3_600_000);
+    await teller.failOver();
+    assert.equal(teller.state, undefined);
+    assert.equal(await teller.add(1, at(3)), 'INVALID_PRODUCER_ID_MAPPING');
+    assert.equal(await teller.init(at(3)), '0/0');
+  });
+
+  it('is kept for as long as a partition has not heard of an end', async () => {
+    const teller = await Teller.inEpoch(3);
+    await teller.add(1, at(3));
+    teller.isHeard = false;
+    await teller.end(1, 'commit', at(3));
+    await teller.pass(2 * EXPIRATION_MS);
+    assert.equal(teller.state, 'PrepareCommit');
   });
 });

@@ -103,6 +103,7 @@ describe('the first records of a transaction', () => {
         producerId: 1n,
         producerEpoch: 0,
         firstSequence: baseSequence,
+        hasOwnEpoch: false,
       });
       return () => log.appendAsLeader(data(1n, baseSequence), 0, 'client', { verification });
     };

@@ -34,6 +34,7 @@ function sender(partitionsOf: () => Promise<ReadonlySet<number>>) {
       producerId: 7n,
       producerEpoch: 0,
       committed: true,
+      protocol: 1,
       partitions: new Map([['ledger', new Set([5])]]),
       coordinatorEpoch: 0,
     }),

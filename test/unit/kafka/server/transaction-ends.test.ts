@@ -28,7 +28,13 @@ describe('the end of a transaction that has committed offsets', () => {
       env.time,
       replicas.applyLeaderAndIsr({ kind: 'leaderAndIsr', ...header, partitions: [partition] }),
     );
-    const end = { producerId: 7n, producerEpoch: 0, committed: true, coordinatorEpoch: 0 };
+    const end = {
+      producerId: 7n,
+      producerEpoch: 0,
+      committed: true,
+      coordinatorEpoch: 0,
+      protocol: 1,
+    } as const;
     const errors = await inTurns(env.time, ends.write(end, [OFFSETS]));
     assert.deepEqual([...errors], [['__consumer_offsets-0', ErrorCode.NONE]]);
     assert.equal(logManager.get(OFFSETS)?.logEndOffset, 1);

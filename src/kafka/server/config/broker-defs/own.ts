@@ -1,10 +1,14 @@
-import { long } from '../../../../base/config-keys/config-def.ts';
-import { atLeast } from '../../../../base/config-keys/validators.ts';
+import { long, string } from '../../../../base/config-keys/config-def.ts';
+import { atLeast, oneOf } from '../../../../base/config-keys/validators.ts';
 
 /** Keys that Apache's broker does not know, and ignores. They are described to clients only where they are set. */
 export const ownDefs = {
   'streamkeeper.queued.max.response.bytes': long(33_554_432, {
     valid: atLeast(1024),
     doc: 'Memory for answers that their clients have not taken yet, over all connections.',
+  }),
+  'streamkeeper.transactions.v2': string('off', {
+    valid: oneOf('off', 'served', 'on'),
+    doc: 'Transaction protocol 2: served to who asks for it, or on, which has producers use it. No broker may be off while one is on.',
   }),
 };
