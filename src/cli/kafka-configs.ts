@@ -14,6 +14,7 @@ const FLAGS = [
   ['broker', 'brokers'],
   ['broker-logger', 'broker-loggers'],
   ['ip', 'ips'],
+  ['group', 'groups'],
 ] as const;
 const DEFAULT_FLAGS = [
   ['client-defaults', 'clients'],
@@ -47,7 +48,8 @@ function checkTypes(options: ConfigsOptions, { types }: ConfigEntities): void {
   const [allowed, how] = byBroker
     ? [BROKER_TYPES, '--bootstrap-server or --bootstrap-controller']
     : [ZOOKEEPER_TYPES, '--zookeeper'];
-  const unknown = types.find((type) => !allowed.includes(type));
+  // Groups are of 4.x; the words are those of 3.9.
+  const unknown = types.find((type) => !allowed.includes(type) && !(byBroker && type === 'groups'));
   if (unknown !== undefined) {
     throw illegalArgument(
       `Invalid entity type ${unknown}, the entity type must be one of ${allowed.join(', ')} with a ${how} argument`,

@@ -23,6 +23,7 @@ import { ourShellScenario } from './scenarios/our-shell.ts';
 import { ourToolsScenario } from './scenarios/our-tools.ts';
 import { programScenarios } from './scenarios/programs.ts';
 import { shareConsoleScenario } from './scenarios/share-console.ts';
+import { shareGroupsToolScenario } from './scenarios/share-groups-tool.ts';
 import { zookeeperEnsembleScenarios } from './scenarios/zookeeper-ensemble.ts';
 import { zookeeperFailoverScenarios } from './scenarios/zookeeper-failover.ts';
 import { zookeeperKillsScenarios } from './scenarios/zookeeper-kills.ts';
@@ -62,6 +63,7 @@ export const allScenarios: readonly Scenario[] = [
   ...kafkaClusterToolsScenarios,
   ...newGroupsScenarios,
   shareConsoleScenario,
+  shareGroupsToolScenario,
   mainJobScenario,
   ...documentationScenarios,
 ];

@@ -136,6 +136,42 @@ export const commandTexts: readonly CommandTexts[] = [
     ],
   },
   {
+    command: 'kafka-share-groups',
+    mainClass: `${tools}.consumer.group.ShareGroupCommand`,
+    isNew: true,
+    cases: [
+      ['--list'],
+      ...[
+        '--list --delete-offsets',
+        '--list --describe --all-groups',
+        '--list --members',
+        '--list --group g',
+        '--list --command-config nowhere',
+        '--describe',
+        '--describe --group g --members --offsets',
+        '--describe --group g --state Stable',
+        '--delete',
+        '--delete --group g --all-groups',
+        '--delete --group g --topic t',
+        '--reset-offsets --group g --to-latest',
+        '--reset-offsets --group g --execute --to-latest',
+        '--reset-offsets --group g --execute --all-topics',
+        '--reset-offsets --group g --execute --all-topics --to-latest --to-earliest',
+      ].map((line) => [...at, ...line.split(' ')]),
+    ],
+  },
+  {
+    command: 'kafka-groups',
+    mainClass: `${tools}.GroupsCommand`,
+    isNew: true,
+    cases: [
+      at,
+      [...at, '--list', '--group-type', 'other'],
+      [...at, '--list', '--share', '--consumer'],
+      [...at, '--list', '--command-config', 'nowhere'],
+    ],
+  },
+  {
     command: 'kafka-console-producer',
     mainClass: 'kafka.tools.ConsoleProducer',
     cases: [

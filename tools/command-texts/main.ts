@@ -12,11 +12,13 @@ const words = process.argv.slice(2);
 const toolbox = new Toolbox();
 const folder = join(toolbox.root, 'test/golden/commands');
 mkdirSync(folder, { recursive: true });
-const classPath = await toolbox.apache();
-for (const { command, mainClass, cases } of commandTexts) {
+for (const { command, mainClass, isNew, cases } of commandTexts) {
   if (words.length > 0 && !words.some((word) => command.includes(word))) continue;
+  const classPath = await (isNew === true ? toolbox.newKafka() : toolbox.apache());
   const answers: CommandAnswer[] = [];
-  for (const args of [...COMMON_CASES, ...cases]) {
+  // All of ours tell one version, that of 3.9.
+  const common = COMMON_CASES.filter((args) => isNew !== true || !args.includes('--version'));
+  for (const args of [...common, ...cases]) {
     const { code, stdout, stderr } = await toolbox.javaTool(classPath, mainClass, args);
     answers.push({ args, exitCode: code, stdout: comparableLines(stdout), stderr: comparableLines(stderr) });
   }

@@ -2,6 +2,8 @@
 export interface CommandTexts {
   readonly command: string;
   readonly mainClass: string;
+  /** Of 4.3: 3.9 does not have the command. */
+  readonly isNew?: true;
   /** Besides those that every command is asked. */
   readonly cases: readonly (readonly string[])[];
 }
@@ -16,7 +18,8 @@ export interface CommandAnswer {
 
 /**
  * Output as lines without what cannot be equal: stack frames of Java, times in front of log lines, names that Apache
- * draws at random, and what its clients log beside the tool (a connection that fails, an error in an answer).
+ * draws at random, what its clients log beside the tool (a connection that fails, an error in an answer), and what
+ * its loggers say of themselves.
  */
 export function comparableLines(text: string): string[] {
   return text
@@ -24,6 +27,7 @@ export function comparableLines(text: string): string[] {
     .replace(/^\[?\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\]? /gm, '')
     .replace(/^WARN .*\(org\.apache\.kafka\.clients\.NetworkClient\)\n/gm, '')
     .replace(/^ERROR .*\(org\.apache\.kafka\.clients\.admin\.internals\.\w+\)\n/gm, '')
+    .replace(/^SLF4J: .*\n|^\S+ main ERROR Reconfiguration failed: .*\n/gm, '')
     .replace(/perf-consumer-\d+\)? */g, 'perf-consumer-N')
     .split('\n');
 }

@@ -10,6 +10,8 @@ import {
 } from '../../wire/kafka/stored/consumer-protocol.ts';
 import * as metadataRecords from '../../wire/kafka/stored/metadata-records.ts';
 import * as offsets from '../../wire/kafka/stored/offsets.ts';
+import * as shareGroups from '../../wire/kafka/stored/share-groups.ts';
+import * as shareState from '../../wire/kafka/stored/share-state.ts';
 import { TransactionLogKey, TransactionLogValue } from '../../wire/kafka/stored/transactions.ts';
 import { TRANSACTION_STATES } from '../../wire/kafka/transaction-states.ts';
 import { CliError } from '../failure.ts';
@@ -25,7 +27,9 @@ export type ContentsOf = (record: LogRecord) => {
 
 /** How the contents of records are to be shown. Throws {@link JavaError} for a decoder that there is not. */
 export function contentsReader(options: DumpLogOptions): ContentsOf {
-  if (options.has('offsets-decoder')) return offsetsContents;
+  if (options.has('offsets-decoder')) return (record) => coordinatorContents(GROUP_RECORDS, record);
+  if (options.has('share-group-state-decoder'))
+    return (record) => coordinatorContents(SHARE_STATE_RECORDS, record);
   if (options.has('transaction-log-decoder')) return transactionContents;
   if (options.has('cluster-metadata-decoder')) return metadataContents;
   if (options.has('remote-log-metadata-decoder')) {
@@ -72,18 +76,36 @@ function byKey(
   );
 }
 
-const GROUP_KEYS = new Map([
-  [0, offsets.OffsetCommitKey as Message],
-  [1, offsets.OffsetCommitKey as Message],
-  [2, offsets.GroupMetadataKey as Message],
-  ...byKey(consumerGroups, 'coordinator-key'),
-]);
-const GROUP_VALUES = new Map([
-  [0, offsets.OffsetCommitValue as Message],
-  [1, offsets.OffsetCommitValue as Message],
-  [2, offsets.GroupMetadataValue as Message],
-  ...byKey(consumerGroups, 'coordinator-value'),
-]);
+/** The records of a coordinator's topic, by the number that their keys begin with. */
+interface CoordinatorRecords {
+  readonly decoder: string;
+  readonly keys: ReadonlyMap<number, Message>;
+  readonly values: ReadonlyMap<number, Message>;
+}
+
+const LATER_GROUPS = { ...consumerGroups, ...shareGroups };
+
+const GROUP_RECORDS: CoordinatorRecords = {
+  decoder: 'offset topic',
+  keys: new Map([
+    [0, offsets.OffsetCommitKey as Message],
+    [1, offsets.OffsetCommitKey as Message],
+    [2, offsets.GroupMetadataKey as Message],
+    ...byKey(LATER_GROUPS, 'coordinator-key'),
+  ]),
+  values: new Map([
+    [0, offsets.OffsetCommitValue as Message],
+    [1, offsets.OffsetCommitValue as Message],
+    [2, offsets.GroupMetadataValue as Message],
+    ...byKey(LATER_GROUPS, 'coordinator-value'),
+  ]),
+};
+
+const SHARE_STATE_RECORDS: CoordinatorRecords = {
+  decoder: 'the specified',
+  keys: byKey(shareState, 'coordinator-key'),
+  values: byKey(shareState, 'coordinator-value'),
+};
 
 function decoded(message: Message, bytes: Buffer): { version: number; value: Record<string, unknown> } {
   const version = bytes.readInt16BE();
@@ -120,17 +142,20 @@ function groupMetadataJson(version: number, value: Record<string, unknown>): str
   }, text);
 }
 
-function offsetsContents({ key, value, offset }: LogRecord): ReturnType<ContentsOf> {
+function coordinatorContents(
+  { decoder, keys, values }: CoordinatorRecords,
+  { key, value, offset }: LogRecord,
+): ReturnType<ContentsOf> {
   if (key === null) {
     throw new JavaError(
       'java.lang.RuntimeException',
-      `Failed to decode message at offset ${offset} using offset topic decoder (message had a missing key)`,
+      `Failed to decode message at offset ${offset} using ${decoder} decoder (message had a missing key)`,
     );
   }
   try {
     const type = key.readInt16BE();
-    const keyMessage = GROUP_KEYS.get(type);
-    const valueMessage = GROUP_VALUES.get(type);
+    const keyMessage = keys.get(type);
+    const valueMessage = values.get(type);
     if (keyMessage === undefined || valueMessage === undefined) {
       return { key: `Unknown record type ${type} at offset ${offset}, skipping.`, payload: undefined };
     }

@@ -45,6 +45,7 @@ class LogDump {
       'offsets-decoder',
       'transaction-log-decoder',
       'cluster-metadata-decoder',
+      'share-group-state-decoder',
       'value-decoder-class',
       'key-decoder-class',
     ] as const;

@@ -39,6 +39,13 @@ export class OptionError extends JavaError {
     );
   }
 
+  static unavailable(options: readonly string[]): OptionError {
+    return new OptionError(
+      'UnavailableOptionException',
+      `Option(s) [${options.join(', ')}] are unavailable given other options on the command line`,
+    );
+  }
+
   static missingOptions(options: readonly string[]): OptionError {
     return new OptionError(
       'MissingRequiredOptionsException',

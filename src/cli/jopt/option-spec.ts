@@ -18,7 +18,9 @@ export interface OptionSpec {
   readonly required?: true;
   /** Missed unless the option of this name is there, `--help` or `--version`. */
   readonly requiredUnless?: string;
-  /** Accepted, but not in the help text: forms of older versions that Apache's command has no more. */
+  /** Refused unless one of the options of these names is there. */
+  readonly availableIf?: readonly string[];
+  /** Accepted, but not in the help text: forms of older or newer versions that Apache's command has not. */
   readonly hidden?: true;
 }
 

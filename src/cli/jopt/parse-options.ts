@@ -64,4 +64,8 @@ function checkRequired(specs: OptionSpecs, given: ReadonlyMap<string, readonly s
     return required === true || (requiredUnless !== undefined && !given.has(requiredUnless));
   });
   if (missing.length > 0) throw OptionError.missingOptions(missing.map(([name]) => name));
+  const unavailable = Object.entries(specs).filter(
+    ([name, { availableIf }]) => given.has(name) && availableIf?.some((other) => given.has(other)) === false,
+  );
+  if (unavailable.length > 0) throw OptionError.unavailable(unavailable.map(([name]) => name));
 }

@@ -91,7 +91,7 @@ function checkDeleted(deleted: readonly string[], known: readonly string[]): voi
   if (unknown.length > 0) throw invalid(`Invalid config(s): ${unknown.join(',')}`);
 }
 
-/** Topics and client metrics. */
+/** Topics, groups and client metrics. */
 async function alterResource(
   admin: Admin,
   entity: { readonly type: string; readonly name: string },

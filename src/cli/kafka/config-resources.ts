@@ -16,6 +16,7 @@ const RESOURCES = {
   brokers: ['BROKER', 'DYNAMIC_BROKER_CONFIG'],
   'broker-loggers': ['BROKER_LOGGER', undefined],
   'client-metrics': ['CLIENT_METRICS', 'DYNAMIC_CLIENT_METRICS_CONFIG'],
+  groups: ['GROUP', 'DYNAMIC_GROUP_CONFIG'],
 } as const;
 
 const isResource = (type: string): type is keyof typeof RESOURCES => Object.hasOwn(RESOURCES, type);

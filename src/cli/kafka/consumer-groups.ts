@@ -2,20 +2,21 @@ import type { GroupListing } from '../../clients/kafka/admin/group-description.t
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { executionException, illegalArgument, JavaError, runtimeException } from '../java-error.ts';
+import { executionException, JavaError } from '../java-error.ts';
 import { stringHashOrder } from '../java-hash-order.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
 import { asJavaError } from '../kafka-failure.ts';
 import type { ConsumerGroupsOptions } from '../options/kafka-consumer-groups.ts';
-import { usageExit } from '../tool.ts';
 import { describeGroups } from './describe-groups.ts';
 import {
   cell,
+  choicesOf,
   chosenGroups,
   type GroupCommand,
   inFuture,
   listGroupIds,
   printError,
+  printFailure,
 } from './group-command.ts';
 import { resetOffsets } from './reset-offsets.ts';
 import { parsePartitionList } from './topic-partition-list.ts';
@@ -49,26 +50,8 @@ export async function runConsumerGroups(specs: OptionSpecs, options: ConsumerGro
       else await deleteOffsets(command);
     });
   } catch (error) {
-    const known = asJavaError(error);
-    if (!(known instanceof JavaError)) throw error;
-    if (known.javaClass === 'java.lang.IllegalArgumentException') throw usageExit(specs, known.message);
-    // A file that cannot be read is met where Java cannot say so.
-    const isFile = known.javaClass === 'java.nio.file.NoSuchFileException';
-    const shown = isFile ? runtimeException(known) : known;
-    printError(`Executing consumer group command failed due to ${shown.message}`);
-    console.error(shown.toTrace());
+    printFailure('consumer', specs, error);
   }
-}
-
-/** The values of a list with commas, as their choices are written. */
-function choicesOf(what: string, text: string | undefined, choices: readonly string[]): string[] {
-  if (text === undefined || text === '') return [];
-  return text.split(',').map((given) => {
-    const found = choices.find((choice) => choice.toLowerCase() === given.trim().toLowerCase());
-    if (found !== undefined) return found;
-    const [name, plural] = what === 'state' ? ['state', 'states'] : ['types', 'types'];
-    throw illegalArgument(`Invalid ${name} list '${text}'. Valid ${plural} are: ${choices.join(', ')}`);
-  });
 }
 
 async function listGroups(command: GroupCommand): Promise<void> {

@@ -32,6 +32,10 @@ async function describeResources(admin: Admin, entities: ConfigEntities, all: bo
   const { types, names } = entities;
   const [type = ''] = types;
   const [given] = names;
+  if (type === 'groups' && given !== undefined && !(await allNames(admin, type)).includes(given)) {
+    console.log(`The group '${given}' doesn't exist and doesn't have dynamic config.`);
+    return;
+  }
   for (const name of given === undefined ? await allNames(admin, type) : [given]) {
     if (name === '') console.log(`Default configs for ${type} in the cluster are:`);
     else console.log(`${all ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${name} are:`);
@@ -51,6 +55,13 @@ async function allNames(admin: Admin, type: string): Promise<string[]> {
   if (type === 'client-metrics') {
     const resources = await inFuture(admin.listConfigResources({ types: ['CLIENT_METRICS'] }));
     return resources.map(({ name }) => name);
+  }
+  if (type === 'groups') {
+    const configured = await inFuture(admin.listConfigResources({ types: ['GROUP'] }));
+    const existing = await inFuture(admin.listGroups());
+    return [
+      ...new Set([...existing.map(({ groupId }) => groupId), ...configured.map(({ name }) => name)]),
+    ].sort();
   }
   const { brokers } = await inFuture(admin.describeCluster());
   return [...brokers.map(({ id }) => String(id)), ''];

@@ -9,6 +9,7 @@ import {
   cell,
   chosenGroups,
   committedOffsets,
+  describedGroups,
   type GroupCommand,
   inFuture,
   inRuntime,
@@ -19,9 +20,9 @@ const REBALANCING = ['PreparingRebalance', 'CompletingRebalance', 'Assigning', '
 
 /** Prints groups by their offsets, by `--members` or by `--state`. */
 export async function describeGroups(command: GroupCommand): Promise<void> {
-  const { options, admin, timeoutMs } = command;
+  const { options } = command;
   const groupIds = await chosenGroups(command);
-  const described = await inFuture(admin.describeConsumerGroups(groupIds, { timeoutMs }));
+  const described = await inFuture(describedGroups(command, groupIds));
   const groups = [...described.values()].sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
   if (options.has('members')) {
     for (const group of groups) printMembers(group, options.has('verbose'));

@@ -1,5 +1,4 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
-import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { pause } from '../../clients/kafka/cluster/pause.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
@@ -7,7 +6,7 @@ import { nodeClock } from '../../env/node/node-clock.ts';
 import { readTextOrThrow } from '../client-settings.ts';
 import { illegalArgument, JavaError, runtimeException } from '../java-error.ts';
 import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
-import { parseDateTimeMs, parseDurationMs } from '../java-time.ts';
+import { parseDurationMs } from '../java-time.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
 import { logLine } from '../log-line.ts';
 import { usageExit } from '../tool.ts';
@@ -15,12 +14,13 @@ import {
   cell,
   chosenGroups,
   committedOffsets,
+  describedGroups,
   type GroupCommand,
   inRuntime,
   printError,
 } from './group-command.ts';
 import { type NewOffset, type Plan, planFromCsv, planToCsv } from './reset-plan.ts';
-import { parsePartitionList } from './topic-partition-list.ts';
+import { dateTimeMs, namedPartitions, offsetsAt, offsetsSince } from './reset-targets.ts';
 
 const LOGGER = 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand';
 const LEAVING_MS = 1000;
@@ -30,7 +30,7 @@ const ASK_AGAIN_MS = 100;
 export async function resetOffsets(command: GroupCommand, specs: OptionSpecs): Promise<void> {
   const { options, admin, timeoutMs } = command;
   const groupIds = await chosenGroups(command);
-  const described = await inRuntime(admin.describeConsumerGroups(groupIds, { timeoutMs }));
+  const described = await inRuntime(describedGroups(command, groupIds));
   const results = new Map<string, readonly NewOffset[]>();
   for (const groupId of stringHashOrder(groupIds, groupIds.length)) {
     const state = await stateToReset(command, groupId, described.get(groupId)?.state);
@@ -62,14 +62,14 @@ const isInactive = (state: string | undefined): boolean => state === 'Empty' || 
  * heard of it. Apache's tool looks once, and leaves the offsets as they are with exit code 0.
  */
 async function stateToReset(
-  { admin, timers, timeoutMs }: GroupCommand,
+  command: GroupCommand,
   groupId: string,
   first: string | undefined,
 ): Promise<string> {
   let state = first;
   for (let waitedMs = 0; !isInactive(state) && waitedMs < LEAVING_MS; waitedMs += ASK_AGAIN_MS) {
-    await pause(timers, ASK_AGAIN_MS);
-    state = (await inRuntime(admin.describeConsumerGroups([groupId], { timeoutMs }))).get(groupId)?.state;
+    await pause(command.timers, ASK_AGAIN_MS);
+    state = (await inRuntime(describedGroups(command, [groupId]))).get(groupId)?.state;
   }
   return state ?? 'Unknown';
 }
@@ -92,22 +92,13 @@ async function partitionsToReset(
   specs: OptionSpecs,
   groupId: string,
 ): Promise<readonly TopicPartition[]> {
-  const { options, admin, timeoutMs } = command;
+  const { options } = command;
   if (options.has('all-topics')) return committedOffsets(command, groupId);
   if (!options.has('topic')) {
     if (options.has('from-file')) return [];
     throw usageExit(specs, 'One of the reset scopes should be defined: --all-topics, --topic.');
   }
-  const topics = options.all('topic');
-  const partitions = topics.filter((topic) => topic.includes(':')).flatMap(parsePartitionList);
-  const whole = topics.filter((topic) => !topic.includes(':'));
-  if (whole.length === 0) return partitions;
-  const described = await inRuntime(admin.describeTopics(whole, { timeoutMs }));
-  for (const topic of stringHashOrder([...described.keys()], described.size)) {
-    const found = described.get(topic)?.partitions ?? [];
-    partitions.push(...found.map(({ partition }) => ({ topic, partition })));
-  }
-  return partitions;
+  return namedPartitions(command, options.all('topic'));
 }
 
 interface ToReset {
@@ -135,11 +126,7 @@ async function newOffsets(
     return withinRange(command, await shifted(command, groupId, partitions));
   }
   if (options.has('to-datetime')) {
-    return offsetsSince(
-      command,
-      partitions,
-      timeOf(() => parseDateTimeMs(options.required('to-datetime'))),
-    );
+    return offsetsSince(command, partitions, dateTimeMs(options.required('to-datetime')));
   }
   if (options.has('by-duration')) {
     const durationMs = parseDurationMs(options.required('by-duration'));
@@ -158,45 +145,6 @@ async function newOffsets(
   const scenarios =
     '[[to-offset], [to-current], [to-datetime], [from-file], [by-duration], [to-earliest], [to-latest], [shift-by]]';
   throw usageExit(specs, `Option '[reset-offsets]' requires one of the following scenarios: ${scenarios}`);
-}
-
-function timeOf(parse: () => number): number {
-  try {
-    return parse();
-  } catch (error) {
-    throw error instanceof JavaError ? runtimeException(error) : error;
-  }
-}
-
-async function offsetsAt(
-  { admin, timeoutMs }: GroupCommand,
-  partitions: readonly TopicPartition[],
-  at: OffsetSpec,
-): Promise<readonly NewOffset[]> {
-  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
-  const listed = await inRuntime(admin.listOffsets(queries, { timeoutMs }));
-  return partitions.map(({ topic, partition }) => {
-    const offset = listed.get(partitionKey({ topic, partition }))?.offset ?? -1;
-    return { topic, partition, offset };
-  });
-}
-
-/** The first records that are not before a time; the end of partitions that have none. */
-async function offsetsSince(
-  command: GroupCommand,
-  partitions: readonly TopicPartition[],
-  timestampMs: number,
-): Promise<readonly NewOffset[]> {
-  const found = hashOrder(await offsetsAt(command, partitions, { timestampMs }), partitionHash);
-  const missing = found.filter(({ offset }) => offset === -1);
-  for (const { topic, partition } of missing) {
-    console.log(
-      `\nWarn: Partition ${partition} from topic ${topic} is empty. Falling back to latest known offset.`,
-    );
-  }
-  const ends = await offsetsAt(command, missing, 'latest');
-  const byKey = new Map([...found, ...ends].map((entry) => [partitionKey(entry), entry]));
-  return partitions.flatMap((partition) => byKey.get(partitionKey(partition)) ?? []);
 }
 
 async function shifted(

@@ -57,6 +57,7 @@ export const kafkaConfigsOptions = {
   'broker-defaults': { description: 'The config defaults for all brokers.' },
   'broker-logger': { description: "The broker's ID for its logger config.", argument: '' },
   'ip-defaults': { description: 'The config defaults for all IPs.' },
+  group: { description: "The group's ID.", argument: '', hidden: true },
   ip: { description: 'The IP address.', argument: '' },
   'zk-tls-config-file': {
     description:

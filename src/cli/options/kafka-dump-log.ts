@@ -58,6 +58,11 @@ export const kafkaDumpLogOptions = {
     description:
       'If set, log data will be parsed as TopicBasedRemoteLogMetadataManager (RLMM) metadata records. Instead, the value-decoder-class option can be used if a custom RLMM implementation is configured.',
   },
+  'share-group-state-decoder': {
+    description:
+      'If set, log data will be parsed as share group state data from the __share_group_state topic.',
+    hidden: true,
+  },
   'skip-record-metadata': { description: 'Whether to skip printing metadata for each record.' },
   ...commonOptions,
 } as const satisfies OptionSpecs;

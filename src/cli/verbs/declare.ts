@@ -51,7 +51,9 @@ export function declareStart(program: Command): void {
 /** The verbs about topics, configurations and the cluster. */
 export function declareAdminVerbs(program: Command): void {
   declareTopic(program.command('topic').description('list, create, describe, change and delete topics'));
-  declareGroup(program.command('group').description('list, describe, reset and delete consumer groups'));
+  declareGroup(
+    program.command('group').description('list, describe, reset and delete consumer groups and share groups'),
+  );
   declareConfig(program.command('config').description('show and change configurations'));
   kafka(program.command('cluster').description('brokers, controller and topics of the cluster')).action(
     action(async () => (await import('./cluster.ts')).describeCluster),
@@ -101,13 +103,15 @@ function declareTopic(topic: Command): void {
 function declareGroup(group: Command): void {
   kafka(group.command('list').alias('ls').description('all groups'))
     .option('--state <state>', 'only groups in this state, such as Stable or Empty', collected)
+    .option('--type <type>', 'only groups of this kind: classic, consumer or share', collected)
     .action(action(async () => (await import('./group.ts')).listGroups));
   kafka(group.command('describe').argument('<group...>').description('members, offsets and lag')).action(
-    action(async () => (await import('./group.ts')).describeGroups),
+    action(async () => (await import('./describe-group.ts')).describeGroups),
   );
   kafka(group.command('reset').argument('<group>').description('set where a group without members goes on'))
     .requiredOption('--to <where>', 'earliest, latest, an offset, or @ and a time')
     .option('-t, --topic <topic[:partitions]>', 'one topic (default: all that it has offsets of)', collected)
+    .option('--share', 'a group that does not exist yet becomes a share group')
     .option('--dry-run', 'show the offsets only')
     .action(action(async () => (await import('./group.ts')).resetGroup));
   kafka(group.command('delete').alias('rm').argument('<group...>').description('delete groups')).action(

@@ -1,17 +1,18 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
-import type { ConsumerGroupDescription } from '../../clients/kafka/admin/group-description.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { BrokerError, KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
-import { itemError, reportItems } from './items.ts';
+import { findGroups, isMissing } from './find-groups.ts';
+import { reportItems } from './items.ts';
 import { parseTime } from './record-range.ts';
 import { EXIT, UsageError, type VerbContext } from './verb.ts';
 
 interface GroupFlags extends ConnectionFlags {
   readonly state?: readonly string[];
+  readonly type?: readonly string[];
+  readonly share?: boolean;
   readonly topic?: readonly string[];
   readonly to?: string;
   readonly dryRun?: boolean;
@@ -19,11 +20,15 @@ interface GroupFlags extends ConnectionFlags {
 
 type Context = VerbContext<GroupFlags>;
 
+const TYPES = ['classic', 'consumer', 'share', 'streams'];
+
 export async function listGroups(context: Context): Promise<number> {
   const { output, flags, signal } = context;
+  const { state: states = [], type: types = [] } = flags;
+  const unknown = types.find((type) => !TYPES.includes(type.toLowerCase()));
+  if (unknown !== undefined) throw new UsageError(`--type ${unknown}: give ${TYPES.join(', ')}`);
   await using admin = connectAdmin(context);
-  const { state: states = [] } = flags;
-  const listed = [...(await admin.listGroups({ signal, ...(states.length > 0 ? { states } : {}) }))];
+  const listed = [...(await admin.listGroups({ signal, states, types }))];
   const groups = listed
     .sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
     .map(({ groupId, protocolType, state, type }) => ({
@@ -46,91 +51,6 @@ export async function listGroups(context: Context): Promise<number> {
   return EXIT.ok;
 }
 
-export async function describeGroups(context: Context): Promise<number> {
-  const { output, args, signal } = context;
-  await using admin = connectAdmin(context);
-  const outcomes = await admin.describeConsumerGroups(args, { signal }).settled();
-  const errors = [...outcomes].flatMap(([name, outcome]) => {
-    // Brokers describe a group that is not there as a dead one.
-    const isMissing = !(outcome instanceof KafkaError) && outcome.state === 'Dead';
-    const error = isMissing
-      ? itemError(new BrokerError(ErrorCode.GROUP_ID_NOT_FOUND, `group ${name}`))
-      : itemError(outcome);
-    return error === null ? [] : [{ name, error }];
-  });
-  const groups: Awaited<ReturnType<typeof describedGroup>>[] = [];
-  for (const outcome of outcomes.values()) {
-    if (!(outcome instanceof KafkaError)) groups.push(await describedGroup(admin, outcome, signal));
-  }
-  output.result({ groups, errors }, () => {
-    const present = groups.filter(({ state }) => state !== 'Dead');
-    for (const [index, { group, state, assignor, coordinator, partitions }] of present.entries()) {
-      if (index > 0) output.line();
-      const facts = `${state}  ${assignor}  coordinator ${coordinator ?? '-'}`;
-      output.line(`${output.style('bold', group)}  ${facts}`);
-      output.table(
-        ['TOPIC', 'PARTITION', 'COMMITTED', 'END', 'LAG', 'MEMBER', 'HOST'],
-        partitions.map((one) => [
-          one.topic,
-          one.partition,
-          one.committed,
-          one.end,
-          one.lag,
-          one.member,
-          one.host,
-        ]),
-      );
-    }
-    for (const { error } of errors) output.error(error.code, error.message);
-  });
-  return errors.length > 0 ? EXIT.failed : EXIT.ok;
-}
-
-async function describedGroup(admin: Admin, group: ConsumerGroupDescription, signal: AbortSignal) {
-  const { groupId, state, assignor, coordinator, members } = group;
-  const committed = (await admin.listConsumerGroupOffsets([groupId], { signal })).get(groupId) ?? new Map();
-  const owners = new Map(
-    members.flatMap((member) =>
-      member.assignment.map((partition) => [partitionKey(partition), { partition, member }] as const),
-    ),
-  );
-  const all = new Map<string, TopicPartition>([
-    ...[...committed].map(([key, offset]): [string, TopicPartition] => [key, offset]),
-    ...[...owners].map(([key, { partition }]): [string, TopicPartition] => [key, partition]),
-  ]);
-  const queries = [...all.values()].map(({ topic, partition }) => ({
-    topic,
-    partition,
-    at: 'latest' as const,
-  }));
-  const ends = await admin.listOffsets(queries, { signal }).settled();
-  const partitions = [...all]
-    .map(([key, { topic, partition }]) => {
-      const found = ends.get(key);
-      const end = found === undefined || found instanceof KafkaError ? null : found.offset;
-      const offset: number | null = committed.get(key)?.offset ?? null;
-      const owner = owners.get(key)?.member;
-      return {
-        topic,
-        partition,
-        committed: offset,
-        end,
-        lag: end === null || offset === null ? null : Math.max(0, end - offset),
-        member: owner?.memberId ?? null,
-        host: owner?.clientHost ?? null,
-      };
-    })
-    .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
-  return {
-    group: groupId,
-    state,
-    assignor,
-    coordinator: coordinator?.id ?? null,
-    members: members.length,
-    partitions,
-  };
-}
-
 export async function deleteGroups(context: Context): Promise<number> {
   const { output, args, signal } = context;
   await using admin = connectAdmin(context);
@@ -138,20 +58,33 @@ export async function deleteGroups(context: Context): Promise<number> {
   return reportItems(output, 'groups', outcomes, (name) => `deleted group ${name}`);
 }
 
-/** `group reset`: sets what a group without members has committed. */
+/** `group reset`: sets where a group without members goes on. */
 export async function resetGroup(context: Context): Promise<number> {
   const { output, flags, args, signal } = context;
   const [groupId = ''] = args;
   const target = targetOf(flags.to ?? '');
   await using admin = connectAdmin(context);
-  const partitions = await partitionsToReset(admin, groupId, flags.topic ?? [], signal);
+  const isShare = await isShareGroup(admin, groupId, context);
+  const { topic: topics = [] } = flags;
+  const partitions =
+    topics.length > 0
+      ? await namedPartitions(admin, topics, signal)
+      : await partitionsWithOffsets(admin, { groupId, isShare }, signal);
   if (partitions.length === 0) {
     throw new UsageError(`group ${groupId} has committed nothing: name topics with --topic`);
   }
   const offsets = await offsetsAt(admin, partitions, target, signal);
   const committed = [...offsets.values()];
   if (flags.dryRun !== true) {
-    const outcomes = await admin.alterConsumerGroupOffsets(groupId, committed, { signal }).settled();
+    const starts = committed.map(({ topic, partition, offset }) => ({
+      topic,
+      partition,
+      startOffset: offset,
+    }));
+    const altered = isShare
+      ? admin.alterShareGroupOffsets(groupId, starts, { signal })
+      : admin.alterConsumerGroupOffsets(groupId, committed, { signal });
+    const outcomes = await altered.settled();
     return reportItems(
       output,
       'partitions',
@@ -178,17 +111,33 @@ function targetOf(text: string): OffsetSpec | number {
   );
 }
 
-/** Those of the topics named (`topic`, or `topic:0,1`), else those that the group has offsets of. */
-async function partitionsToReset(
+/** What it is, or what `--share` says that it is to become. Where it cannot be described, setting its offsets will say why. */
+async function isShareGroup(admin: Admin, groupId: string, { flags, signal }: Context): Promise<boolean> {
+  const found = (await findGroups(admin, [groupId], signal)).get(groupId);
+  if (found === undefined || found instanceof KafkaError || isMissing(found)) return flags.share === true;
+  if (flags.share === true && found.type !== 'Share') {
+    throw new UsageError(`${groupId} is a consumer group: leave --share out, or take another name`);
+  }
+  return found.type === 'Share';
+}
+
+async function partitionsWithOffsets(
   admin: Admin,
-  groupId: string,
+  { groupId, isShare }: { readonly groupId: string; readonly isShare: boolean },
+  signal: AbortSignal,
+): Promise<TopicPartition[]> {
+  const found = await (isShare
+    ? admin.listShareGroupOffsets([groupId], { includeUnread: true, signal })
+    : admin.listConsumerGroupOffsets([groupId], { signal }));
+  return [...(found.get(groupId)?.values() ?? [])];
+}
+
+/** `topic`, or `topic:0,1`. */
+async function namedPartitions(
+  admin: Admin,
   topics: readonly string[],
   signal: AbortSignal,
 ): Promise<TopicPartition[]> {
-  if (topics.length === 0) {
-    const committed = (await admin.listConsumerGroupOffsets([groupId], { signal })).get(groupId);
-    return [...(committed ?? new Map<string, TopicPartition>()).values()];
-  }
   const described = await admin.describeTopics([...new Set(topics.map((text) => text.split(':')[0] ?? ''))], {
     signal,
   });

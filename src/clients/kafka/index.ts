@@ -113,7 +113,11 @@ export type {
   ScramCredential,
   ScramMechanism,
 } from './admin/scram-credentials.ts';
-export type { ShareGroupOffset, ShareGroupOffsetToSet } from './admin/share-group-offsets.ts';
+export type {
+  ListShareGroupOffsetsOptions,
+  ShareGroupOffset,
+  ShareGroupOffsetToSet,
+} from './admin/share-group-offsets.ts';
 export type {
   StreamsAssignment,
   StreamsGroupDescription,

@@ -227,9 +227,9 @@ export class Admin implements AsyncDisposable {
   /** Where share groups start to read. */
   listShareGroupOffsets(
     queries: readonly (string | offsets.GroupOffsetsQuery)[],
-    options: CallOptions = {},
+    options: shareOffsets.ListShareGroupOffsetsOptions = {},
   ): ItemResults<string, ReadonlyMap<string, shareOffsets.ShareGroupOffset>> {
-    return shareOffsets.listShareGroupOffsets(this.call(options), queries);
+    return shareOffsets.listShareGroupOffsets(this.call(options), queries, options);
   }
 
   /** Sets where a share group without members starts to read. */

@@ -15,6 +15,7 @@ import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
+import type { CallOptions } from './call-options.ts';
 import type { GroupOffsetsQuery } from './group-offsets.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
@@ -24,6 +25,11 @@ export interface ShareGroupOffset extends TopicPartition {
   readonly leaderEpoch: number;
   /** How many records wait for the group; undefined from brokers before 4.2. */
   readonly lag: number | undefined;
+}
+
+export interface ListShareGroupOffsetsOptions extends CallOptions {
+  /** Also partitions that the group knows and has not begun to read; their `startOffset` is -1. */
+  readonly includeUnread?: boolean;
 }
 
 export interface ShareGroupOffsetToSet extends TopicPartition {
@@ -36,6 +42,7 @@ const passes = ({ code }: BrokerError): boolean => code === 'REBALANCE_IN_PROGRE
 export function listShareGroupOffsets(
   call: AdminCall,
   groups: readonly (string | GroupOffsetsQuery)[],
+  { includeUnread = false }: ListShareGroupOffsetsOptions,
 ): ItemResults<string, ReadonlyMap<string, ShareGroupOffset>> {
   const queries = groups.map((group) => (typeof group === 'string' ? { groupId: group } : group));
   return call.toCoordinators(
@@ -58,13 +65,14 @@ export function listShareGroupOffsets(
           })),
         },
       );
-      return new Map(groups.map((group) => [group.groupId, offsetsOf(group)]));
+      return new Map(groups.map((group) => [group.groupId, offsetsOf(group, includeUnread)]));
     },
   );
 }
 
 function offsetsOf(
   group: Infer<typeof DescribeShareGroupOffsetsResponse>['groups'][number],
+  includeUnread: boolean,
 ): ReadonlyMap<string, ShareGroupOffset> | KafkaError {
   const { groupId, errorCode, errorMessage } = group;
   if (errorCode !== ErrorCode.NONE) return new BrokerError(errorCode, `share group ${groupId}`, errorMessage);
@@ -80,7 +88,7 @@ function offsetsOf(
         );
       }
       // -1 says that there is none.
-      if (startOffset < 0) continue;
+      if (startOffset < 0 && !includeUnread) continue;
       offsets.set(key, { topic, partition, startOffset, leaderEpoch, lag: lag < 0 ? undefined : lag });
     }
   }

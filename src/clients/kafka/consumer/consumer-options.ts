@@ -35,7 +35,7 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> extends ClusterOptions 
   groupId?: string;
   /**
    * How the group is run: by its members, one of which divides the partitions (`classic`, the default), or by its
-   * coordinator (`consumer`, KIP-848, for which see `groupRemoteAssignor`; Apache's brokers from 4.0 on). (`group.protocol`)
+   * coordinator (`consumer`, KIP-848, for which see `groupRemoteAssignor`; of Apache's brokers those from 4.0 on). (`group.protocol`)
    */
   groupProtocol?: 'classic' | 'consumer';
   /** Which assignor of the brokers' divides the partitions: `uniform`, `range`. Default: theirs. (`group.remote.assignor`) */

@@ -60,7 +60,7 @@ const LONG_MS = 0x7fff_ffff;
 /**
  * A member of a share group (KIP-932): the records of a topic are shared by all members like the items of a queue,
  * whatever their partitions. The broker lends each record to one member for a time; what that does not accept in time is
- * lent out again. Needs brokers from 4.2 on.
+ * lent out again. Of Apache's brokers it needs those from 4.2 on.
  *
  *     await using consumer = createShareConsumer({ bootstrapServers: 'localhost:9092', groupId: 'workers' });
  *     consumer.subscribe('jobs');

@@ -1,0 +1,67 @@
+/** Which partitions a reset is about and where it takes them, for groups of all kinds. */
+
+import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
+import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
+import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
+import { JavaError, runtimeException } from '../java-error.ts';
+import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
+import { parseDateTimeMs } from '../java-time.ts';
+import { inRuntime, type TimedAdmin } from './group-command.ts';
+import type { NewOffset } from './reset-plan.ts';
+import { parsePartitionList } from './topic-partition-list.ts';
+
+/** The partitions of `--topic`: `topic:0,1`, or all of a topic. */
+export async function namedPartitions(
+  { admin, timeoutMs }: TimedAdmin,
+  topics: readonly string[],
+): Promise<TopicPartition[]> {
+  const partitions = topics.filter((topic) => topic.includes(':')).flatMap(parsePartitionList);
+  const whole = topics.filter((topic) => !topic.includes(':'));
+  if (whole.length === 0) return partitions;
+  const described = await inRuntime(admin.describeTopics(whole, { timeoutMs }));
+  for (const topic of stringHashOrder([...described.keys()], described.size)) {
+    const found = described.get(topic)?.partitions ?? [];
+    partitions.push(...found.map(({ partition }) => ({ topic, partition })));
+  }
+  return partitions;
+}
+
+/** The time of `--to-datetime`. */
+export function dateTimeMs(text: string): number {
+  try {
+    return parseDateTimeMs(text);
+  } catch (error) {
+    throw error instanceof JavaError ? runtimeException(error) : error;
+  }
+}
+
+export async function offsetsAt(
+  { admin, timeoutMs }: TimedAdmin,
+  partitions: readonly TopicPartition[],
+  at: OffsetSpec,
+): Promise<readonly NewOffset[]> {
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+  const listed = await inRuntime(admin.listOffsets(queries, { timeoutMs }));
+  return partitions.map(({ topic, partition }) => {
+    const offset = listed.get(partitionKey({ topic, partition }))?.offset ?? -1;
+    return { topic, partition, offset };
+  });
+}
+
+/** The first records that are not before a time; the end of partitions that have none. */
+export async function offsetsSince(
+  command: TimedAdmin,
+  partitions: readonly TopicPartition[],
+  timestampMs: number,
+): Promise<readonly NewOffset[]> {
+  const found = hashOrder(await offsetsAt(command, partitions, { timestampMs }), partitionHash);
+  const missing = found.filter(({ offset }) => offset === -1);
+  for (const { topic, partition } of missing) {
+    console.log(
+      `\nWarn: Partition ${partition} from topic ${topic} is empty. Falling back to latest known offset.`,
+    );
+  }
+  const ends = await offsetsAt(command, missing, 'latest');
+  const byKey = new Map([...found, ...ends].map((entry) => [partitionKey(entry), entry]));
+  return partitions.flatMap((partition) => byKey.get(partitionKey(partition)) ?? []);
+}

@@ -1,0 +1,33 @@
+import type { Admin } from '../../clients/kafka/admin/admin.ts';
+import type {
+  ConsumerGroupDescription,
+  ShareGroupDescription,
+} from '../../clients/kafka/admin/group-description.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+
+export type FoundGroup = ConsumerGroupDescription | (ShareGroupDescription & { readonly type: 'Share' });
+
+const NO_SHARE_GROUP = ['GROUP_ID_NOT_FOUND', 'UNSUPPORTED', 'UNSUPPORTED_VERSION'];
+
+/** Groups of whatever kind they are. One that is not there is dead, or GROUP_ID_NOT_FOUND, as its broker says it. */
+export async function findGroups(
+  admin: Admin,
+  groupIds: readonly string[],
+  signal: AbortSignal,
+): Promise<Map<string, FoundGroup | KafkaError>> {
+  const found = new Map<string, FoundGroup | KafkaError>(
+    await admin.describeConsumerGroups(groupIds, { signal }).settled(),
+  );
+  const others = [...found].filter(([, outcome]) => isMissing(outcome)).map(([groupId]) => groupId);
+  for (const [groupId, outcome] of await admin.describeShareGroups(others, { signal }).settled()) {
+    if (!(outcome instanceof KafkaError)) found.set(groupId, { type: 'Share', ...outcome });
+    else if (!NO_SHARE_GROUP.includes(outcome.code)) found.set(groupId, outcome);
+  }
+  return found;
+}
+
+export function isMissing(outcome: FoundGroup | KafkaError): boolean {
+  return outcome instanceof KafkaError
+    ? isKafkaError(outcome, 'GROUP_ID_NOT_FOUND')
+    : outcome.state === 'Dead';
+}

@@ -1,0 +1,122 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import {
+  type Admin,
+  createAdmin,
+  createProducer,
+  createShareConsumer,
+} from '../../../src/clients/kafka/index.ts';
+import { start } from '../../../src/embedded/start.ts';
+import { comparableLines } from '../../../tools/command-texts/texts.ts';
+import { ApacheKraft } from '../../../tools/peers/apache-kraft.ts';
+import { run } from '../../../tools/peers/process.ts';
+import { Workspace } from '../../../tools/workspace.ts';
+import type { Context, Scenario } from '../scenario.ts';
+
+const CLASSES = {
+  'kafka-share-groups': 'org.apache.kafka.tools.consumer.group.ShareGroupCommand',
+  'kafka-groups': 'org.apache.kafka.tools.GroupsCommand',
+  'kafka-configs': 'kafka.admin.ConfigCommand',
+} as const;
+
+type Line = readonly [command: keyof typeof CLASSES, args: string];
+
+const share = (...lines: string[]) => lines.map((line): Line => ['kafka-share-groups', line]);
+
+/** `busy` has a member. `{me}` is another word for each of the two tools, for what only one of them can do. */
+const LINES: readonly Line[] = [
+  ...share(
+    '--reset-offsets --group {me} --topic jobs --topic mails:0 --to-earliest --execute',
+    '--list --state',
+    '--list --state stable',
+    '--describe --all-groups --verbose',
+    '--describe --group busy',
+    '--describe --all-groups --members',
+    '--describe --group busy --members --verbose',
+    '--describe --all-groups --state --verbose',
+    '--describe --group nobody',
+    '--reset-offsets --group busy --all-topics --to-latest --execute',
+    '--reset-offsets --group {me} --topic jobs:7 --to-latest --dry-run',
+    '--reset-offsets --group {me} --all-topics --to-datetime 2020-01-01T00:00:00.000 --dry-run',
+    '--delete-offsets --group busy --topic jobs',
+    '--delete-offsets --group {me} --topic mails',
+    '--delete-offsets --group {me} --topic nowhere',
+  ),
+  ['kafka-groups', '--list'],
+  ['kafka-configs', '--alter --group {me} --add-config share.delivery.count.limit=3'],
+  ['kafka-configs', '--describe --entity-type groups --entity-name {me}'],
+  ['kafka-configs', '--describe --group nobody'],
+  ...share('--delete --group {me} --group busy --group readers', '--list'),
+];
+
+async function prepare(admin: Admin, bootstrapServers: string): Promise<void> {
+  await admin.createTopics([
+    { name: 'jobs', partitions: 2, replicationFactor: 1 },
+    { name: 'mails', partitions: 1, replicationFactor: 1 },
+  ]);
+  await using producer = createProducer({ bootstrapServers });
+  await producer.sendMany([0, 0, 0, 1].map((partition) => ({ topic: 'jobs', partition, value: 'job' })));
+  await admin.alterConsumerGroupOffsets('readers', [{ topic: 'jobs', partition: 0, offset: 1 }]);
+  const earliest = { name: 'share.auto.offset.reset', operation: 'SET', value: 'earliest' } as const;
+  await admin.incrementalAlterConfigs([{ type: 'GROUP', name: 'busy', changes: [earliest] }]);
+}
+
+async function compare({ toolbox, say }: Context, bootstrapServers: string): Promise<string> {
+  await using admin = createAdmin({ bootstrapServers });
+  await prepare(admin, bootstrapServers);
+  await using member = createShareConsumer({
+    bootstrapServers,
+    groupId: 'busy',
+    maxPollIntervalMs: 3_600_000,
+  });
+  member.subscribe('jobs');
+  for (let taken = 0, polls = 0; taken < 4; polls++) {
+    assert.ok(polls < 120, `the member got ${taken} of 4 records`);
+    taken += (await member.poll({ timeoutMs: 1000 })).length;
+  }
+  await member.commit();
+  const classPath = await toolbox.newKafkaServer();
+  const differences: string[] = [];
+  for (const [command, line] of LINES) {
+    const argsOf = (me: string) => [
+      '--bootstrap-server',
+      bootstrapServers,
+      ...line.replaceAll('{me}', me).split(' '),
+    ];
+    const launcher = join(toolbox.root, `bin/${command}.sh`);
+    const theirs = await toolbox.javaTool(classPath, CLASSES[command], argsOf('tool-a'));
+    const ours = await run(process.execPath, [launcher, ...argsOf('tool-b')], { mayFail: true });
+    const [expected, actual] = [theirs, ours].map(({ code, stdout, stderr }) => {
+      const said = comparableLines(`${stdout}\n-- standard error\n${stderr}`).join('\n');
+      const shown = `exit code ${code}\n${line.includes('{me}') ? said.replace(/tool-[ab]/g, '{me}') : said}`;
+      // Each line of a list stands where the hash of its group puts it.
+      return line.includes('--list') ? shown.split('\n').sort().join('\n') : shown;
+    });
+    say(`${command} ${line}`);
+    if (actual !== expected)
+      differences.push(`${command} ${line}\n== Apache's\n${expected}\n== ours\n${actual}`);
+  }
+  assert.equal(differences.length, 0, differences.join('\n'));
+  return `${LINES.length} command lines`;
+}
+
+export const shareGroupsToolScenario: Scenario = {
+  name: "our commands of share groups beside Apache's 4.3",
+  shows: 'kafka-share-groups, kafka-groups and kafka-configs --group print the same on one broker',
+  fullOnly: true,
+  plan: { minutes: 2 },
+  async run(context) {
+    if (context.which === 'ours') {
+      await using servers = await start({ zookeeper: { port: 0 }, kafka: { port: 0 }, storage: 'memory' });
+      return await compare(context, servers.bootstrapServers);
+    }
+    const workspace = new Workspace('share-groups-tool');
+    const peer = await ApacheKraft.start(context.toolbox, workspace);
+    try {
+      return await compare(context, peer.bootstrap);
+    } finally {
+      await peer.stop('SIGKILL');
+      workspace.remove();
+    }
+  },
+};
