@@ -55,6 +55,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'kafka/zk': ['wire', 'clients/zookeeper'],
   'kafka/controller': ['wire/kafka', 'kafka/metadata'],
   'kafka/coordinator': ['wire/kafka', 'kafka/metadata'],
+  'kafka/share': ['wire/kafka', 'kafka/log', 'kafka/metadata', 'kafka/replica', 'kafka/coordinator/share'],
   'kafka/api': ['wire/kafka', 'kafka', '!kafka/server'],
   'kafka/server': ['wire/kafka', 'storage', 'kafka', 'clients'],
   kafka: [],

@@ -12,6 +12,7 @@ import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import type { ProducerIdentity } from '../coordinator/transaction/transaction.ts';
 import type { ProtocolRequest } from '../coordinator/transaction/verdicts.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
+import { isInternalTopic } from '../metadata/topic-name.ts';
 import type { PartitionAppend, PartitionAppended } from '../replica/delayed-produce.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { RecordsRejectedError, rejected } from '../replica/validate-records.ts';
@@ -47,8 +48,6 @@ const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.NOT_COORDINATOR,
 ]);
-/** Topics that only the broker itself writes to. */
-const INTERNAL_TOPICS = new Set(['__consumer_offsets', '__transaction_state']);
 /** Apache lets this client id write to internal topics (`AuthorizationUtils.AdminUtils.AdminClientId`). */
 const ADMIN_CLIENT_ID = '__admin_client';
 
@@ -221,7 +220,7 @@ function refuse(
     if (refusal instanceof RecordsRejectedError) return failure(ErrorCode[refusal.error], refusal.message);
     throw refusal;
   }
-  if (!INTERNAL_TOPICS.has(topic) || clientId === ADMIN_CLIENT_ID) return undefined;
+  if (!isInternalTopic(topic) || clientId === ADMIN_CLIENT_ID) return undefined;
   return failure(ErrorCode.INVALID_TOPIC_EXCEPTION, `Clients can not write to the internal topic ${topic}`);
 }
 

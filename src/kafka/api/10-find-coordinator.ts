@@ -3,7 +3,9 @@ import {
   FindCoordinatorRequest,
   FindCoordinatorResponse,
 } from '../../wire/kafka/messages/10-find-coordinator.ts';
+import { parseShareKey, type ShareKey } from '../coordinator/share/state-requests.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
+import { shareGroupStateTopic } from '../metadata/topic-name.ts';
 import { type Handler, handler } from './handler.ts';
 
 /** Kinds of coordinators (`CoordinatorType`). */
@@ -18,6 +20,8 @@ export interface FindCoordinatorApi {
   readonly image: () => ClusterImage;
   readonly groupPartition: (groupId: string) => number;
   readonly transactionPartition: (transactionalId: string) => number;
+  /** Absent where share groups are not served. */
+  readonly sharePartition?: ((key: ShareKey) => number) | undefined;
   /** Has an internal topic created with its own settings, unless that is under way; does not wait. */
   readonly createInternalTopic: (topic: string) => void;
 }
@@ -33,7 +37,7 @@ function notFound(error: number): Found {
   return { error, nodeId: -1, host: '', port: -1 };
 }
 
-/** FindCoordinator: the leader of the partition that keeps a group or a transactional id; several from version 4. */
+/** FindCoordinator: the leader of the partition that keeps a group, a transactional id or a share partition; several from version 4. */
 export function findCoordinatorHandler(api: FindCoordinatorApi): Handler {
   return handler({
     request: FindCoordinatorRequest,
@@ -67,18 +71,22 @@ function locate(
   apiVersion: number,
   listenerName: string,
 ): Found {
-  if (keyType === SHARE) {
-    // There are no share groups in ZooKeeper mode.
-    return notFound(apiVersion < 6 ? ErrorCode.INVALID_REQUEST : ErrorCode.COORDINATOR_NOT_AVAILABLE);
-  }
-  if (keyType !== GROUP && keyType !== TRANSACTION) return notFound(ErrorCode.INVALID_REQUEST);
-  const topic = keyType === GROUP ? GROUP_TOPIC : TRANSACTION_TOPIC;
+  if (keyType === GROUP) return leaderOf(api, GROUP_TOPIC, api.groupPartition(key), listenerName);
+  if (keyType === TRANSACTION)
+    return leaderOf(api, TRANSACTION_TOPIC, api.transactionPartition(key), listenerName);
+  if (keyType !== SHARE || apiVersion < 6) return notFound(ErrorCode.INVALID_REQUEST);
+  if (api.sharePartition === undefined) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  const shareKey = parseShareKey(key);
+  if (shareKey === undefined) return notFound(ErrorCode.INVALID_REQUEST);
+  return leaderOf(api, shareGroupStateTopic, api.sharePartition(shareKey), listenerName);
+}
+
+function leaderOf(api: FindCoordinatorApi, topic: string, partition: number, listenerName: string): Found {
   const image = api.image();
   if (image.topic(topic) === undefined) {
     api.createInternalTopic(topic);
     return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   }
-  const partition = keyType === GROUP ? api.groupPartition(key) : api.transactionPartition(key);
   const leader = image.partition(topic, partition)?.leader;
   const broker = leader === undefined ? undefined : image.broker(leader);
   const endpoint = broker?.endpoints.find((each) => each.listenerName === listenerName);

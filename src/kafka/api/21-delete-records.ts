@@ -2,6 +2,7 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteRecordsRequest, DeleteRecordsResponse } from '../../wire/kafka/messages/21-delete-records.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../log/topic-partition.ts';
+import { isInternalTopic } from '../metadata/topic-name.ts';
 import type { PartitionDelete, PartitionDeleted } from '../replica/delayed-delete.ts';
 import { isRefused } from '../replica/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
@@ -11,9 +12,6 @@ import { type Handler, handler } from './handler.ts';
 interface Entry extends PartitionDelete {
   result: PartitionDeleted | undefined;
 }
-
-/** Topics whose records nobody may delete from outside. */
-const INTERNAL_TOPICS = new Set(['__consumer_offsets', '__transaction_state']);
 
 /** DeleteRecords: moves the log start offset of partitions forward, on all replicas that live. */
 export function deleteRecordsHandler({
@@ -55,7 +53,7 @@ export function deleteRecordsHandler({
   function entryOf(topicPartition: TopicPartition, offset: number): Entry {
     const partition = replicas.lookup(topicPartition);
     // A partition that is not there is told before one that must not be touched.
-    const isInternal = !isRefused(partition) && INTERNAL_TOPICS.has(topicPartition.topic);
+    const isInternal = !isRefused(partition) && isInternalTopic(topicPartition.topic);
     const result = isInternal ? refused(ErrorCode.INVALID_TOPIC_EXCEPTION) : undefined;
     return { topicPartition, offset, result };
   }

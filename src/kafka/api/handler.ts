@@ -14,6 +14,8 @@ export interface ConnectionInfo {
   readonly principal: string;
   /** What the client says about itself in ApiVersions (KIP-511). */
   clientSoftware: { name: string; version: string };
+  /** Called once, when the connection has ended. */
+  readonly closeListeners: Set<() => void>;
 }
 
 /** All that goes with a request besides its body. */

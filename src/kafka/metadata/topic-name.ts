@@ -2,8 +2,13 @@
 
 export const groupMetadataTopic = '__consumer_offsets';
 export const transactionStateTopic = '__transaction_state';
+export const shareGroupStateTopic = '__share_group_state';
 
-const internalTopics: ReadonlySet<string> = new Set([groupMetadataTopic, transactionStateTopic]);
+const internalTopics: ReadonlySet<string> = new Set([
+  groupMetadataTopic,
+  transactionStateTopic,
+  shareGroupStateTopic,
+]);
 
 export const maxTopicNameLength = 249;
 

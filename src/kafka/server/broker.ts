@@ -10,6 +10,7 @@ import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/al
 import { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { ReplicationGuards } from '../replica/guards.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { ShareGuards } from '../share/guards.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { createZkStores, type ZkStores } from '../zk/stores.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
@@ -70,6 +71,8 @@ export interface BrokerOptions {
   readonly onReplicas?: (replicas: ReplicaManager) => void;
   /** Rules of replication to go without, to show what they are for. */
   readonly replicationGuards?: Partial<ReplicationGuards>;
+  /** Likewise, of delivery to share groups. */
+  readonly shareGuards?: Partial<ShareGuards>;
 }
 
 /** A Kafka broker that serves. */
@@ -231,6 +234,7 @@ class BrokerServer implements Broker {
       groupConfigs,
       replicas,
       stores,
+      shareGuards: this.options.shareGuards,
     });
     this.coordination = coordination;
     const commands = new BrokerCommands({

@@ -319,6 +319,7 @@ export class ClientConnection {
     requests.release(this.waitingBytes + this.reservedBytes);
     this.leaving?.stop();
     this.hold.close();
+    for (const listener of this.info.closeListeners) listener();
     this.options.onClose();
   }
 }

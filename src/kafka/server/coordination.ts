@@ -1,13 +1,16 @@
 import type { Env } from '../../env/env.ts';
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { groupMetadataTopic, transactionStateTopic } from '../metadata/topic-name.ts';
+import { groupMetadataTopic, shareGroupStateTopic, transactionStateTopic } from '../metadata/topic-name.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { ShareGuards } from '../share/guards.ts';
 import type { ZkStores } from '../zk/stores.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import { CoordinatorTopic } from './coordinator-topic.ts';
 import { createGroupCoordinator } from './coordinators.ts';
 import type { GroupConfigs } from './group-configs.ts';
+import { createShares, type Shares } from './shares/shares.ts';
+import { shareStatePartitions } from './shares/state-topic.ts';
 import type { TopicConfigs } from './topic-configs.ts';
 import { createTransactions, type Transactions } from './transactions/transactions.ts';
 
@@ -15,6 +18,7 @@ import { createTransactions, type Transactions } from './transactions/transactio
 export interface Coordination {
   readonly groups: GroupCoordinator;
   readonly transactions: Transactions;
+  readonly shares: Shares;
   /** To be awaited before this broker leads any partition of the topic. */
   loadTopic(topic: string): Promise<void>;
   close(): void;
@@ -29,6 +33,7 @@ export interface CoordinationParts {
   readonly groupConfigs: GroupConfigs;
   readonly replicas: ReplicaManager;
   readonly stores: ZkStores;
+  readonly shareGuards: Partial<ShareGuards> | undefined;
 }
 
 export async function createCoordination(parts: CoordinationParts): Promise<Coordination> {
@@ -37,17 +42,26 @@ export async function createCoordination(parts: CoordinationParts): Promise<Coor
     new CoordinatorTopic(name, stores.topics, partitions);
   const offsetsTopic = topicOf(groupMetadataTopic, () => config().offsetsTopicNumPartitions);
   const stateTopic = topicOf(transactionStateTopic, () => config().transactionStateLogNumPartitions);
-  const topics = [offsetsTopic, stateTopic];
+  const sharesTopic = topicOf(shareGroupStateTopic, () => shareStatePartitions(config()));
+  const topics = [offsetsTopic, stateTopic, sharesTopic];
   await Promise.all(topics.map((topic) => topic.learn()));
-  const groups = createGroupCoordinator({ ...parts, config: config(), offsetsTopic });
+  const shares = createShares({ ...parts, stateTopic: sharesTopic });
+  const groups = createGroupCoordinator({
+    ...parts,
+    config: config(),
+    offsetsTopic,
+    shareStates: shares.states,
+  });
   const transactions = createTransactions({ ...parts, groups, stateTopic });
   return {
     groups,
     transactions,
+    shares,
     loadTopic: async (name) => topics.find((topic) => topic.name === name)?.learn(),
     close() {
       transactions.close();
       groups.close();
+      shares.close();
     },
   };
 }

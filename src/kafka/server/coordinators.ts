@@ -4,6 +4,7 @@ import { COMPRESSION_NAMES } from '../../wire/kafka/records/batch.ts';
 import type { GroupConfig } from '../coordinator/group/group-config.ts';
 import { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
 import type { TopicPartitions } from '../coordinator/group/results.ts';
+import type { ShareStates } from '../coordinator/share/share-states.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { groupMetadataTopic } from '../metadata/topic-name.ts';
 import type { Partition } from '../replica/partition.ts';
@@ -102,6 +103,7 @@ export function createGroupCoordinator(parts: {
   replicas: ReplicaManager;
   metadata: MetadataCache;
   offsetsTopic: CoordinatorTopic;
+  shareStates: ShareStates;
 }): GroupCoordinator {
   const { env, config, topicConfigs, replicas, metadata, offsetsTopic } = parts;
   const maxBytes = () => topicConfigs.logConfigOf(groupMetadataTopic).maxMessageBytes;

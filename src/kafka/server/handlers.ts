@@ -13,17 +13,15 @@ import { createPartitionsHandler } from '../api/37-create-partitions.ts';
 import { describeClusterHandler } from '../api/60-describe-cluster.ts';
 import { groupHandlers } from '../api/group-handlers.ts';
 import type { Handler } from '../api/handler.ts';
-import { AutoTopicCreation, type InternalTopicSettings } from '../api/topics/auto-topic-creation.ts';
-import { TopicAdmin } from '../api/topics/topic-admin.ts';
+import { shareHandlers } from '../api/share-handlers.ts';
 import { transactionHandlers } from '../api/transaction-handlers.ts';
 import { FetchSessions } from '../replica/fetch-session.ts';
 import { adminHandlers } from './admin-handlers.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
-import { checkTopicConfigs } from './config/alter-configs.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import { describeTopic } from './config/describe-configs.ts';
 import type { HandlerParts } from './handler-parts.ts';
-import { interBrokerVersions } from './inter-broker-versions.ts';
+import { createTopicCreation } from './topic-creation.ts';
 
 /** `min.incremental.fetch.session.eviction.ms`, which no configuration changes. */
 const FETCH_SESSION_EVICTION_MS = 120_000;
@@ -64,24 +62,8 @@ function topicHandlers(parts: HandlerParts): Handler[] {
   const { clusterId } = identity;
   const { timers, log } = env;
   const isController = () => controller.isActive;
-  const admin = new TopicAdmin({
-    metadata,
-    stores,
-    random: env.random,
-    log,
-    defaults: () => ({
-      numPartitions: config().numPartitions,
-      replicationFactor: config().defaultReplicationFactor,
-    }),
-    configError: (configs) => checkTopicConfigs(config(), configs)?.message ?? null,
-    hasTopicIds: () => interBrokerVersions(config().interBrokerProtocolVersion).topicIds,
-  });
-  const autoTopicCreation = new AutoTopicCreation({
-    admin,
-    offsetsTopic: () => offsetsTopic(config()),
-    transactionsTopic: () => transactionsTopic(config()),
-    log,
-  });
+  const { admin, autoTopicCreation, createInternalTopic } = createTopicCreation(parts);
+  const { shares } = parts.coordination;
   const { producerIds, coordinator, ends, gate } = parts.coordination.transactions;
   const groupPartition = (groupId: string) => parts.coordination.groups.partitionFor(groupId);
   const autoCreateTopicsEnable = () => config().autoCreateTopicsEnable;
@@ -107,6 +89,7 @@ function topicHandlers(parts: HandlerParts): Handler[] {
       servesProtocol2: gate.servesProtocol2,
       image: () => metadata.image,
     }),
+    ...(shares.areServed ? shareHandlers(shares.delivery, shares.coordinator) : []),
     ...groupHandlers({
       coordinator: parts.coordination.groups,
       image: () => metadata.image,
@@ -115,11 +98,8 @@ function topicHandlers(parts: HandlerParts): Handler[] {
       log,
       gate,
       transactionPartition: (id) => coordinator.partitionFor(id),
-      createInternalTopic(topic) {
-        autoTopicCreation.create([topic]).catch((error: unknown) => {
-          log.error('an internal topic cannot be created', { topic, error });
-        });
-      },
+      sharePartition: shares.areServed ? (key) => shares.coordinator.partitionFor(key) : undefined,
+      createInternalTopic,
     }),
   ];
 }
@@ -134,30 +114,4 @@ function createdConfigs(config: BrokerConfig, overrides: ReadonlyMap<string, str
     configSource: entry.configSource ?? -1,
     isSensitive: entry.isSensitive,
   }));
-}
-
-function offsetsTopic(config: BrokerConfig): InternalTopicSettings {
-  return {
-    numPartitions: config.offsetsTopicNumPartitions,
-    replicationFactor: config.offsetsTopicReplicationFactor,
-    configs: new Map([
-      ['cleanup.policy', 'compact'],
-      ['segment.bytes', String(config.offsetsTopicSegmentBytes)],
-      ['compression.type', 'producer'],
-    ]),
-  };
-}
-
-function transactionsTopic(config: BrokerConfig): InternalTopicSettings {
-  return {
-    numPartitions: config.transactionStateLogNumPartitions,
-    replicationFactor: config.transactionStateLogReplicationFactor,
-    configs: new Map([
-      ['unclean.leader.election.enable', 'false'],
-      ['compression.type', 'uncompressed'],
-      ['cleanup.policy', 'compact'],
-      ['min.insync.replicas', String(config.transactionStateLogMinIsr)],
-      ['segment.bytes', String(config.transactionStateLogSegmentBytes)],
-    ]),
-  };
 }

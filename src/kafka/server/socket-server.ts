@@ -170,6 +170,7 @@ export class SocketServer {
       clientHost,
       clientPort,
       principal: 'User:ANONYMOUS',
+      closeListeners: new Set<() => void>(),
       clientSoftware: { name: 'unknown', version: 'unknown' },
     };
     const client = new ClientConnection({

@@ -15,6 +15,7 @@ const connection: ConnectionInfo = {
   clientHost: '127.0.0.1',
   clientPort: 50_000,
   principal: 'User:ANONYMOUS',
+  closeListeners: new Set<() => void>(),
   clientSoftware: { name: 'unknown', version: 'unknown' },
 };
 

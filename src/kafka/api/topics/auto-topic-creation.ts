@@ -1,6 +1,11 @@
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { groupMetadataTopic, topicNameError, transactionStateTopic } from '../../metadata/topic-name.ts';
+import {
+  groupMetadataTopic,
+  shareGroupStateTopic,
+  topicNameError,
+  transactionStateTopic,
+} from '../../metadata/topic-name.ts';
 import { isApiError } from '../api-error.ts';
 import { brokerDefault, type TopicAdmin } from './topic-admin.ts';
 
@@ -19,6 +24,7 @@ export class AutoTopicCreation {
   readonly #admin: Pick<TopicAdmin, 'create'>;
   readonly #offsetsTopic: () => InternalTopicSettings;
   readonly #transactionsTopic: () => InternalTopicSettings;
+  readonly #shareStateTopic: (() => InternalTopicSettings) | undefined;
   readonly #log: Log;
   readonly #inFlight = new Set<string>();
 
@@ -28,11 +34,14 @@ export class AutoTopicCreation {
     offsetsTopic: () => InternalTopicSettings;
     /** `__transaction_state`. */
     transactionsTopic: () => InternalTopicSettings;
+    /** `__share_group_state`, where share groups are served. */
+    shareStateTopic?: (() => InternalTopicSettings) | undefined;
     log: Log;
   }) {
     this.#admin = parts.admin;
     this.#offsetsTopic = parts.offsetsTopic;
     this.#transactionsTopic = parts.transactionsTopic;
+    this.#shareStateTopic = parts.shareStateTopic;
     this.#log = parts.log;
   }
 
@@ -71,6 +80,7 @@ export class AutoTopicCreation {
   #settings(topic: string): InternalTopicSettings {
     if (topic === groupMetadataTopic) return this.#offsetsTopic();
     if (topic === transactionStateTopic) return this.#transactionsTopic();
+    if (topic === shareGroupStateTopic && this.#shareStateTopic !== undefined) return this.#shareStateTopic();
     return { numPartitions: brokerDefault, replicationFactor: brokerDefault, configs: new Map() };
   }
 }

@@ -104,6 +104,7 @@ class Api {
         clientHost: '::ffff:10.1.2.3',
         clientPort: 50_000,
         principal: 'User:ANONYMOUS',
+        closeListeners: new Set<() => void>(),
         clientSoftware: { name: '', version: '' },
       },
       receivedMs: 0,

@@ -38,6 +38,7 @@ function serve(requests = new RequestBudget(-1)) {
       clientHost: '127.0.0.1',
       clientPort: 1,
       principal: 'User:ANONYMOUS',
+      closeListeners: new Set<() => void>(),
       clientSoftware: { name: 'unknown', version: 'unknown' },
     },
     dispatcher: {

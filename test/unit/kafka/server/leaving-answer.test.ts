@@ -42,6 +42,7 @@ class Stage {
         clientHost: '127.0.0.1',
         clientPort: 1,
         principal: 'User:ANONYMOUS',
+        closeListeners: new Set<() => void>(),
         clientSoftware: { name: 'unknown', version: 'unknown' },
       },
       dispatcher: {

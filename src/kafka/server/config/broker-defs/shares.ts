@@ -12,6 +12,7 @@ export const sharesDefs = {
   'share.coordinator.snapshot.update.records.per.snapshot': int(500, { valid: between(0, 500) }),
   'share.coordinator.state.topic.min.isr': short(2, { valid: atLeast(1) }),
   'share.coordinator.state.topic.num.partitions': int(50, { valid: atLeast(1) }),
+  'share.coordinator.state.topic.prune.interval.ms': int(300_000, { valid: atLeast(1), internal: true }),
   'share.coordinator.state.topic.replication.factor': short(3, { valid: atLeast(1) }),
   'share.coordinator.state.topic.segment.bytes': int(104_857_600, { valid: atLeast(1) }),
   'share.coordinator.write.timeout.ms': int(5000, { valid: atLeast(1) }),

@@ -1,0 +1,166 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { ShareFetchRequest, ShareFetchResponse } from '../../wire/kafka/messages/78-share-fetch.ts';
+import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import type { SharePartitionId } from '../coordinator/share/share-states.ts';
+import { NO_PROBLEM, type Problem } from '../share/acknowledgements.ts';
+import { type Fetched, ShareFetch } from '../share/share-fetch.ts';
+import { type Delivery, NO_DELIVERY } from '../share/share-partition.ts';
+import { CLOSING_EPOCH, OPENING_EPOCH, type ShareSession } from '../share/share-sessions.ts';
+import { type ConnectionInfo, type Handler, handler, type RequestContext } from './handler.ts';
+import {
+  type Acknowledged,
+  acknowledge,
+  memberOf,
+  partitionsOf,
+  refused,
+  ShareAnswer,
+  type ShareDeliveryApi,
+} from './share-request.ts';
+
+type Request = Infer<typeof ShareFetchRequest>;
+type Response = Draft<typeof ShareFetchResponse>;
+type PartitionAnswer = Response['responses'][number]['partitions'][number];
+
+const BATCH_OPTIMIZED = 0;
+const RECORD_LIMIT = 1;
+/** Partitions that do not exist, of which a session may have no more: it would grow without end. */
+const MOST_UNKNOWN_PARTITIONS = 1000;
+
+/** ShareFetch: takes a member's acknowledgements, then acquires records for it in the partitions of its session. */
+export function shareFetchHandler(api: ShareDeliveryApi): Handler {
+  const { sessions } = api;
+  return handler({
+    request: ShareFetchRequest,
+    response: ShareFetchResponse,
+    versions: [1, 2],
+    async handle(request, context) {
+      const { shareSessionEpoch: epoch } = request;
+      const { connection } = context;
+      const member = memberOf(request);
+      const named = partitionsOf(request);
+      const acknowledges = named.some(({ batches }) => batches.length > 0);
+      if (member === undefined || isContradictory(request) || (acknowledges && epoch === OPENING_EPOCH)) {
+        return refused(ErrorCode.INVALID_REQUEST);
+      }
+      const session =
+        epoch === OPENING_EPOCH
+          ? sessions.open(member, connection.closeListeners)
+          : sessions.resume(member, epoch);
+      if ('errorCode' in session) {
+        // The client would ask again at once.
+        if (session.errorCode === ErrorCode.SHARE_SESSION_LIMIT_REACHED)
+          await pause(api, request.maxWaitMs, connection);
+        return refused(session.errorCode);
+      }
+      const acknowledging = acknowledges ? acknowledge(api, member, named, request.isRenewAck) : [];
+      if (epoch === CLOSING_EPOCH) sessions.close(session);
+      else sessions.update(session, named, epoch === OPENING_EPOCH ? [] : forgottenIn(request));
+      // First, so that locks do not run while the answer waits for the coordinator.
+      const acknowledged = await acknowledging;
+      const fetched = await fetch(api, session, request, context);
+      const { shareRecordLockDurationMs } = api.settingsOf(member.groupId);
+      const answer = new ShareAnswer<PartitionAnswer>(api.metadata, connection.listenerName);
+      fill(answer, fetched, acknowledged);
+      return {
+        throttleTimeMs: 0,
+        errorCode: ErrorCode.NONE,
+        acquisitionLockTimeoutMs: shareRecordLockDurationMs,
+        ...answer.body(),
+      };
+    },
+  });
+}
+
+/** Whoever renews locks is busy with records, and asks for no more. */
+function isContradictory({
+  isRenewAck,
+  maxBytes,
+  minBytes,
+  maxRecords,
+  maxWaitMs,
+  shareAcquireMode,
+}: Request): boolean {
+  if (shareAcquireMode !== BATCH_OPTIMIZED && shareAcquireMode !== RECORD_LIMIT) return true;
+  return isRenewAck && (maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0);
+}
+
+function forgottenIn({ forgottenTopicsData }: Request): SharePartitionId[] {
+  return forgottenTopicsData.flatMap(({ topicId, partitions }) =>
+    partitions.map((partition) => ({ topicId, partition })),
+  );
+}
+
+async function fetch(
+  { env, partitions, sessions, maxBytes: brokerMaxBytes }: ShareDeliveryApi,
+  session: ShareSession,
+  { maxRecords, batchSize, ...request }: Request,
+  { receivedMs, room }: RequestContext,
+): Promise<Fetched[]> {
+  if (!session.isOpen) return [];
+  const unknown: Fetched[] = [];
+  for (const of of session.partitions.values()) {
+    const problem = partitions.absenceOf(of);
+    if (problem !== undefined) unknown.push({ of, problem, delivery: NO_DELIVERY });
+  }
+  if (unknown.length > MOST_UNKNOWN_PARTITIONS) sessions.close(session);
+  const maxBytes = Math.min(request.maxBytes, brokerMaxBytes);
+  if (request.isRenewAck) return [];
+  if (!session.isOpen || maxRecords <= 0 || maxBytes <= 0) return unknown;
+  return new ShareFetch(env, partitions, session, {
+    memberId: session.memberId,
+    maxRecords,
+    batchSize,
+    isStrict: request.shareAcquireMode === RECORD_LIMIT,
+    deadlineMs: receivedMs + request.maxWaitMs,
+    minBytes: Math.min(request.minBytes, maxBytes),
+    maxBytes,
+    room,
+  }).run();
+}
+
+function fill(
+  answer: ShareAnswer<PartitionAnswer>,
+  fetched: readonly Fetched[],
+  acknowledged: readonly Acknowledged[],
+): void {
+  const entry = (
+    id: SharePartitionId,
+    { errorCode, errorMessage }: Problem,
+    { records, acquiredRecords }: Delivery,
+  ) => ({
+    partitionIndex: id.partition,
+    errorCode,
+    errorMessage,
+    acknowledgeErrorCode: ErrorCode.NONE,
+    currentLeader: answer.leaderOf(id, errorCode),
+    records,
+    acquiredRecords,
+  });
+  for (const { of, problem, delivery } of fetched) {
+    const hasFailed = problem.errorCode !== ErrorCode.NONE;
+    if (of.isOwed || hasFailed || delivery.records.length > 0) answer.set(of, entry(of, problem, delivery));
+    of.isOwed = hasFailed;
+  }
+  for (const each of acknowledged) {
+    const { errorCode: acknowledgeErrorCode, errorMessage: acknowledgeErrorMessage } = each.problem;
+    const told = answer.get(each) ?? entry(each, NO_PROBLEM, NO_DELIVERY);
+    answer.set(each, Object.assign(told, { acknowledgeErrorCode, acknowledgeErrorMessage }));
+  }
+}
+
+/** Ends early when the client goes. */
+function pause(
+  { env }: ShareDeliveryApi,
+  delayMs: number,
+  { closeListeners }: ConnectionInfo,
+): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      timer.cancel();
+      closeListeners.delete(end);
+      resolve();
+    };
+    const timer = env.timers.after(Math.max(0, delayMs), end);
+    closeListeners.add(end);
+  });
+}

@@ -1,0 +1,44 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import {
+  ShareAcknowledgeRequest,
+  ShareAcknowledgeResponse,
+} from '../../wire/kafka/messages/79-share-acknowledge.ts';
+import type { Draft } from '../../wire/kafka/schema/index.ts';
+import { CLOSING_EPOCH, OPENING_EPOCH } from '../share/share-sessions.ts';
+import { type Handler, handler } from './handler.ts';
+import {
+  acknowledge,
+  memberOf,
+  partitionsOf,
+  refused,
+  ShareAnswer,
+  type ShareDeliveryApi,
+} from './share-request.ts';
+
+type PartitionAnswer = Draft<typeof ShareAcknowledgeResponse>['responses'][number]['partitions'][number];
+
+/** ShareAcknowledge: accepts, releases or rejects records, or renews their locks; may close the session. */
+export function shareAcknowledgeHandler(api: ShareDeliveryApi): Handler {
+  return handler({
+    request: ShareAcknowledgeRequest,
+    response: ShareAcknowledgeResponse,
+    versions: [1, 2],
+    async handle(request, { connection }) {
+      const { shareSessionEpoch: epoch } = request;
+      const member = memberOf(request);
+      if (member === undefined) return refused(ErrorCode.INVALID_REQUEST);
+      if (epoch === OPENING_EPOCH) return refused(ErrorCode.INVALID_SHARE_SESSION_EPOCH);
+      const session = api.sessions.resume(member, epoch);
+      if ('errorCode' in session) return refused(session.errorCode);
+      const acknowledged = acknowledge(api, member, partitionsOf(request), request.isRenewAck);
+      if (epoch === CLOSING_EPOCH) api.sessions.close(session);
+      const answer = new ShareAnswer<PartitionAnswer>(api.metadata, connection.listenerName);
+      for (const each of await acknowledged) {
+        const currentLeader = answer.leaderOf(each, each.problem.errorCode);
+        answer.set(each, { partitionIndex: each.partition, currentLeader, ...each.problem });
+      }
+      const acquisitionLockTimeoutMs = api.settingsOf(member.groupId).shareRecordLockDurationMs;
+      return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, acquisitionLockTimeoutMs, ...answer.body() };
+    },
+  });
+}

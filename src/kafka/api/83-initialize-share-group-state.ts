@@ -1,0 +1,17 @@
+import {
+  InitializeShareGroupStateRequest,
+  InitializeShareGroupStateResponse,
+} from '../../wire/kafka/messages/83-initialize-share-group-state.ts';
+import type { StateKeeper } from '../coordinator/share/state-requests.ts';
+import { type Handler, handler } from './handler.ts';
+import { answerEach } from './share-state-request.ts';
+
+/** InitializeShareGroupState: a group's coordinator has share partitions begin anew. */
+export function initializeShareGroupStateHandler(coordinator: StateKeeper): Handler {
+  return handler({
+    request: InitializeShareGroupStateRequest,
+    response: InitializeShareGroupStateResponse,
+    versions: [0, 0],
+    handle: (request) => answerEach(coordinator, 'initialize', request),
+  });
+}

@@ -1,0 +1,17 @@
+import {
+  ReadShareGroupStateRequest,
+  ReadShareGroupStateResponse,
+} from '../../wire/kafka/messages/84-read-share-group-state.ts';
+import type { StateKeeper } from '../coordinator/share/state-requests.ts';
+import { type Handler, handler } from './handler.ts';
+import { answerEach } from './share-state-request.ts';
+
+/** ReadShareGroupState: a leader takes the state of share partitions over. */
+export function readShareGroupStateHandler(coordinator: StateKeeper): Handler {
+  return handler({
+    request: ReadShareGroupStateRequest,
+    response: ReadShareGroupStateResponse,
+    versions: [0, 0],
+    handle: (request) => answerEach(coordinator, 'read', request),
+  });
+}

@@ -1,0 +1,17 @@
+import {
+  WriteShareGroupStateRequest,
+  WriteShareGroupStateResponse,
+} from '../../wire/kafka/messages/85-write-share-group-state.ts';
+import type { StateKeeper } from '../coordinator/share/state-requests.ts';
+import { type Handler, handler } from './handler.ts';
+import { answerEach } from './share-state-request.ts';
+
+/** WriteShareGroupState: a leader tells what has become of records. */
+export function writeShareGroupStateHandler(coordinator: StateKeeper): Handler {
+  return handler({
+    request: WriteShareGroupStateRequest,
+    response: WriteShareGroupStateResponse,
+    versions: [0, 1],
+    handle: (request) => answerEach(coordinator, 'write', request),
+  });
+}

@@ -1,0 +1,17 @@
+import {
+  DeleteShareGroupStateRequest,
+  DeleteShareGroupStateResponse,
+} from '../../wire/kafka/messages/86-delete-share-group-state.ts';
+import type { StateKeeper } from '../coordinator/share/state-requests.ts';
+import { type Handler, handler } from './handler.ts';
+import { answerEach } from './share-state-request.ts';
+
+/** DeleteShareGroupState: a group's coordinator has share partitions forgotten. */
+export function deleteShareGroupStateHandler(coordinator: StateKeeper): Handler {
+  return handler({
+    request: DeleteShareGroupStateRequest,
+    response: DeleteShareGroupStateResponse,
+    versions: [0, 0],
+    handle: (request) => answerEach(coordinator, 'delete', request),
+  });
+}

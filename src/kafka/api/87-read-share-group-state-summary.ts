@@ -1,0 +1,17 @@
+import {
+  ReadShareGroupStateSummaryRequest,
+  ReadShareGroupStateSummaryResponse,
+} from '../../wire/kafka/messages/87-read-share-group-state-summary.ts';
+import type { StateKeeper } from '../coordinator/share/state-requests.ts';
+import { type Handler, handler } from './handler.ts';
+import { answerEach } from './share-state-request.ts';
+
+/** ReadShareGroupStateSummary: how far share partitions have come. */
+export function readShareGroupStateSummaryHandler(coordinator: StateKeeper): Handler {
+  return handler({
+    request: ReadShareGroupStateSummaryRequest,
+    response: ReadShareGroupStateSummaryResponse,
+    versions: [0, 1],
+    handle: (request) => answerEach(coordinator, 'summarize', request),
+  });
+}

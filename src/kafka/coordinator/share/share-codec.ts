@@ -1,0 +1,61 @@
+import { ByteReader } from '../../../base/byte-reader.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import {
+  ShareSnapshotKey,
+  ShareSnapshotValue,
+  ShareUpdateKey,
+  ShareUpdateValue,
+} from '../../../wire/kafka/stored/share-state.ts';
+import type { CoordinatorCodec } from '../shard.ts';
+import { prefixed, valueReader } from '../stored-record.ts';
+import type { ShareKey, StateWrite } from './state-requests.ts';
+
+/** All that is kept of a share partition. */
+export interface ShareSnapshot extends StateWrite {
+  readonly snapshotEpoch: number;
+  readonly createTimestamp: number;
+  readonly writeTimestamp: number;
+}
+
+/** What has changed since the record before. */
+export type ShareUpdate = Omit<ShareSnapshot, 'stateEpoch' | 'createTimestamp' | 'writeTimestamp'>;
+
+export type ShareRecord =
+  | { readonly kind: 'snapshot'; readonly key: ShareKey; readonly value: ShareSnapshot | null }
+  | { readonly kind: 'update'; readonly key: ShareKey; readonly value: ShareUpdate };
+
+const SNAPSHOT = 0;
+const UPDATE = 1;
+const VERSION = 0;
+
+/** Records of `__share_group_state` as Apache 4.3 writes them. */
+export const shareCodec: CoordinatorCodec<ShareRecord> = {
+  encode({ kind, key, value }) {
+    if (kind === 'update') {
+      return {
+        key: prefixed(UPDATE, ShareUpdateKey.at(0), key),
+        value: prefixed(VERSION, ShareUpdateValue.at(VERSION), value),
+      };
+    }
+    return {
+      key: prefixed(SNAPSHOT, ShareSnapshotKey.at(0), key),
+      value: value === null ? null : prefixed(VERSION, ShareSnapshotValue.at(VERSION), value),
+    };
+  },
+
+  decode(keyBytes, valueBytes) {
+    const keyReader = new ByteReader(keyBytes);
+    const type = keyReader.int16();
+    if (type === SNAPSHOT) {
+      const key = ShareSnapshotKey.at(0).read(keyReader);
+      if (valueBytes === null) return { kind: 'snapshot', key, value: null };
+      const { reader, version } = valueReader(valueBytes, ShareSnapshotValue);
+      return { kind: 'snapshot', key, value: ShareSnapshotValue.at(version).read(reader) };
+    }
+    if (type !== UPDATE) return undefined;
+    const key = ShareUpdateKey.at(0).read(keyReader);
+    if (valueBytes === null) throw new MalformedError('an update of a share partition has no value');
+    const { reader, version } = valueReader(valueBytes, ShareUpdateValue);
+    return { kind: 'update', key, value: ShareUpdateValue.at(version).read(reader) };
+  },
+};

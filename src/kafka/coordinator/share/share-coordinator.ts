@@ -1,0 +1,95 @@
+import { Pace } from '../../../base/pace.ts';
+import type { Env } from '../../../env/env.ts';
+import { errorOf } from '../../../wire/kafka/errors.ts';
+import { coordinatorPartition } from '../coordinator-partition.ts';
+import type { CoordinatorLog } from '../ports.ts';
+import { CoordinatorRuntime } from '../runtime.ts';
+import type { CoordinatorResult } from '../shard.ts';
+import { type ShareRecord, shareCodec } from './share-codec.ts';
+import { type Reply, ShareShard, type ShareShardOptions, type ShareTimer } from './share-shard.ts';
+import {
+  bareAnswer,
+  type ShareKey,
+  type StateAnswer,
+  type StateKeeper,
+  type StateQuestion,
+  type StateQuestions,
+  shareKeyText,
+} from './state-requests.ts';
+
+export interface ShareCoordinatorOptions extends Omit<ShareShardOptions, 'clock'> {
+  readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
+  /** Of loading. */
+  readonly pace: Pace;
+  readonly partitionLog: CoordinatorLog;
+  /** Of `__share_group_state`, as it is now. */
+  readonly statePartitions: () => number;
+  readonly loadBufferBytes: number;
+}
+
+type Answering = {
+  [Q in StateQuestion]: (
+    key: ShareKey,
+    details: StateQuestions[Q],
+    reply: Reply,
+  ) => CoordinatorResult<ShareRecord> | undefined;
+};
+
+/** About what a question takes, with its append. */
+const QUESTION_US = 30;
+
+/** Keeps the state of the share partitions whose partitions of `__share_group_state` this broker leads. */
+export class ShareCoordinator implements StateKeeper {
+  readonly runtime: CoordinatorRuntime<ShareRecord, ShareTimer, ShareShard>;
+  private readonly statePartitions: () => number;
+  /** Of its own: acknowledgements do not wait behind what is being loaded. */
+  private readonly pace: Pace;
+
+  constructor(options: ShareCoordinatorOptions) {
+    const { env, pace, partitionLog, writeTimeoutMs, loadBufferBytes } = options;
+    const { clock, timers } = env;
+    this.statePartitions = options.statePartitions;
+    this.pace = new Pace(timers);
+    this.runtime = new CoordinatorRuntime({
+      clock,
+      timers,
+      pace,
+      log: env.log.child({ coordinator: 'share' }),
+      partitionLog,
+      codec: shareCodec,
+      createShard: (context) => new ShareShard(context, { clock, ...options }),
+      writeTimeoutMs,
+      loadBufferBytes,
+      compression: 'none',
+    });
+  }
+
+  partitionFor(key: ShareKey): number {
+    return coordinatorPartition(shareKeyText(key), this.statePartitions());
+  }
+
+  async ask<Q extends StateQuestion>(
+    question: Q,
+    key: ShareKey,
+    details: StateQuestions[Q],
+  ): Promise<StateAnswer> {
+    if (this.pace.isSpent) await this.pace.nextTurn();
+    this.pace.spend(QUESTION_US);
+    return new Promise((reply) => {
+      this.runtime.write(
+        this.partitionFor(key),
+        (shard: Answering) => shard[question](key, details, reply),
+        (error) => reply(bareAnswer(error, errorOf(error).text)),
+      );
+    });
+  }
+
+  /** Of which state is kept here. */
+  topicIds(): Set<string> {
+    return new Set(this.runtime.activeShards().flatMap((shard) => [...shard.topicIds()]));
+  }
+
+  forgetTopics(topicIds: ReadonlySet<string>): void {
+    this.runtime.writeEverywhere((shard) => shard.forgetTopics(topicIds));
+  }
+}

@@ -1,0 +1,331 @@
+import type { Clock } from '../../../env/clock.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { CoordinatorResult, CoordinatorShard, RecordPosition, ShardContext } from '../shard.ts';
+import { coordinatorWriteError } from '../write-errors.ts';
+import type { ShareRecord, ShareSnapshot, ShareUpdate } from './share-codec.ts';
+import { combineBatches, isWellFormed } from './state-batches.ts';
+import {
+  bareAnswer,
+  type ShareKey,
+  type StateAnswer,
+  type StateQuestions,
+  type StateWrite,
+  shareKeyText,
+  UNSET,
+} from './state-requests.ts';
+
+export type ShareTimer =
+  | { readonly kind: 'sweep' | 'prune' }
+  | { readonly kind: 'snapshot' | 'forget'; readonly key: ShareKey };
+
+export interface ShareShardOptions {
+  readonly clock: Clock;
+  readonly updatesPerSnapshot: number;
+  readonly pruneIntervalMs: number;
+  readonly writeTimeoutMs: number;
+  readonly hasPartition: (topicId: string, partition: number) => boolean;
+  /** Nothing below the offset is needed any more in that partition of `__share_group_state`. */
+  readonly prune: (partition: number, offset: number) => void;
+}
+
+export type Reply = (answer: StateAnswer) => void;
+type Result = CoordinatorResult<ShareRecord> | undefined;
+
+interface Kept {
+  readonly key: ShareKey;
+  readonly state: ShareSnapshot;
+  /** The newest that has read the state; unlike the state's own it outlasts an initialization. */
+  readonly leaderEpoch: number;
+  readonly updates: number;
+  /** Where its last snapshot lies. */
+  readonly snapshotOffset: number;
+}
+
+/** Above what a leader can have in flight, and below what fits into a record. */
+const MAX_STATE_BATCHES = 40_000;
+const NOT_WRITTEN_YET = -1;
+
+/**
+ * The share partitions of one partition of `__share_group_state`.
+ *
+ * Requests are judged by the state that the writes under way will give: those are committed in their order, or this shard ends.
+ * What is told to a reader is committed.
+ */
+export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
+  private readonly context: ShardContext<ShareTimer>;
+  private readonly options: ShareShardOptions;
+  private readonly committed = new Map<string, Kept>();
+  /** The state after each write under way, oldest first. */
+  private readonly underWay = new Map<string, { readonly kept: Kept | undefined }[]>();
+  private lastOffset = 0;
+  /** Records that later ones have made unnecessary, or will with the next snapshot. */
+  private redundant = 0;
+
+  constructor(context: ShardContext<ShareTimer>, options: ShareShardOptions) {
+    this.context = context;
+    this.options = options;
+  }
+
+  initialize(key: ShareKey, wish: StateQuestions['initialize'], reply: Reply): Result {
+    const kept = this.latest(key);
+    const { stateEpoch, startOffset } = wish;
+    const knownEpoch = kept?.state.stateEpoch ?? UNSET;
+    const refusal =
+      negativePartition(key) ??
+      (stateEpoch !== UNSET && stateEpoch < knownEpoch ? fencedState(knownEpoch) : undefined) ??
+      this.unknownPartition(key) ??
+      (startOffset < UNSET ? invalid('A start offset is -1 or more.') : undefined);
+    if (refusal !== undefined) return answered(reply, refusal);
+    // A request that comes twice must not wipe out what was delivered in between, as it does in ShareCoordinatorShard (4.3).
+    if (kept !== undefined && stateEpoch === knownEpoch && startOffset === UNSET) {
+      return this.append(this.snapshotOf(key, kept.state), reply);
+    }
+    const nowMs = this.options.clock.nowMs();
+    const value = {
+      snapshotEpoch: kept === undefined ? 0 : kept.state.snapshotEpoch + 1,
+      stateEpoch: stateEpoch === UNSET ? knownEpoch : stateEpoch,
+      leaderEpoch: 0,
+      startOffset,
+      deliveryCompleteCount: startOffset === UNSET ? UNSET : 0,
+      createTimestamp: nowMs,
+      writeTimestamp: nowMs,
+      stateBatches: [],
+    };
+    return this.append({ kind: 'snapshot', key, value }, reply);
+  }
+
+  read(key: ShareKey, { leaderEpoch }: StateQuestions['read'], reply: Reply): Result {
+    const kept = this.latest(key);
+    if (kept === undefined) return answered(reply, negativePartition(key) ?? uninitialized());
+    const refusal = leaderEpoch < kept.leaderEpoch ? fencedLeader(kept) : this.unknownPartition(key);
+    if (refusal !== undefined) return answered(reply, refusal);
+    const { state } = kept;
+    const answer = { ...bareAnswer(), ...state };
+    if (leaderEpoch === state.leaderEpoch && !this.underWay.has(shareKeyText(key)))
+      return answered(reply, answer);
+    return this.append(this.change(kept, { ...state, leaderEpoch, stateBatches: [] }), reply, answer);
+  }
+
+  write(key: ShareKey, write: StateWrite, reply: Reply): Result {
+    const kept = this.latest(key);
+    if (kept === undefined) return answered(reply, negativePartition(key) ?? uninitialized());
+    const refusal = fenced(kept, write) ?? this.unknownPartition(key) ?? malformed(kept, write);
+    if (refusal !== undefined) return answered(reply, refusal);
+    const { snapshotEpoch, leaderEpoch } = kept.state;
+    // A write that comes late would bring back what was accepted; ShareCoordinatorShard (4.3) lets it.
+    const startOffset = Math.max(kept.state.startOffset, write.startOffset);
+    const isLate = write.startOffset !== UNSET && write.startOffset < startOffset;
+    const { deliveryCompleteCount } = isLate ? kept.state : write;
+    const stateBatches = combineBatches([], write.stateBatches, startOffset);
+    const update = { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
+    return this.append(this.change(kept, update), reply);
+  }
+
+  delete(key: ShareKey, _details: object, reply: Reply): Result {
+    const text = shareKeyText(key);
+    if (this.committed.has(text) || this.underWay.has(text)) {
+      return this.append({ kind: 'snapshot', key, value: null }, reply);
+    }
+    return answered(reply, negativePartition(key) ?? this.unknownPartition(key) ?? bareAnswer());
+  }
+
+  summarize(key: ShareKey, _details: object, reply: Reply): Result {
+    const state = this.committed.get(shareKeyText(key))?.state ?? { startOffset: UNSET };
+    const refusal = negativePartition(key) ?? this.unknownPartition(key);
+    return answered(reply, refusal ?? { ...bareAnswer(), ...state });
+  }
+
+  *topicIds(): Generator<string> {
+    for (const { key } of this.committed.values()) yield key.topicId;
+  }
+
+  /** Deletes the state of topics that are gone. */
+  forgetTopics(topicIds: ReadonlySet<string>): undefined {
+    for (const [text, { key }] of this.committed) {
+      if (topicIds.has(key.topicId)) this.setTimer(`forget ${text}`, 0, { kind: 'forget', key });
+    }
+  }
+
+  replay(record: ShareRecord, { baseOffset }: RecordPosition): void {
+    const text = shareKeyText(record.key);
+    const before = this.committed.get(text);
+    const kept = applied(before, record, baseOffset);
+    if (kept === undefined) this.committed.delete(text);
+    else this.committed.set(text, kept);
+    this.lastOffset = baseOffset;
+    if (before === undefined && kept !== undefined) return;
+    this.redundant++;
+    if (this.context.timers.deadlineOf('sweep') === undefined) {
+      this.setTimer('sweep', this.options.pruneIntervalMs, { kind: 'sweep' });
+    }
+  }
+
+  /** Nothing is written here in transactions. */
+  replayEndTransaction(): void {}
+
+  /** Replay has set the timers. */
+  *loaded(): Generator<number, void> {}
+
+  /** All who wait do so for a write, and hear of it from the runtime. */
+  unloaded(): void {}
+
+  timer(event: ShareTimer): Result {
+    if ('key' in event) {
+      const { key, kind } = event;
+      const kept = this.latest(key);
+      if (kept === undefined) return undefined;
+      // What fails is due again with a later sweep.
+      const unheard = () => {};
+      return kind === 'forget'
+        ? this.delete(key, {}, unheard)
+        : this.append(this.snapshotOf(key, kept.state), unheard);
+    }
+    if (event.kind === 'sweep') this.sweep();
+    else this.prune();
+    return undefined;
+  }
+
+  /** A log begins with the oldest snapshot that is needed: once most of it is redundant, all are written anew. */
+  private sweep(): void {
+    if (this.redundant <= this.committed.size) return;
+    this.redundant = 0;
+    for (const [text, { key }] of this.committed)
+      this.setTimer(`snapshot ${text}`, 0, { kind: 'snapshot', key });
+    this.setTimer('prune', this.options.writeTimeoutMs, { kind: 'prune' });
+  }
+
+  private prune(): void {
+    let needed = this.lastOffset;
+    for (const { snapshotOffset } of this.committed.values()) needed = Math.min(needed, snapshotOffset);
+    this.options.prune(this.context.partition, needed);
+  }
+
+  private setTimer(name: string, delayMs: number, event: ShareTimer): void {
+    this.context.timers.set(name, this.options.clock.monotonicMs() + delayMs, event);
+  }
+
+  private latest(key: ShareKey): Kept | undefined {
+    const text = shareKeyText(key);
+    const last = this.underWay.get(text)?.at(-1);
+    return last === undefined ? this.committed.get(text) : last.kept;
+  }
+
+  private change({ key, state, updates }: Kept, update: ShareUpdate): ShareRecord {
+    if (updates < this.options.updatesPerSnapshot) return { kind: 'update', key, value: update };
+    return this.snapshotOf(key, updated(state, update));
+  }
+
+  private snapshotOf(key: ShareKey, state: ShareSnapshot): ShareRecord {
+    const writeTimestamp = this.options.clock.nowMs();
+    return {
+      kind: 'snapshot',
+      key,
+      value: { ...state, snapshotEpoch: state.snapshotEpoch + 1, writeTimestamp },
+    };
+  }
+
+  private append(record: ShareRecord, reply: Reply, answer = bareAnswer()): Result {
+    const text = shareKeyText(record.key);
+    const write = { kept: applied(this.latest(record.key), record, NOT_WRITTEN_YET) };
+    const writes = this.underWay.get(text) ?? [];
+    writes.push(write);
+    this.underWay.set(text, writes);
+    return {
+      records: [record],
+      settled: () => {
+        writes.splice(writes.indexOf(write), 1);
+        if (writes.length === 0) this.underWay.delete(text);
+      },
+      committed: (error) => answered(reply, error === ErrorCode.NONE ? answer : notWritten(error)),
+    };
+  }
+
+  private unknownPartition({ topicId, partition }: ShareKey): StateAnswer | undefined {
+    if (this.options.hasPartition(topicId, partition)) return undefined;
+    return bareAnswer(
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      `There is no partition ${partition} of topic ${topicId}.`,
+    );
+  }
+}
+
+function applied(before: Kept | undefined, record: ShareRecord, offset: number): Kept | undefined {
+  if (record.value === null) return undefined;
+  const leaderEpoch = Math.max(before?.leaderEpoch ?? UNSET, record.value.leaderEpoch);
+  if (record.kind === 'snapshot') {
+    return { key: record.key, state: record.value, leaderEpoch, updates: 0, snapshotOffset: offset };
+  }
+  // Its snapshot has been pruned, so a later one or a deletion follows.
+  if (before === undefined) return undefined;
+  const { key, state, updates, snapshotOffset } = before;
+  return { key, state: updated(state, record.value), leaderEpoch, updates: updates + 1, snapshotOffset };
+}
+
+function updated(state: ShareSnapshot, update: ShareUpdate): ShareSnapshot {
+  const startOffset = update.startOffset === UNSET ? state.startOffset : update.startOffset;
+  return {
+    snapshotEpoch: state.snapshotEpoch,
+    stateEpoch: state.stateEpoch,
+    leaderEpoch: update.leaderEpoch === UNSET ? state.leaderEpoch : update.leaderEpoch,
+    startOffset,
+    deliveryCompleteCount: update.deliveryCompleteCount,
+    createTimestamp: state.createTimestamp,
+    writeTimestamp: state.writeTimestamp,
+    stateBatches: combineBatches(state.stateBatches, update.stateBatches, startOffset),
+  };
+}
+
+function answered(reply: Reply, answer: StateAnswer): undefined {
+  reply(answer);
+}
+
+function fenced(kept: Kept, { leaderEpoch, stateEpoch }: StateWrite): StateAnswer | undefined {
+  if (leaderEpoch !== UNSET && leaderEpoch < kept.leaderEpoch) return fencedLeader(kept);
+  // ShareCoordinatorShard (4.3) takes a higher one, which a leader has that remembers a deleted group of the same name.
+  return stateEpoch === UNSET || stateEpoch === kept.state.stateEpoch
+    ? undefined
+    : fencedState(kept.state.stateEpoch);
+}
+
+function malformed({ state }: Kept, { stateBatches, startOffset }: StateWrite): StateAnswer | undefined {
+  if (!stateBatches.every(isWellFormed))
+    return invalid('A state batch has offsets or a state that cannot be.');
+  const isTooMuch =
+    stateBatches.length > MAX_STATE_BATCHES ||
+    (state.stateBatches.length + 2 * stateBatches.length > MAX_STATE_BATCHES &&
+      combineBatches(state.stateBatches, stateBatches, startOffset).length > MAX_STATE_BATCHES);
+  return isTooMuch ? invalid(`A share partition has ${MAX_STATE_BATCHES} state batches at most.`) : undefined;
+}
+
+function negativePartition({ partition }: ShareKey): StateAnswer | undefined {
+  return partition < 0 ? invalid('Partitions are numbered from 0.') : undefined;
+}
+
+function uninitialized(): StateAnswer {
+  return invalid(
+    'The share partition has no state: it gets one when a member of the group subscribes to the topic.',
+  );
+}
+
+function invalid(message: string): StateAnswer {
+  return bareAnswer(ErrorCode.INVALID_REQUEST, message);
+}
+
+function fencedLeader({ leaderEpoch }: Kept): StateAnswer {
+  return bareAnswer(
+    ErrorCode.FENCED_LEADER_EPOCH,
+    `The leader of epoch ${leaderEpoch} has taken the state over.`,
+  );
+}
+
+function fencedState(stateEpoch: number): StateAnswer {
+  return bareAnswer(ErrorCode.FENCED_STATE_EPOCH, `The state has epoch ${stateEpoch}.`);
+}
+
+function notWritten(error: number): StateAnswer {
+  const told =
+    error === ErrorCode.REQUEST_TIMED_OUT
+      ? ErrorCode.COORDINATOR_NOT_AVAILABLE
+      : coordinatorWriteError(error);
+  return bareAnswer(told, 'The state could not be written to __share_group_state.');
+}

@@ -1,0 +1,141 @@
+import type { Env } from '../../../env/env.ts';
+import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
+import type { ShareDeliveryApi } from '../../api/share-request.ts';
+import { ShareCoordinator } from '../../coordinator/share/share-coordinator.ts';
+import type { ShareStates } from '../../coordinator/share/share-states.ts';
+import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import { shareGroupStateTopic } from '../../metadata/topic-name.ts';
+import type { ReplicaManager } from '../../replica/replica-manager.ts';
+import { SHARE_GUARDS, type ShareGuards } from '../../share/guards.ts';
+import { SharePartitions } from '../../share/share-partitions.ts';
+import { ShareSessions } from '../../share/share-sessions.ts';
+import type { ZkStores } from '../../zk/stores.ts';
+import { connectTimeouts } from '../broker-link.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import { ReplicaCoordinatorLog } from '../coordinator-log.ts';
+import type { CoordinatorTopic } from '../coordinator-topic.ts';
+import { bindCoordinator } from '../coordinators.ts';
+import type { GroupConfigs } from '../group-configs.ts';
+import type { TopicConfigs } from '../topic-configs.ts';
+import { createTopicCreation } from '../topic-creation.ts';
+import { BrokerLinks } from '../transactions/broker-links.ts';
+import { clusterShareStates } from './cluster-share-states.ts';
+import { forgetDeletedTopics } from './deleted-topics.ts';
+import { partitionEnds } from './partition-ends.ts';
+import { StateRouter } from './state-router.ts';
+import { servesShareGroups } from './state-topic.ts';
+
+/** What a broker has for share groups, but for their members. It does nothing until it is asked. */
+export interface Shares {
+  /** Whether `group.coordinator.rebalance.protocols` has them. */
+  readonly areServed: boolean;
+  readonly coordinator: ShareCoordinator;
+  readonly states: ShareStates;
+  readonly delivery: ShareDeliveryApi;
+  close(): void;
+}
+
+export interface SharesParts {
+  readonly env: Env;
+  readonly config: () => BrokerConfig;
+  readonly brokerId: number;
+  readonly metadata: MetadataCache;
+  readonly topicConfigs: TopicConfigs;
+  readonly groupConfigs: GroupConfigs;
+  readonly replicas: ReplicaManager;
+  readonly stores: ZkStores;
+  readonly stateTopic: CoordinatorTopic;
+  /** Rules of delivery to go without; none by default. */
+  readonly shareGuards?: Partial<ShareGuards> | undefined;
+}
+
+/** What an answer of another broker may take beyond the time that it gives a write. */
+const ANSWER_GRACE_MS = 3000;
+
+export function createShares(parts: SharesParts): Shares {
+  const { env, brokerId, metadata, replicas, stores, groupConfigs } = parts;
+  const config = parts.config();
+  const coordinator = createCoordinator(parts);
+  const requestTimeoutMs = config.shareCoordinatorWriteTimeoutMs + ANSWER_GRACE_MS;
+  const { firstMs } = connectTimeouts(config);
+  const linkOptions = {
+    brokerId,
+    metadata,
+    interBrokerListener: config.resolvedListeners.interBrokerListener,
+    connectTimeouts: { firstMs: Math.min(firstMs, requestTimeoutMs), maxMs: requestTimeoutMs },
+    requestTimeoutMs,
+  };
+  const { createInternalTopic } = createTopicCreation(parts);
+  const createTopic = () => createInternalTopic(shareGroupStateTopic);
+  const keeper = new StateRouter(env, { coordinator, createTopic, ...linkOptions });
+  const links = new BrokerLinks(env, linkOptions);
+  const settingsOf = (groupId: string) => groupConfigs.settingsOf(groupId);
+  const sessions: ShareSessions = new ShareSessions({
+    maxSessions: config.groupShareMaxShareSessions,
+    onJoined: (groupId, id) => partitions.joined(groupId, id),
+    onLeft: (groupId, memberId) => partitions.left(groupId, memberId),
+  });
+  const partitions = new SharePartitions({
+    env,
+    keeper,
+    guards: { ...SHARE_GUARDS, ...parts.shareGuards },
+    settingsOf,
+    metadata,
+    replicas,
+    isInUse: (groupId) => sessions.hasGroup(groupId),
+  });
+  const intervalMs = config.shareCoordinatorStateTopicPruneIntervalMs;
+  const stopForgetting = forgetDeletedTopics({
+    env,
+    metadata,
+    topics: stores.topics,
+    coordinator,
+    intervalMs,
+  });
+  return {
+    areServed: servesShareGroups(config),
+    coordinator,
+    states: clusterShareStates(keeper, (ids) =>
+      partitionEnds({ log: env.log, brokerId, metadata, replicas, links }, ids),
+    ),
+    delivery: { env, metadata, sessions, partitions, settingsOf, maxBytes: config.fetchMaxBytes },
+    close() {
+      stopForgetting();
+      partitions.close();
+      keeper.close();
+      links.close();
+      coordinator.runtime.close();
+    },
+  };
+}
+
+function createCoordinator(parts: SharesParts): ShareCoordinator {
+  const { env, metadata, topicConfigs, replicas, stateTopic } = parts;
+  const config = parts.config();
+  const maxBytes = () => topicConfigs.logConfigOf(shareGroupStateTopic).maxMessageBytes;
+  const prune = async (partition: number, offset: number): Promise<void> => {
+    const topicPartition = { topic: shareGroupStateTopic, partition };
+    // Followers do the same with their next fetch, and nobody waits for that.
+    const [{ error = ErrorCode.NONE } = {}] = await replicas.deleteRecords(0, [{ topicPartition, offset }]);
+    if (error === ErrorCode.NONE || error === ErrorCode.REQUEST_TIMED_OUT) return;
+    env.log.warn('redundant share state cannot be deleted', {
+      ...topicPartition,
+      reason: errorOf(error).text,
+    });
+  };
+  const coordinator = new ShareCoordinator({
+    env,
+    pace: replicas.pace,
+    partitionLog: new ReplicaCoordinatorLog(shareGroupStateTopic, replicas, maxBytes),
+    statePartitions: () => stateTopic.partitions,
+    loadBufferBytes: config.shareCoordinatorLoadBufferSize,
+    writeTimeoutMs: config.shareCoordinatorWriteTimeoutMs,
+    updatesPerSnapshot: config.shareCoordinatorSnapshotUpdateRecordsPerSnapshot,
+    pruneIntervalMs: config.shareCoordinatorStateTopicPruneIntervalMs,
+    hasPartition: (topicId, partition) =>
+      metadata.image.topicById(topicId)?.partitions.has(partition) === true,
+    prune: (partition, offset) => void prune(partition, offset),
+  });
+  bindCoordinator(coordinator.runtime, { env, topic: stateTopic, replicas, metadata });
+  return coordinator;
+}

@@ -1,0 +1,128 @@
+import { DeliveryState } from '../coordinator/share/state-batches.ts';
+import type { Span, Spans } from './spans.ts';
+
+/** What a member asks of one partition. */
+export interface Wish {
+  readonly memberId: string;
+  readonly maxRecords: number;
+  /** No more than `maxRecords`, even where that parts a batch (KIP-1206). */
+  readonly isStrict: boolean;
+  /** About how many records the member would like to acknowledge at a time. */
+  readonly batchSize: number;
+}
+
+export interface AcquiredRange {
+  readonly firstOffset: number;
+  lastOffset: number;
+  readonly deliveryCount: number;
+}
+
+/** The offsets of a batch in the log. */
+export interface BatchBounds {
+  readonly first: number;
+  readonly last: number;
+}
+
+export interface AcquisitionTerms {
+  readonly deadlineMs: number;
+  readonly deliveryLimit: number;
+  readonly maxLocks: number;
+  readonly isAvailable: (span: Span) => boolean;
+}
+
+/** By how many records the rest of a batch may exceed what was asked for: the state of all in flight must fit into one record. */
+const MOST_BEYOND = 16_384;
+
+/** Acquires records for one fetch in one partition, stretch by stretch in ascending order. */
+export class Acquisition {
+  readonly ranges: AcquiredRange[] = [];
+  /** It takes nothing more. */
+  isOver = false;
+  private readonly spans: Spans;
+  private readonly wish: Wish;
+  private readonly terms: AcquisitionTerms;
+  private count = 0;
+  private lastBatch: Span['batch'] | undefined;
+  /** Less than infinite once records are among them that have failed often. */
+  private most = Infinity;
+
+  constructor(spans: Spans, wish: Wish, terms: AcquisitionTerms) {
+    this.spans = spans;
+    this.wish = wish;
+    this.terms = terms;
+  }
+
+  /** Takes what it may from `from` to the end of the batches. */
+  take(from: number, batches: readonly BatchBounds[]): void {
+    const { spans, terms } = this;
+    const to = batches.at(-1)?.last ?? -1;
+    for (const span of spans.touching(from, to)) {
+      if (!terms.isAvailable(span)) continue;
+      const [first, last] = [Math.max(from, span.first), Math.min(to, span.last)];
+      if (span.deliveryCount === 0) this.takeNew({ first, last }, Infinity, batches);
+      else this.takeAgain(span, first, last);
+      if (this.isOver) return;
+    }
+    const first = spans.end;
+    if (first <= to) this.takeNew({ first, last: to }, terms.maxLocks - (first - spans.start), batches);
+  }
+
+  private takeNew({ first, last }: BatchBounds, room: number, batches: readonly BatchBounds[]): void {
+    const { maxRecords, isStrict, batchSize } = this.wish;
+    const wanted = this.most === Infinity ? Math.min(room, maxRecords - this.count) : 0;
+    if (wanted <= 0) {
+      this.isOver = true;
+      return;
+    }
+    let to = first + wanted - 1;
+    if (!isStrict) {
+      const parted = batches.find((batch) => batch.first <= to && to < batch.last);
+      to = Math.min(parted?.last ?? to, to + MOST_BEYOND);
+    }
+    if (to < last) this.isOver = true;
+    else to = last;
+    let from = first;
+    for (const batch of isStrict ? [] : batches) {
+      if (batch.first > to) break;
+      if (batch.first - from < Math.max(1, batchSize)) continue;
+      this.lock(from, batch.first - 1, { size: batch.first - from });
+      from = batch.first;
+    }
+    this.lock(from, to, { size: to - from + 1 });
+  }
+
+  /**
+   * From half the limit on, records come apart from other batches and in halves of what they came in before, and the last time
+   * alone: one that makes its consumers fail does not take its neighbours with it.
+   */
+  private takeAgain({ batch, deliveryCount }: Span, first: number, last: number): void {
+    const { maxRecords, isStrict } = this.wish;
+    const { deliveryLimit } = this.terms;
+    const halvings = deliveryCount - Math.max(2, Math.ceil(deliveryLimit / 2)) + 1;
+    const isLastTime = deliveryLimit > 2 && deliveryCount >= deliveryLimit - 1;
+    if (halvings > 0) this.most = Math.min(this.most, isLastTime ? 1 : Math.max(1, batch.size >> halvings));
+    const isOtherBatch = this.count > 0 && batch !== this.lastBatch;
+    const isEnough = isOtherBatch && (this.most < Infinity || this.count >= maxRecords);
+    const wanted = isEnough ? 0 : Math.min(this.most, isStrict ? maxRecords : Infinity) - this.count;
+    if (wanted <= last - first) this.isOver = true;
+    if (wanted > 0) this.lock(first, Math.min(last, first + wanted - 1), batch);
+  }
+
+  private lock(first: number, last: number, batch: Span['batch']): void {
+    this.spans.extendTo(last);
+    for (const span of this.spans.isolate(first, last)) {
+      span.state = DeliveryState.acquired;
+      span.deliveryCount++;
+      span.memberId = this.wish.memberId;
+      span.deadlineMs = this.terms.deadlineMs;
+      span.batch = batch;
+      const { deliveryCount } = span;
+      const before = batch === this.lastBatch ? this.ranges.at(-1) : undefined;
+      if (before?.lastOffset === span.first - 1 && before.deliveryCount === deliveryCount)
+        before.lastOffset = span.last;
+      else this.ranges.push({ firstOffset: span.first, lastOffset: span.last, deliveryCount });
+      this.lastBatch = batch;
+    }
+    this.count += last - first + 1;
+  }
+}

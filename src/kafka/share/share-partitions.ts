@@ -1,0 +1,130 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import type { SharePartitionId } from '../coordinator/share/share-states.ts';
+import type { MetadataCache } from '../metadata/metadata-cache.ts';
+import { isRefused, type Partition } from '../replica/partition.ts';
+import type { ReplicaManager } from '../replica/replica-manager.ts';
+import { type AcknowledgementBatch, type Problem, problem } from './acknowledgements.ts';
+import { type ShareContext, type ShareOwner, SharePartition } from './share-partition.ts';
+
+export interface SharePartitionsParts extends ShareContext {
+  readonly metadata: MetadataCache;
+  readonly replicas: Pick<ReplicaManager, 'lookup' | 'listen'>;
+  /** Whether a member of the group has a session with this broker. */
+  readonly isInUse: (groupId: string) => boolean;
+}
+
+export function partitionIdText({ topicId, partition }: SharePartitionId): string {
+  return `${topicId}:${partition}`;
+}
+
+/** The share partitions in this broker's memory: of partitions that it leads, for groups that have sessions with it. */
+export class SharePartitions {
+  private readonly parts: SharePartitionsParts;
+  private readonly byGroup = new Map<string, Map<string, SharePartition>>();
+  private readonly byReplica = new Map<Partition, Set<SharePartition>>();
+  private readonly stopListening: () => void;
+  private readonly owner: ShareOwner = {
+    idle: (partition) => {
+      if (!this.parts.isInUse(partition.key.groupId)) partition.close();
+    },
+    closed: (partition) => {
+      const { key, replica } = partition;
+      const [ofGroup, ofReplica] = [this.byGroup.get(key.groupId), this.byReplica.get(replica)];
+      ofGroup?.delete(partitionIdText(key));
+      ofReplica?.delete(partition);
+      if (ofGroup?.size === 0) this.byGroup.delete(key.groupId);
+      if (ofReplica?.size === 0) this.byReplica.delete(replica);
+    },
+  };
+
+  constructor(parts: SharePartitionsParts) {
+    this.parts = parts;
+    const resign = (replica: Partition) => {
+      for (const partition of this.byReplica.get(replica) ?? []) {
+        partition.close(problem(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+      }
+    };
+    this.stopListening = parts.replicas.listen({
+      becameLeader: (replica) => {
+        // It may not have heard of another leader in between.
+        for (const partition of this.byReplica.get(replica) ?? []) partition.doubt();
+      },
+      becameFollower: resign,
+      resigned: resign,
+      highWatermarkAdvanced: (replica) => {
+        const partitions = this.byReplica.get(replica);
+        if (partitions !== undefined) for (const partition of partitions) partition.wake();
+      },
+    });
+  }
+
+  /** The one in memory, or a new one that has yet to load. */
+  open(groupId: string, id: SharePartitionId): SharePartition | Problem {
+    const replica = this.ledReplica(id);
+    if ('errorCode' in replica) return replica;
+    const known = this.find(groupId, id);
+    if (known !== undefined) return known;
+    const key = { groupId, topicId: id.topicId, partition: id.partition };
+    const partition = new SharePartition(this.parts, key, replica, this.owner);
+    this.byGroup.set(groupId, (this.byGroup.get(groupId) ?? new Map()).set(partitionIdText(id), partition));
+    this.byReplica.set(replica, (this.byReplica.get(replica) ?? new Set()).add(partition));
+    return partition;
+  }
+
+  /**
+   * A member begins to fetch from a partition. Offsets are altered and deleted while a group has no members, so this is when
+   * it has to show. SharePartitionManager (4.3) goes on with what it has in memory until all connections of the group have ended.
+   */
+  joined(groupId: string, id: SharePartitionId): void {
+    this.find(groupId, id)?.doubt();
+  }
+
+  /** A member's session has ended: what it has acquired goes to the others. */
+  left(groupId: string, memberId: string): void {
+    for (const partition of this.byGroup.get(groupId)?.values() ?? []) {
+      partition.releaseAllOf(memberId);
+      if (partition.isIdle) this.owner.idle(partition);
+    }
+  }
+
+  acknowledge(
+    { groupId, memberId }: { readonly groupId: string; readonly memberId: string },
+    id: SharePartitionId,
+    batches: readonly AcknowledgementBatch[],
+  ): Problem | Promise<Problem> {
+    const replica = this.ledReplica(id);
+    if ('errorCode' in replica) return replica;
+    return (
+      this.find(groupId, id)?.acknowledge(memberId, batches) ??
+      problem(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'The group has fetched nothing of this partition here.')
+    );
+  }
+
+  /** Why the cluster does not have it, as far as this broker knows. */
+  absenceOf({ topicId, partition }: SharePartitionId): Problem | undefined {
+    const topic = this.parts.metadata.image.topicById(topicId);
+    if (topic === undefined) return problem(ErrorCode.UNKNOWN_TOPIC_ID);
+    return topic.partitions.has(partition) ? undefined : problem(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  }
+
+  close(): void {
+    this.stopListening();
+    for (const partitions of this.byReplica.values()) {
+      for (const partition of partitions) partition.close(problem(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+    }
+  }
+
+  private find(groupId: string, id: SharePartitionId): SharePartition | undefined {
+    return this.byGroup.get(groupId)?.get(partitionIdText(id));
+  }
+
+  private ledReplica({ topicId, partition }: SharePartitionId): Partition | Problem {
+    const topic = this.parts.metadata.image.topicById(topicId)?.name;
+    if (topic === undefined) return problem(ErrorCode.UNKNOWN_TOPIC_ID);
+    const replica = this.parts.replicas.lookup({ topic, partition });
+    if (isRefused(replica)) return problem(replica.error);
+    if (!replica.isOfTopic(topicId)) return problem(ErrorCode.INCONSISTENT_TOPIC_ID);
+    const log = replica.logFor(-1, true);
+    return isRefused(log) ? problem(log.error) : replica;
+  }
+}

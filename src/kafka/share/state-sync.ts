@@ -1,0 +1,215 @@
+import type { Env } from '../../env/env.ts';
+import type { Timer } from '../../env/timers.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import {
+  isUnanswered,
+  type ShareKey,
+  type StateAnswer,
+  type StateKeeper,
+  UNSET,
+} from '../coordinator/share/state-requests.ts';
+import { NO_PROBLEM, type Problem, problem } from './acknowledgements.ts';
+import type { ShareGuards } from './guards.ts';
+import { InFlight } from './in-flight.ts';
+import { problemOfRead } from './share-reader.ts';
+import { StoredState } from './stored-state.ts';
+
+export interface StateSyncParts {
+  readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
+  readonly key: ShareKey;
+  readonly keeper: StateKeeper;
+  readonly guards: ShareGuards;
+  readonly leaderEpoch: () => number;
+  readonly logEndOffset: () => number;
+  /** Where the group begins if it has never read the partition. */
+  readonly firstOffset: () => Promise<number>;
+  /** The coordinator has answered, or has not. */
+  readonly onProgress: () => void;
+  /** What is in memory is of no use any more; without a problem, loading it anew will help. */
+  readonly onLost: (problem?: Problem) => void;
+}
+
+/** For how long after the coordinator's last word the state is taken to be unchanged there. */
+const TRUST_MS = 1000;
+const ASK_AGAIN_MS = 500;
+
+/**
+ * Keeps the records in flight of one share partition in step with its coordinator: loads them, writes their changes, and looks
+ * whether somebody else has changed the state. One request is under way at a time, and a write takes all that has gathered.
+ *
+ * A write without an answer is not taken back but repeated, for it may have been made.
+ */
+export class StateSync {
+  /** Once loaded. */
+  inFlight: InFlight | undefined;
+  private readonly parts: StateSyncParts;
+  private readonly stored: StoredState;
+  private waiting: { readonly change: number; readonly answer: (problem: Problem) => void }[] = [];
+  private isWorking = false;
+  private isStopped = false;
+  private pause: Timer | undefined;
+  private heardMs = -Infinity;
+  private doubts = 0;
+  private clearedDoubts = 0;
+  private isReadWanted = false;
+  private isWriteOpen = false;
+
+  constructor(parts: StateSyncParts) {
+    this.parts = parts;
+    this.stored = new StoredState(parts.keeper, parts.key);
+  }
+
+  /** Whether records may be delivered by what is in memory. */
+  get isTrusted(): boolean {
+    return !this.isDoubted && this.parts.env.clock.monotonicMs() - this.heardMs <= TRUST_MS;
+  }
+
+  get isDoubted(): boolean {
+    return this.doubts !== this.clearedDoubts;
+  }
+
+  get isIdle(): boolean {
+    return !this.isWorking && this.inFlight?.isDurable !== false;
+  }
+
+  /** The state may have been changed by others just now. */
+  doubt(): void {
+    this.doubts++;
+  }
+
+  /** Has the state loaded, or compared with the coordinator's. */
+  confirm(): void {
+    this.isReadWanted = true;
+    this.work();
+  }
+
+  /** Has the changes so far written. */
+  flush(): void {
+    if (this.inFlight?.isDurable === false) this.work();
+  }
+
+  /** Resolves when the changes so far are durable, or with why nobody can tell. */
+  durable(): Promise<Problem> | Problem {
+    const { inFlight } = this;
+    if (inFlight === undefined || inFlight.isDurable) return NO_PROBLEM;
+    this.work();
+    return new Promise((answer) => this.waiting.push({ change: inFlight.change, answer }));
+  }
+
+  stop(why: Problem): void {
+    this.isStopped = true;
+    this.pause?.cancel();
+    this.answerUpTo(Infinity, why);
+  }
+
+  private work(): void {
+    if (this.isWorking || this.isStopped) return;
+    this.isWorking = true;
+    // After the requests that have come in already: one write has what all of them bring.
+    this.parts.env.timers.soon(() => this.takeStep());
+  }
+
+  private takeStep(): void {
+    if (this.isStopped) return;
+    const { env, key, onLost } = this.parts;
+    this.step()
+      .then((answer) => this.stepped(answer))
+      .catch((error: unknown) => {
+        env.log.error('a share partition met an unexpected error', { ...key, error });
+        onLost(problem(ErrorCode.UNKNOWN_SERVER_ERROR));
+      });
+  }
+
+  private step(): Promise<StateAnswer | undefined> {
+    const { inFlight } = this;
+    if (inFlight === undefined) return this.load();
+    // After a write without an answer there is nothing to compare with.
+    const mayWrite = this.isWriteOpen || this.isTrusted;
+    return mayWrite && !inFlight.isDurable ? this.write(inFlight) : this.compare();
+  }
+
+  private stepped(answer: StateAnswer | undefined): void {
+    if (this.isStopped || answer === undefined) return;
+    const { env, key, onLost } = this.parts;
+    if (isUnanswered(answer)) {
+      env.log.warn('the coordinator of a share partition does not answer', {
+        ...key,
+        reason: answer.errorMessage,
+      });
+      this.isReadWanted = false;
+      this.answerUpTo(Infinity, problem(ErrorCode.COORDINATOR_NOT_AVAILABLE, answer.errorMessage));
+      this.pause = env.timers.after(ASK_AGAIN_MS, () => this.rest());
+    } else if (answer.errorCode === ErrorCode.NONE) {
+      this.heardMs = env.clock.monotonicMs();
+      this.rest();
+    } else if (answer.errorCode === ErrorCode.FENCED_STATE_EPOCH) onLost();
+    else onLost(problemOfRefusal(answer));
+  }
+
+  private rest(): void {
+    this.isWorking = false;
+    if (this.isTrusted) this.isReadWanted = false;
+    if (this.isReadWanted) this.work();
+    this.flush();
+    this.parts.onProgress();
+  }
+
+  private async load(): Promise<StateAnswer | undefined> {
+    const { stored, parts, doubts } = this;
+    let answer: StateAnswer = await stored.read(parts.leaderEpoch());
+    if (answer.errorCode !== ErrorCode.NONE || this.isStopped) return answer;
+    if (stored.startOffset === UNSET) {
+      const startOffset = await parts.firstOffset().catch(problemOfRead);
+      if (typeof startOffset !== 'number') return void parts.onLost(startOffset);
+      // SharePartition (4.3) writes it with the first acknowledgement: a leader that comes before that begins later.
+      answer = await stored.write({ startOffset, deliveryCompleteCount: 0, stateBatches: [] });
+    } else if (stored.endOffset > parts.logEndOffset()) {
+      // SharePartition (4.3) would pass over the records that get those offsets.
+      const startOffset = Math.min(stored.startOffset, parts.logEndOffset());
+      parts.env.log.warn('a share group is beyond the end of a log, and goes back', {
+        ...parts.key,
+        startOffset,
+      });
+      answer = await stored.rewind(startOffset);
+      if (answer.errorCode === ErrorCode.NONE) return void parts.onLost();
+    }
+    if (answer.errorCode !== ErrorCode.NONE) return answer;
+    this.inFlight = new InFlight(stored.startOffset, stored.batches, parts.guards);
+    this.clearedDoubts = doubts;
+    return answer;
+  }
+
+  private async compare(): Promise<StateAnswer | undefined> {
+    const { doubts } = this;
+    const answer = await this.stored.read(this.parts.leaderEpoch());
+    if (answer.errorCode !== ErrorCode.NONE) return answer;
+    if (!answer.isAsKnown) return void this.parts.onLost();
+    this.clearedDoubts = doubts;
+    return answer;
+  }
+
+  private async write(inFlight: InFlight): Promise<StateAnswer> {
+    const unwritten = inFlight.unwritten();
+    this.isWriteOpen = true;
+    const answer = await this.stored.write(unwritten);
+    if (answer.errorCode !== ErrorCode.NONE) return answer;
+    this.isWriteOpen = false;
+    inFlight.written(unwritten.change);
+    this.answerUpTo(unwritten.change, NO_PROBLEM);
+    return answer;
+  }
+
+  private answerUpTo(last: number, outcome: Problem): void {
+    const { waiting } = this;
+    this.waiting = waiting.filter(({ change }) => change > last);
+    for (const { change, answer } of waiting) if (change <= last) answer(outcome);
+  }
+}
+
+/** What members are told when the coordinator refuses. */
+function problemOfRefusal({ errorCode, errorMessage }: StateAnswer): Problem {
+  if (errorCode === ErrorCode.FENCED_LEADER_EPOCH)
+    return problem(ErrorCode.NOT_LEADER_OR_FOLLOWER, errorMessage);
+  const isOfTopic = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  return problem(isOfTopic ? errorCode : ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage);
+}

@@ -1,0 +1,72 @@
+import { isDeepStrictEqual } from 'node:util';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { combineBatches, type StateBatch } from '../coordinator/share/state-batches.ts';
+import {
+  type ShareKey,
+  type StateAnswer,
+  type StateKeeper,
+  UNSET,
+} from '../coordinator/share/state-requests.ts';
+import type { Unwritten } from './in-flight.ts';
+
+/** What a leader knows to be kept of a share partition, and its way there. One call at a time. */
+export class StoredState {
+  startOffset = UNSET;
+  batches: readonly StateBatch[] = [];
+  private readonly keeper: StateKeeper;
+  private readonly key: ShareKey;
+  private stateEpoch = UNSET;
+  /** In which the state was last read: a leader that has come in between has fenced it. */
+  private leaderEpoch = UNSET;
+
+  constructor(keeper: StateKeeper, key: ShareKey) {
+    this.keeper = keeper;
+    this.key = key;
+  }
+
+  /** Behind the last offset of which something is kept. */
+  get endOffset(): number {
+    return (this.batches.at(-1)?.lastOffset ?? this.startOffset - 1) + 1;
+  }
+
+  /** Takes the state over; `isAsKnown` says whether nobody else has changed it since the last call. */
+  async read(leaderEpoch: number): Promise<StateAnswer & { readonly isAsKnown: boolean }> {
+    const answer = await this.keeper.ask('read', this.key, { leaderEpoch });
+    if (answer.errorCode !== ErrorCode.NONE) return { isAsKnown: false, ...answer };
+    const { stateEpoch, startOffset } = answer;
+    const batches = combineBatches([], answer.stateBatches, startOffset);
+    const isAsKnown =
+      stateEpoch === this.stateEpoch &&
+      startOffset === this.startOffset &&
+      isDeepStrictEqual(batches, this.batches);
+    this.stateEpoch = stateEpoch;
+    this.leaderEpoch = leaderEpoch;
+    this.startOffset = startOffset;
+    this.batches = batches;
+    return { isAsKnown, ...answer };
+  }
+
+  async write({
+    startOffset,
+    deliveryCompleteCount,
+    stateBatches,
+  }: Omit<Unwritten, 'change'>): Promise<StateAnswer> {
+    const { stateEpoch, leaderEpoch } = this;
+    const answer = await this.keeper.ask('write', this.key, {
+      stateEpoch,
+      leaderEpoch,
+      startOffset,
+      deliveryCompleteCount,
+      stateBatches: combineBatches([], stateBatches, startOffset),
+    });
+    if (answer.errorCode !== ErrorCode.NONE) return answer;
+    this.startOffset = startOffset;
+    this.batches = combineBatches(this.batches, stateBatches, startOffset);
+    return answer;
+  }
+
+  /** Forgets all and begins at the offset, which may lie lower. The state has to be read again then. */
+  rewind(startOffset: number): Promise<StateAnswer> {
+    return this.keeper.ask('initialize', this.key, { stateEpoch: this.stateEpoch, startOffset });
+  }
+}
