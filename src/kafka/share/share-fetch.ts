@@ -31,7 +31,7 @@ interface Target {
 
 /** Answers are in memory as a whole; a first batch that is larger comes all the same. */
 const MAX_ANSWER_BYTES = 1024 * 1024;
-/** How long even a fetch that wants no waiting waits for a partition that is busy: it might never get records otherwise. */
+/** How long beyond its time a fetch waits for a partition that is busy: one that wants no waiting might never get records otherwise. */
 const BUSY_PATIENCE_MS = 500;
 
 /** One ShareFetch: looks at the partitions of its session whenever there is news, until it has records, an error or no more time. */
@@ -75,7 +75,7 @@ export class ShareFetch {
   async run(): Promise<Fetched[]> {
     const { session, targets, params } = this;
     const { clock } = this.env;
-    const patienceMs = Math.max(params.deadlineMs, clock.monotonicMs() + BUSY_PATIENCE_MS);
+    const patienceMs = Math.max(params.deadlineMs, clock.monotonicMs()) + BUSY_PATIENCE_MS;
     session.onEnd = this.watcher;
     try {
       while (session.isOpen && targets.length > 0) {
