@@ -16,7 +16,10 @@ function story(name: string, tell: Story, settings: Readonly<Record<string, stri
   );
 }
 
-const SHORT_LOCKS = { 'group.share.min.record.lock.duration.ms': '1000', 'group.share.record.lock.duration.ms': '2000' };
+const SHORT_LOCKS = {
+  'group.share.min.record.lock.duration.ms': '1000',
+  'group.share.record.lock.duration.ms': '2000',
+};
 
 story('members share a partition in whole batches, or record by record', async (bed, ann, bob) => {
   await bed.produce(4, 4, 4, 4, 4);
@@ -51,17 +54,20 @@ story('an acknowledgement that is wrong in any part changes nothing', async (bed
   assert.equal(await ann.say([0, 1, 'accept']), 'NONE');
 });
 
-story('records that keep failing come in smaller numbers, at last alone, and then no more', async (bed, ann) => {
-  await bed.produce(4);
-  const deliveries: string[] = [];
-  for (let got = await ann.fetch(); got !== ''; got = await ann.fetch()) {
-    deliveries.push(got);
-    const [first = 0, last = 0] = got.split(/[-#]/).map(Number);
-    await ann.say([first, last, 'release']);
-  }
-  assert.equal(deliveries.join(' '), '0-3#1 0-3#2 0-3#3 0-1#4 0-0#5 1-1#5 2-3#4 2-2#5 3-3#5');
-  assert.deepEqual(await bed.progress(), [4, 0]);
-});
+story(
+  'records that keep failing come in smaller numbers, at last alone, and then no more',
+  async (bed, ann) => {
+    await bed.produce(4);
+    const deliveries: string[] = [];
+    for (let got = await ann.fetch(); got !== ''; got = await ann.fetch()) {
+      deliveries.push(got);
+      const [first = 0, last = 0] = got.split(/[-#]/).map(Number);
+      await ann.say([first, last, 'release']);
+    }
+    assert.equal(deliveries.join(' '), '0-3#1 0-3#2 0-3#3 0-1#4 0-0#5 1-1#5 2-3#4 2-2#5 3-3#5');
+    assert.deepEqual(await bed.progress(), [4, 0]);
+  },
+);
 
 story(
   'a lock expires unless it is renewed, and a waiting fetch gets the record at once',
@@ -134,7 +140,10 @@ story(
     assert.equal(await ann.fetch(), '');
     assert.equal(await bob.fetch(), 'SHARE_SESSION_LIMIT_REACHED');
     assert.equal(await ann.fetch({ shareSessionEpoch: 7 }), 'INVALID_SHARE_SESSION_EPOCH');
-    const partitions = Array.from({ length: 1001 }, (_, at) => ({ partitionIndex: at + 1, acknowledgementBatches: [] }));
+    const partitions = Array.from({ length: 1001 }, (_, at) => ({
+      partitionIndex: at + 1,
+      acknowledgementBatches: [],
+    }));
     const topics = [{ topicId: bed.topicId, partitions }];
     assert.equal(await ann.fetch({ shareSessionEpoch: 1, topics }), 'UNKNOWN_TOPIC_OR_PARTITION');
     assert.equal(await ann.fetch({ shareSessionEpoch: 2 }), 'SHARE_SESSION_NOT_FOUND');
@@ -197,12 +206,18 @@ test('a group without state gets an error that says so', () =>
   }));
 
 test('a broker that serves no share groups offers nothing of them', () =>
-  ShareBed.tell({ settings: { 'group.coordinator.rebalance.protocols': 'classic' } }, async ({ cluster, topicId }) => {
-    const { apiKeys } = await cluster.ask(1, ApiVersions, 0, {});
-    assert.deepEqual(apiKeys.filter(({ apiKey }) => apiKey >= 76), []);
-    const coordinatorKeys = [`${GROUP}:${topicId}:0`];
-    const { coordinators } = await cluster.ask(1, FindCoordinator, 6, { keyType: 2, coordinatorKeys });
-    assert.equal(coordinators[0]?.errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
-    await cluster.sim.advance(1000);
-    assert.deepEqual(await cluster.partitions('__share_group_state'), []);
-  }));
+  ShareBed.tell(
+    { settings: { 'group.coordinator.rebalance.protocols': 'classic' } },
+    async ({ cluster, topicId }) => {
+      const { apiKeys } = await cluster.ask(1, ApiVersions, 0, {});
+      assert.deepEqual(
+        apiKeys.filter(({ apiKey }) => apiKey >= 76),
+        [],
+      );
+      const coordinatorKeys = [`${GROUP}:${topicId}:0`];
+      const { coordinators } = await cluster.ask(1, FindCoordinator, 6, { keyType: 2, coordinatorKeys });
+      assert.equal(coordinators[0]?.errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+      await cluster.sim.advance(1000);
+      assert.deepEqual(await cluster.partitions('__share_group_state'), []);
+    },
+  ));

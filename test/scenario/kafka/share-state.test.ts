@@ -32,7 +32,9 @@ function inCluster(name: string, story: (bed: ShareBed) => Promise<void>): void 
 async function stateLog({ cluster }: ShareBed): Promise<{ start: number; end: number }> {
   const at = async (timestamp: number) => {
     const topics = [{ name: STATE_TOPIC, partitions: [{ partitionIndex: 0, timestamp }] }];
-    return (await cluster.ask(1, ListOffsets, 5, { replicaId: -1, topics })).topics[0]?.partitions[0]?.offset ?? -1;
+    return (
+      (await cluster.ask(1, ListOffsets, 5, { replicaId: -1, topics })).topics[0]?.partitions[0]?.offset ?? -1
+    );
   };
   return { start: await at(-2), end: await at(-1) };
 }
@@ -53,7 +55,10 @@ inCluster('another broker names the leader', async (bed) => {
   const { responses, nodeEndpoints } = await (await bed.member('ann', 2)).ask();
   const { errorCode, currentLeader } = responses[0]?.partitions[0] ?? {};
   assert.deepEqual([errorCode, currentLeader?.leaderId], [ErrorCode.NOT_LEADER_OR_FOLLOWER, 3]);
-  assert.deepEqual(nodeEndpoints.map(({ host }) => host), ['broker-3']);
+  assert.deepEqual(
+    nodeEndpoints.map(({ host }) => host),
+    ['broker-3'],
+  );
 });
 
 inCluster('an acknowledgement waits for the next coordinator, and locks hold meanwhile', async (bed) => {
@@ -81,14 +86,24 @@ inCluster('what could not be written is not called done, nor delivered again, un
 inCluster('requests are judged by the writes that are under way', async (bed) => {
   const { cluster } = bed;
   const write = (stateEpoch: number, leaderEpoch: number) =>
-    cluster.ask(1, WriteShareGroupState, 1, bed.about({ stateEpoch, leaderEpoch, startOffset: 2, stateBatches: [] }));
+    cluster.ask(
+      1,
+      WriteShareGroupState,
+      1,
+      bed.about({ stateEpoch, leaderEpoch, startOffset: 2, stateBatches: [] }),
+    );
   cluster.sim.network.blockOneWay(['broker-1'], ['broker-2']);
   const written = write(1, 0);
   await cluster.sim.advance(100);
   const read = cluster.ask(1, ReadShareGroupState, 0, bed.about({ leaderEpoch: 1 }));
   await cluster.sim.advance(100);
   assert.equal(nameOf(await write(1, 0)), 'FENCED_LEADER_EPOCH');
-  const initialized = cluster.ask(1, InitializeShareGroupState, 0, bed.about({ stateEpoch: 2, startOffset: 1 }));
+  const initialized = cluster.ask(
+    1,
+    InitializeShareGroupState,
+    0,
+    bed.about({ stateEpoch: 2, startOffset: 1 }),
+  );
   await cluster.sim.advance(100);
   assert.equal(nameOf(await write(1, 1)), 'FENCED_STATE_EPOCH');
   assert.deepEqual(await bed.progress(), [-1, -1]);
@@ -102,7 +117,13 @@ test('requests that come twice or late take nothing back', () =>
   ShareBed.tell({}, async (bed) => {
     await bed.initialize();
     for (const startOffset of [5, 3]) {
-      const write = bed.about({ stateEpoch: 1, leaderEpoch: 0, startOffset, deliveryCompleteCount: 0, stateBatches: [] });
+      const write = bed.about({
+        stateEpoch: 1,
+        leaderEpoch: 0,
+        startOffset,
+        deliveryCompleteCount: 0,
+        stateBatches: [],
+      });
       assert.equal(nameOf(await bed.cluster.ask(1, WriteShareGroupState, 1, write)), 'NONE');
     }
     await bed.initialize();

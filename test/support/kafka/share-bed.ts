@@ -7,7 +7,12 @@ import type { Draft } from '../../../src/wire/kafka/schema/index.ts';
 import { ClusterSimulation } from './cluster-simulation.ts';
 import { FindCoordinator, IncrementalAlterConfigs, Metadata, Produce } from './pairs.ts';
 import type { RawKafkaClient } from './raw-kafka-client.ts';
-import { InitializeShareGroupState, ReadShareGroupStateSummary, ShareAcknowledge, ShareFetch } from './share-pairs.ts';
+import {
+  InitializeShareGroupState,
+  ReadShareGroupStateSummary,
+  ShareAcknowledge,
+  ShareFetch,
+} from './share-pairs.ts';
 
 export const GROUP = 'workers';
 export const TOPIC = 'jobs';
@@ -68,7 +73,9 @@ export class ShareBed {
     await cluster.until('the share coordinator serves', async () => {
       const [any = 1] = cluster.brokers.keys();
       const coordinatorKeys = [`${GROUP}:${this.topicId}:0`];
-      id = (await cluster.ask(any, FindCoordinator, 6, { keyType: 2, coordinatorKeys })).coordinators[0]?.nodeId ?? -1;
+      id =
+        (await cluster.ask(any, FindCoordinator, 6, { keyType: 2, coordinatorKeys })).coordinators[0]
+          ?.nodeId ?? -1;
       return cluster.brokers.has(id) && (await this.summaryAt(id))?.errorCode === ErrorCode.NONE;
     });
     return id;
@@ -76,12 +83,20 @@ export class ShareBed {
 
   /** A request about the partition's state. */
   about<const P>(details: P) {
-    return { groupId: GROUP, topics: [{ topicId: this.topicId, partitions: [{ partition: 0, ...details }] }] };
+    return {
+      groupId: GROUP,
+      topics: [{ topicId: this.topicId, partitions: [{ partition: 0, ...details }] }],
+    };
   }
 
   async initialize(stateEpoch = 1, startOffset = -1): Promise<void> {
     const request = this.about({ stateEpoch, startOffset });
-    const { results } = await this.cluster.ask(await this.coordinator(), InitializeShareGroupState, 0, request);
+    const { results } = await this.cluster.ask(
+      await this.coordinator(),
+      InitializeShareGroupState,
+      0,
+      request,
+    );
     assert.equal(results[0]?.partitions[0]?.errorCode, ErrorCode.NONE);
   }
 
@@ -95,25 +110,45 @@ export class ShareBed {
   async produce(...counts: number[]): Promise<void> {
     for (const count of counts) {
       const timestamp = this.cluster.sim.host('client').env.clock.nowMs();
-      const records = buildBatch(Array.from({ length: count }, () => ({ timestamp, key: null, value: Buffer.from('job') })));
+      const records = buildBatch(
+        Array.from({ length: count }, () => ({ timestamp, key: null, value: Buffer.from('job') })),
+      );
       const topicData = [{ name: TOPIC, partitionData: [{ index: 0, records }] }];
-      const { responses } = await this.cluster.ask(await this.leader(), Produce, 9, { acks: -1, timeoutMs: 30_000, topicData });
+      const { responses } = await this.cluster.ask(await this.leader(), Produce, 9, {
+        acks: -1,
+        timeoutMs: 30_000,
+        topicData,
+      });
       assert.equal(responses[0]?.partitionResponses[0]?.errorCode, ErrorCode.NONE);
     }
   }
 
   async configure(name: string, value: string): Promise<void> {
-    const resources = [{ resourceType: 32, resourceName: GROUP, configs: [{ name, configOperation: 0, value }] }];
-    const { responses } = await this.cluster.ask(await this.leader(), IncrementalAlterConfigs, 1, { resources, validateOnly: false });
+    const resources = [
+      { resourceType: 32, resourceName: GROUP, configs: [{ name, configOperation: 0, value }] },
+    ];
+    const { responses } = await this.cluster.ask(await this.leader(), IncrementalAlterConfigs, 1, {
+      resources,
+      validateOnly: false,
+    });
     assert.equal(responses[0]?.errorCode, ErrorCode.NONE);
   }
 
   async member(memberId: string, brokerId?: number): Promise<RawShareMember> {
-    return new RawShareMember(await this.cluster.connect(brokerId ?? (await this.leader())), memberId, this.topicId);
+    return new RawShareMember(
+      await this.cluster.connect(brokerId ?? (await this.leader())),
+      memberId,
+      this.topicId,
+    );
   }
 
   private async summaryAt(id: number) {
-    const { results } = await this.cluster.ask(id, ReadShareGroupStateSummary, 1, this.about({ leaderEpoch: -1 }));
+    const { results } = await this.cluster.ask(
+      id,
+      ReadShareGroupStateSummary,
+      1,
+      this.about({ leaderEpoch: -1 }),
+    );
     return results[0]?.partitions[0];
   }
 }
@@ -144,8 +179,12 @@ export class RawShareMember {
     if (error) return errorOf(error).name;
     const offsets = new Set(Array.from(readAll(answer?.records ?? Buffer.alloc(0)), ({ offset }) => offset));
     const ranges = answer?.acquiredRecords ?? [];
-    assert.ok(ranges.every(({ firstOffset, lastOffset }) => offsets.has(firstOffset) && offsets.has(lastOffset)));
-    return ranges.map(({ firstOffset, lastOffset, deliveryCount }) => `${firstOffset}-${lastOffset}#${deliveryCount}`).join(' ');
+    assert.ok(
+      ranges.every(({ firstOffset, lastOffset }) => offsets.has(firstOffset) && offsets.has(lastOffset)),
+    );
+    return ranges
+      .map(({ firstOffset, lastOffset, deliveryCount }) => `${firstOffset}-${lastOffset}#${deliveryCount}`)
+      .join(' ');
   }
 
   /** The name of the error, or NONE. */
