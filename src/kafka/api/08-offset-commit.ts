@@ -19,6 +19,9 @@ export interface OffsetCommitApi extends GroupApi {
   readonly log: Log;
 }
 
+/** From here on a generation may be a member epoch. */
+const EPOCHS_VERSION = 9;
+
 type CommitAll = (offsets: readonly OffsetToCommit[]) => Promise<readonly number[]>;
 
 /** OffsetCommit: to the group's coordinator; version 0, which knows no groups' members, to ZooKeeper. */
@@ -39,6 +42,7 @@ export function offsetCommitHandler(api: OffsetCommitApi): Handler {
                 generation: request.generationIdOrMemberEpoch,
                 retentionMs: request.retentionTimeMs,
                 offsets,
+                knowsEpochs: apiVersion >= EPOCHS_VERSION,
               });
       return { topics: await commitExisting(api.image(), request.topics, commit) };
     },

@@ -3,7 +3,12 @@ import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetFetchRequest, OffsetFetchResponse } from '../../wire/kafka/messages/09-offset-fetch.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
-import type { FetchedOffset, OffsetFetchResult, TopicPartitions } from '../coordinator/group/results.ts';
+import type {
+  FetchedOffset,
+  FetchingMember,
+  OffsetFetchResult,
+  TopicPartitions,
+} from '../coordinator/group/results.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -47,8 +52,8 @@ export function offsetFetchHandler(api: OffsetFetchApi): Handler {
 
 function batchResponse(api: OffsetFetchApi, request: Request): Response {
   return {
-    groups: request.groups.map(({ groupId, topics }) => {
-      const result = fetchGroup(api, groupId, topics, request.requireStable);
+    groups: request.groups.map(({ groupId, topics, memberId, memberEpoch }) => {
+      const result = fetchGroup(api, groupId, topics, request.requireStable, { memberId, memberEpoch });
       return { groupId, errorCode: result.error, topics: result.topics.map(topicDraft) };
     }),
   };
@@ -75,8 +80,9 @@ function fetchGroup(
   groupId: string,
   topics: readonly AskedTopic[] | null,
   requireStable: boolean,
+  member?: FetchingMember,
 ): OffsetFetchResult {
-  return api.coordinator.fetchOffsets(groupId, topics === null ? null : asked(topics), requireStable);
+  return api.coordinator.fetchOffsets(groupId, topics === null ? null : asked(topics), requireStable, member);
 }
 
 function topicDraft({ topic, partitions }: OffsetFetchResult['topics'][number]) {

@@ -4,11 +4,9 @@ import {
   DescribeGroupsResponse,
 } from '../../wire/kafka/messages/15-describe-groups.ts';
 import type { DescribedGroup } from '../coordinator/group/results.ts';
+import { allGroupOperations } from './authorized-operations.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
-
-/** READ, DELETE and DESCRIBE as bits of their codes: all that a group knows in 3.9. */
-const GROUP_OPERATIONS = (1 << 3) | (1 << 6) | (1 << 8);
 
 export function describeGroupsHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({
@@ -41,6 +39,6 @@ function draft(group: DescribedGroup, includeOperations: boolean) {
       memberMetadata: member.metadata,
       memberAssignment: member.assignment,
     })),
-    ...(tell ? { authorizedOperations: GROUP_OPERATIONS } : {}),
+    ...(tell ? { authorizedOperations: allGroupOperations } : {}),
   };
 }

@@ -1,27 +1,26 @@
-import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   ConsumerGroupDescribeRequest,
   ConsumerGroupDescribeResponse,
 } from '../../wire/kafka/messages/69-consumer-group-describe.ts';
+import { describeEpochGroups, namedPartitions } from './epoch-groups.ts';
+import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
-/** ConsumerGroupDescribe: groups of the new kind (KIP-848) need KRaft, and clients are told so. */
-export function consumerGroupDescribeHandler(): Handler {
+const CLASSIC_MEMBER = 0;
+const CONSUMER_MEMBER = 1;
+
+/** ConsumerGroupDescribe (KIP-848). Where such groups are switched off: version 0, refused, as Apache 3.9 in ZooKeeper mode. */
+export function consumerGroupDescribeHandler(api: GroupApi): Handler {
   return handler({
     request: ConsumerGroupDescribeRequest,
     response: ConsumerGroupDescribeResponse,
-    versions: [0, 0],
-    handle: ({ groupIds }) => ({
-      throttleTimeMs: 0,
-      groups: groupIds.map((groupId) => ({
-        errorCode: ErrorCode.UNSUPPORTED_VERSION,
-        groupId,
-        groupState: '',
-        groupEpoch: 0,
-        assignmentEpoch: 0,
-        assignorName: '',
-        members: [],
+    versions: [0, api.coordinator.epochs.serves('consumer') ? 1 : 0],
+    handle: (request) =>
+      describeEpochGroups(api, 'consumer', request, (group, memberId, { instanceId, pattern, classic }) => ({
+        instanceId,
+        subscribedTopicRegex: pattern,
+        targetAssignment: namedPartitions(api.image(), group.targetOf(memberId)),
+        memberType: classic === null ? CONSUMER_MEMBER : CLASSIC_MEMBER,
       })),
-    }),
   });
 }

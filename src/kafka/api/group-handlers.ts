@@ -10,12 +10,27 @@ import { listGroupsHandler } from './16-list-groups.ts';
 import { type TxnOffsetCommitApi, txnOffsetCommitHandler } from './28-txn-offset-commit.ts';
 import { deleteGroupsHandler } from './42-delete-groups.ts';
 import { offsetDeleteHandler } from './47-offset-delete.ts';
+import { consumerGroupHeartbeatHandler } from './68-consumer-group-heartbeat.ts';
+import { consumerGroupDescribeHandler } from './69-consumer-group-describe.ts';
+import { shareGroupHeartbeatHandler } from './76-share-group-heartbeat.ts';
+import { shareGroupDescribeHandler } from './77-share-group-describe.ts';
+import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts';
+import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts';
+import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts';
 import type { Handler } from './handler.ts';
 
 export type GroupHandlersApi = OffsetCommitApi &
   OffsetFetchApi &
   TxnOffsetCommitApi &
   Omit<FindCoordinatorApi, 'groupPartition'>;
+
+const SHARE_HANDLERS = [
+  shareGroupHeartbeatHandler,
+  shareGroupDescribeHandler,
+  describeShareGroupOffsetsHandler,
+  alterShareGroupOffsetsHandler,
+  deleteShareGroupOffsetsHandler,
+];
 
 /** The handlers of all that has to do with groups, for the broker's table. */
 export function groupHandlers(api: GroupHandlersApi): Handler[] {
@@ -33,5 +48,8 @@ export function groupHandlers(api: GroupHandlersApi): Handler[] {
     deleteGroupsHandler(api),
     offsetDeleteHandler(api),
     txnOffsetCommitHandler(api),
+    consumerGroupHeartbeatHandler(api),
+    consumerGroupDescribeHandler(api),
+    ...(api.coordinator.epochs.serves('share') ? SHARE_HANDLERS.map((make) => make(api)) : []),
   ];
 }

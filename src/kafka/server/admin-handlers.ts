@@ -9,8 +9,6 @@ import { describeUserScramCredentialsHandler } from '../api/50-describe-user-scr
 import { alterUserScramCredentialsHandler } from '../api/51-alter-user-scram-credentials.ts';
 import { envelopeHandler } from '../api/58-envelope.ts';
 import { describeProducersHandler } from '../api/61-describe-producers.ts';
-import { consumerGroupHeartbeatHandler } from '../api/68-consumer-group-heartbeat.ts';
-import { consumerGroupDescribeHandler } from '../api/69-consumer-group-describe.ts';
 import { listConfigResourcesHandler } from '../api/74-list-config-resources.ts';
 import { ConfigAdmin } from '../api/configs/config-admin.ts';
 import { ConfigAlterations } from '../api/configs/config-alterations.ts';
@@ -64,11 +62,5 @@ function userHandlers({ env: { net, log }, stores: { configs }, controller }: Ha
 
 /** APIs that a broker in ZooKeeper mode advertises as Apache's does, and refuses as it does. */
 function refusingHandlers(): Handler[] {
-  return [
-    saslHandshakeHandler(),
-    saslAuthenticateHandler(),
-    envelopeHandler(),
-    consumerGroupHeartbeatHandler(),
-    consumerGroupDescribeHandler(),
-  ];
+  return [saslHandshakeHandler(), saslAuthenticateHandler(), envelopeHandler()];
 }

@@ -1,7 +1,8 @@
 import type { Env } from '../../env/env.ts';
 import type { CompressionName } from '../../wire/kafka/records/batch.ts';
 import { COMPRESSION_NAMES } from '../../wire/kafka/records/batch.ts';
-import type { GroupConfig } from '../coordinator/group/group-config.ts';
+import { assignorNames } from '../coordinator/group/epoch/targets.ts';
+import { DEFAULT_GROUP_CONFIG, type GroupConfig } from '../coordinator/group/group-config.ts';
 import { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
 import type { TopicPartitions } from '../coordinator/group/results.ts';
 import type { ShareStates } from '../coordinator/share/share-states.ts';
@@ -12,11 +13,15 @@ import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import { ReplicaCoordinatorLog } from './coordinator-log.ts';
 import type { CoordinatorTopic } from './coordinator-topic.ts';
+import type { GroupConfigs } from './group-configs.ts';
 import type { TopicConfigs } from './topic-configs.ts';
 
 const MINUTE_MS = 60_000;
+const EPOCH_KINDS = ['consumer', 'share'] as const;
 
 function groupConfig(config: BrokerConfig): GroupConfig {
+  const policy = config.groupConsumerMigrationPolicy.toLowerCase();
+  const assignors = assignorNames(config.groupConsumerAssignors);
   return {
     minSessionTimeoutMs: config.groupMinSessionTimeoutMs,
     maxSessionTimeoutMs: config.groupMaxSessionTimeoutMs,
@@ -28,6 +33,12 @@ function groupConfig(config: BrokerConfig): GroupConfig {
     offsetsTopicPartitions: config.offsetsTopicNumPartitions,
     offsetsCommitTimeoutMs: config.offsetsCommitTimeoutMs,
     offsetsLoadBufferBytes: config.offsetsLoadBufferSize,
+    epochKinds: EPOCH_KINDS.filter((kind) => config.groupCoordinatorRebalanceProtocols.includes(kind)),
+    assignors: assignors.length > 0 ? assignors : DEFAULT_GROUP_CONFIG.assignors,
+    consumerMaxSize: config.groupConsumerMaxSize,
+    shareMaxSize: config.groupShareMaxSize,
+    mayUpgrade: policy === 'upgrade' || policy === 'bidirectional',
+    mayDowngrade: policy === 'downgrade' || policy === 'bidirectional',
   };
 }
 
@@ -104,6 +115,7 @@ export function createGroupCoordinator(parts: {
   metadata: MetadataCache;
   offsetsTopic: CoordinatorTopic;
   shareStates: ShareStates;
+  groupConfigs: GroupConfigs;
 }): GroupCoordinator {
   const { env, config, topicConfigs, replicas, metadata, offsetsTopic } = parts;
   const maxBytes = () => topicConfigs.logConfigOf(groupMetadataTopic).maxMessageBytes;
@@ -114,6 +126,9 @@ export function createGroupCoordinator(parts: {
     offsetsTopicPartitions: () => offsetsTopic.partitions,
     partitionLog: new ReplicaCoordinatorLog(groupMetadataTopic, replicas, maxBytes),
     compression: offsetsCodec(config),
+    image: () => metadata.image,
+    settingsOf: (groupId) => parts.groupConfigs.settingsOf(groupId),
+    shareStates: parts.shareStates,
   });
   bindCoordinator(coordinator, { env, topic: offsetsTopic, replicas, metadata });
   metadata.listen((image, before) => {

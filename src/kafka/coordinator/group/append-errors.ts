@@ -28,3 +28,8 @@ export function offsetWriteError(error: number): number {
       return coordinatorWriteError(error);
   }
 }
+
+/** What is answered when a write of a group of epochs failed (`CoordinatorOperationExceptionHelper`, 4.3). */
+export function epochWriteError(error: number): number {
+  return error === ErrorCode.REQUEST_TIMED_OUT ? ErrorCode.COORDINATOR_NOT_AVAILABLE : groupWriteError(error);
+}

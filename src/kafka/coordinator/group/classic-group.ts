@@ -72,13 +72,15 @@ export class ClassicGroup {
     this.stateTimestampMs = stateTimestampMs;
   }
 
-  /** The group that a generation in the log describes: Stable with its members, or Empty. */
-  static fromStored(groupId: string, stored: StoredGroup): ClassicGroup {
+  /** Takes the state that a generation in the log describes: Stable with its members, or Empty. Nobody may be waiting. */
+  become(stored: StoredGroup): void {
+    for (const { memberId } of this.members) this.remove(memberId);
     const timestamp = stored.currentStateTimestampMs;
-    const group = new ClassicGroup(groupId, timestamp === -1 ? undefined : timestamp);
-    group.generation = stored.generation;
-    group.protocolType = stored.protocolType === '' ? null : stored.protocolType;
-    group.protocolName = stored.protocol;
+    this.stateTimestampMs = timestamp === -1 ? undefined : timestamp;
+    this.generation = stored.generation;
+    this.protocolType = stored.protocolType === '' ? null : stored.protocolType;
+    this.protocolName = stored.protocol;
+    this.inInitialDelay = false;
     for (const member of stored.members) {
       const loaded = new GroupMember({
         ...member,
@@ -86,12 +88,12 @@ export class ClassicGroup {
         protocols: [{ name: stored.protocol ?? '', metadata: member.subscription }],
       });
       loaded.assignment = member.assignment;
-      group.add(loaded, undefined);
+      this.add(loaded, undefined);
     }
-    if (stored.leader !== null && group.has(stored.leader)) group.leaderId = stored.leader;
-    if (stored.members.length > 0) group.currentState = 'Stable';
-    group.topics = group.computeTopics();
-    return group;
+    if (stored.leader !== null && this.has(stored.leader)) this.leaderId = stored.leader;
+    if (stored.members.length > 0) this.currentState = 'Stable';
+    else if (this.currentState !== 'Dead') this.currentState = 'Empty';
+    this.topics = this.computeTopics();
   }
 
   /** What the log should say of this generation, with the assignments given. */

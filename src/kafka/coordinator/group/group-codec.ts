@@ -7,6 +7,7 @@ import {
 } from '../../../wire/kafka/stored/offsets.ts';
 import type { CoordinatorCodec } from '../shard.ts';
 import { prefixed, valueReader } from '../stored-record.ts';
+import { decodeEpochRecord, encodeEpochRecord } from './epoch/epoch-codec.ts';
 import type { CommittedOffset, GroupRecord, StoredGroup } from './records.ts';
 
 /** Record types, which begin every key. Apache 3.9 calls them versions of the key; 0 and 1 say the same. */
@@ -90,7 +91,7 @@ function decodeGroup(buffer: Buffer): StoredGroup {
   };
 }
 
-/** Records of `__consumer_offsets` as Apache 3.9 writes them; reads all versions up to 4.1's. */
+/** Records of `__consumer_offsets` as Apache 3.9 writes them, those of groups of epochs as 4.3 does; reads all versions. */
 export const groupCodec: CoordinatorCodec<GroupRecord> = {
   encode(record) {
     if (record.type === 'offset') {
@@ -100,6 +101,7 @@ export const groupCodec: CoordinatorCodec<GroupRecord> = {
         value: value === null ? null : encodeOffset(value),
       };
     }
+    if (record.type !== 'group') return encodeEpochRecord(record);
     return {
       key: prefixed(GROUP_TYPE, GroupMetadataKey.at(KEY_VERSION), { group: record.group }),
       value: record.value === null ? null : encodeGroup(record.value),
@@ -108,7 +110,8 @@ export const groupCodec: CoordinatorCodec<GroupRecord> = {
 
   decode(key, value) {
     const reader = new ByteReader(key);
-    switch (reader.int16()) {
+    const recordType = reader.int16();
+    switch (recordType) {
       case LEGACY_OFFSET_TYPE:
       case OFFSET_TYPE: {
         const { group, topic, partition } = OffsetCommitKey.at(KEY_VERSION).read(reader);
@@ -125,7 +128,7 @@ export const groupCodec: CoordinatorCodec<GroupRecord> = {
         return { type: 'group', group, value: value === null ? null : decodeGroup(value) };
       }
       default:
-        return undefined;
+        return decodeEpochRecord(recordType, reader, value);
     }
   },
 };

@@ -1,3 +1,5 @@
+import type { EpochGroupKind } from './epoch/records.ts';
+
 /** The broker settings that group coordination goes by. */
 export interface GroupConfig {
   /** `group.min.session.timeout.ms` */
@@ -20,10 +22,21 @@ export interface GroupConfig {
   readonly offsetsCommitTimeoutMs: number;
   /** `offsets.load.buffer.size`: bytes read at a time when loading. */
   readonly offsetsLoadBufferBytes: number;
+  /** `group.coordinator.rebalance.protocols`, besides `classic`. */
+  readonly epochKinds: readonly EpochGroupKind[];
+  /** `group.consumer.assignors`, by the names that members ask for; the first is the default. */
+  readonly assignors: readonly string[];
+  /** `group.consumer.max.size` */
+  readonly consumerMaxSize: number;
+  /** `group.share.max.size` */
+  readonly shareMaxSize: number;
+  /** `group.consumer.migration.policy`: whether a group with members may become a consumer group, and a classic one. */
+  readonly mayUpgrade: boolean;
+  readonly mayDowngrade: boolean;
 }
 
 /** Kafka's defaults. */
-export const DEFAULT_GROUP_CONFIG: GroupConfig = Object.freeze({
+export const DEFAULT_GROUP_CONFIG: GroupConfig = Object.freeze<GroupConfig>({
   minSessionTimeoutMs: 6_000,
   maxSessionTimeoutMs: 1_800_000,
   maxSize: 2_147_483_647,
@@ -34,6 +47,12 @@ export const DEFAULT_GROUP_CONFIG: GroupConfig = Object.freeze({
   offsetsTopicPartitions: 50,
   offsetsCommitTimeoutMs: 5_000,
   offsetsLoadBufferBytes: 5 * 1024 * 1024,
+  epochKinds: ['consumer', 'share'],
+  assignors: ['uniform', 'range'],
+  consumerMaxSize: 2_147_483_647,
+  shareMaxSize: 200,
+  mayUpgrade: true,
+  mayDowngrade: true,
 });
 
 /** How long a member that joins for the first time may wait in a rebalance before it is given up. */

@@ -2,18 +2,26 @@ import type { Pace } from '../../../base/pace.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
+import type { ClusterImage } from '../../metadata/cluster-image.ts';
+import type { GroupSettings } from '../../metadata/group-settings.ts';
+import { randomUuid } from '../../metadata/uuid.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
 import type { InTransaction, TransactionEnd } from '../shard.ts';
+import type { ShareStates } from '../share/share-states.ts';
+import { Patterns } from './epoch/patterns.ts';
+import { Targets } from './epoch/targets.ts';
+import { EpochGroupCoordinator } from './epoch-group-coordinator.ts';
 import { groupCodec } from './group-codec.ts';
 import type { GroupConfig } from './group-config.ts';
-import { CLASSIC_GROUP_TYPE, GroupShard } from './group-shard.ts';
+import { GroupShard } from './group-shard.ts';
+import type { GroupResult, GroupTimer } from './group-timers.ts';
 import { memberIds } from './member-ids.ts';
-import type { GroupResult, GroupTimer } from './rebalancer.ts';
 import type { GroupRecord } from './records.ts';
 import {
   type DescribedGroup,
+  type FetchingMember,
   type HeartbeatRequest,
   type JoinRequest,
   type JoinResult,
@@ -41,6 +49,10 @@ export interface GroupCoordinatorOptions {
   readonly offsetsTopicPartitions?: () => number;
   /** `offsets.topic.compression.codec` */
   readonly compression?: CompressionName;
+  /** The cluster as this broker knows it now. */
+  readonly image: () => ClusterImage;
+  readonly settingsOf: (groupId: string) => GroupSettings;
+  readonly shareStates: ShareStates;
 }
 
 /**
@@ -48,6 +60,8 @@ export interface GroupCoordinatorOptions {
  * answer is a value with an error code; promises reject only for bugs. Authorization is the caller's.
  */
 export class GroupCoordinator {
+  /** Consumer groups of KIP-848, and share groups. */
+  readonly epochs: EpochGroupCoordinator;
   private readonly config: GroupConfig;
   private readonly pace: Pace;
   private readonly runtime: CoordinatorRuntime<GroupRecord, GroupTimer, GroupShard>;
@@ -57,7 +71,19 @@ export class GroupCoordinator {
   constructor(options: GroupCoordinatorOptions) {
     const { env, pace, config, partitionLog, offsetsTopicPartitions, compression } = options;
     const log = env.log.child({ part: 'group-coordinator' });
-    const shard = { config, clock: env.clock, log, newMemberId: memberIds(env.random) };
+    const { image, settingsOf } = options;
+    const { clock, random } = env;
+    const patterns = new Patterns(pace);
+    const targets = new Targets({ clock, image, patterns, assignors: config.assignors });
+    const ids = { newMemberId: memberIds(random), newUuid: () => randomUuid(random) };
+    const shard = { config, clock, log, image, settingsOf, patterns, targets, ...ids };
+    this.epochs = new EpochGroupCoordinator({
+      ...shard,
+      states: options.shareStates,
+      check: (groupId) => this.check(groupId, 'named'),
+      shardOf: (groupId) => this.shardOf(groupId),
+      inOrder: (groupId, handler, refuse) => this.inOrder(groupId, handler, refuse),
+    });
     this.config = config;
     this.offsetsTopicPartitions = offsetsTopicPartitions ?? (() => config.offsetsTopicPartitions);
     this.pace = pace;
@@ -113,7 +139,7 @@ export class GroupCoordinator {
       if (status !== ErrorCode.NONE) refuse(status);
       else if (sessionTimeoutMs < minSessionTimeoutMs || sessionTimeoutMs > maxSessionTimeoutMs) {
         refuse(ErrorCode.INVALID_SESSION_TIMEOUT);
-      } else this.write(request.groupId, (shard) => shard.join(request, resolve), refuse);
+      } else this.inOrder(request.groupId, (shard) => shard.join(request, resolve), refuse);
     });
   }
 
@@ -129,7 +155,7 @@ export class GroupCoordinator {
         );
       const status = this.check(request.groupId, 'named');
       if (status !== ErrorCode.NONE) refuse(status);
-      else this.write(request.groupId, (shard) => shard.sync(request, resolve), refuse);
+      else this.inOrder(request.groupId, (shard) => shard.sync(request, resolve), refuse);
     });
   }
 
@@ -141,7 +167,7 @@ export class GroupCoordinator {
       const status = this.check(request.groupId, 'named');
       if (status !== ErrorCode.NONE) refuse(status);
       else {
-        this.write(
+        this.inOrder(
           request.groupId,
           (shard) => {
             resolve(shard.heartbeat(request));
@@ -158,7 +184,7 @@ export class GroupCoordinator {
       const refuse = (error: number): void => resolve({ error, members: [] });
       const status = this.check(groupId, 'named');
       if (status !== ErrorCode.NONE) refuse(status);
-      else this.write(groupId, (shard) => shard.leave(groupId, members, resolve), refuse);
+      else this.inOrder(groupId, (shard) => shard.leave(groupId, members, resolve), refuse);
     });
   }
 
@@ -209,12 +235,13 @@ export class GroupCoordinator {
     groupId: string,
     topics: readonly TopicPartitions[] | null,
     requireStable: boolean,
+    member?: FetchingMember,
   ): OffsetFetchResult {
     const error = this.check(groupId, 'any');
     const shard = this.shardOf(groupId);
     if (error !== ErrorCode.NONE || shard === undefined) return { error, topics: [] };
     this.forgetDeletedTopics(groupId);
-    return shard.offsets.fetch(groupId, topics, requireStable);
+    return shard.offsets.fetch(groupId, topics, requireStable, member);
   }
 
   deleteOffsets(groupId: string, topics: readonly TopicPartitions[]): Promise<OffsetDeleteResult> {
@@ -222,7 +249,7 @@ export class GroupCoordinator {
       const refuse = (error: number): void => resolve({ error, topics: [] });
       const status = this.check(groupId, 'named');
       if (status !== ErrorCode.NONE) refuse(status);
-      else this.write(groupId, (shard) => shard.removal.deleteOffsets(groupId, topics, resolve), refuse);
+      else this.inOrder(groupId, (shard) => shard.removal.deleteOffsets(groupId, topics, resolve), refuse);
     });
   }
 
@@ -237,10 +264,12 @@ export class GroupCoordinator {
   }
 
   private deleteGroup(groupId: string): Promise<number> {
+    if (this.shardOf(groupId)?.findEpochGroup(groupId)?.kind === 'share')
+      return this.epochs.shareOffsets.deleteGroup(groupId);
     return new Promise((resolve) => {
       const status = this.check(groupId, 'any');
       if (status !== ErrorCode.NONE) resolve(status);
-      else this.write(groupId, (shard) => shard.removal.deleteGroup(groupId, resolve), resolve);
+      else this.inOrder(groupId, (shard) => shard.removal.deleteGroup(groupId, resolve), resolve);
     });
   }
 
@@ -255,13 +284,14 @@ export class GroupCoordinator {
   list(states: readonly string[], types: readonly string[]): { error: number; groups: ListedGroup[] } {
     if (!this.running) return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE, groups: [] };
     const wantedStates = new Set(states.map((state) => state.toLowerCase()));
-    const wantsType = types.length === 0 || types.some((type) => type.toLowerCase() === CLASSIC_GROUP_TYPE);
+    const wantedTypes = new Set(types.map((type) => type.toLowerCase()));
     const groups = this.runtime
       .activeShards()
       .flatMap((shard) => shard.list())
-      .filter(({ state }) => wantedStates.size === 0 || wantedStates.has(state.toLowerCase()));
+      .filter(({ state }) => wantedStates.size === 0 || wantedStates.has(state.toLowerCase()))
+      .filter(({ groupType }) => wantedTypes.size === 0 || wantedTypes.has(groupType));
     const error = this.runtime.isLoading ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NONE;
-    return { error, groups: wantsType ? groups : [] };
+    return { error, groups };
   }
 
   /**
@@ -270,6 +300,8 @@ export class GroupCoordinator {
    */
   partitionsDeleted(deleted: readonly TopicPartitions[]): void {
     this.runtime.writeEverywhere((shard) => shard.partitionsDeleted(deleted));
+    const names = new Set(deleted.map(({ topic }) => topic));
+    for (const shard of this.runtime.activeShards()) this.epochs.topicsDeleted(shard, names);
   }
 
   /** Before anybody sees or sets offsets of the group, where that has not been its turn yet. */
@@ -287,6 +319,15 @@ export class GroupCoordinator {
     if (rule === 'named' && groupId === '') return ErrorCode.INVALID_GROUP_ID;
     if (!this.running) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     return this.runtime.refusal(this.partitionFor(groupId));
+  }
+
+  /** As {@link write}, behind what is under way for the group. */
+  private inOrder(
+    groupId: string,
+    handler: (shard: GroupShard) => GroupResult,
+    refuse: (error: number) => void,
+  ): void {
+    this.write(groupId, (shard) => shard.gate.admit(groupId, () => handler(shard), refuse), refuse);
   }
 
   private write(

@@ -2,17 +2,38 @@ import type { Pace } from '../../../base/pace.ts';
 import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { ClusterImage } from '../../metadata/cluster-image.ts';
+import type { GroupSettings } from '../../metadata/group-settings.ts';
 import type { CoordinatorShard, RecordPosition, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
+import { epochWriteError } from './append-errors.ts';
 import type { ClassicGroup } from './classic-group.ts';
+import { ClassicMembers } from './epoch/classic-members.ts';
+import { ConsumerGroups } from './epoch/consumer-groups.ts';
+import { Conversions } from './epoch/conversions.ts';
+import { Draft } from './epoch/draft.ts';
+import type { EpochGroup } from './epoch/epoch-group.ts';
+import { EpochMembers } from './epoch/epoch-members.ts';
+import type { Patterns } from './epoch/patterns.ts';
+import { answer, Refusal } from './epoch/requests.ts';
+import { ShareGroups } from './epoch/share-groups.ts';
+import type { Targets } from './epoch/targets.ts';
 import type { GroupConfig } from './group-config.ts';
 import { NO_BYTES } from './group-member.ts';
 import { GroupStore } from './group-store.ts';
 import { GroupTable } from './group-table.ts';
+import {
+  type ClassicTimer,
+  type DutyTimer,
+  type GroupResult,
+  type GroupTimer,
+  type Sweep,
+  timerKeyOf,
+} from './group-timers.ts';
 import { Membership } from './membership.ts';
 import { OffsetRemoval } from './offset-removal.ts';
 import { Offsets } from './offsets.ts';
-import { type GroupResult, type GroupTimer, Rebalancer, type Sweep } from './rebalancer.ts';
+import { Rebalancer } from './rebalancer.ts';
 import type { GroupRecord } from './records.ts';
 import {
   type DescribedGroup,
@@ -29,17 +50,24 @@ import {
   type TopicPartitions,
   UNKNOWN_MEMBER_ID,
 } from './results.ts';
+import { WriteGate } from './write-gate.ts';
 
 const EXPIRY_TIMER = 'expire-offsets';
 const FORGETTING = 'forget-topics';
-/** What KIP-848 calls the groups of this protocol. */
-export const CLASSIC_GROUP_TYPE = 'classic';
+const LOOK_AGAIN_MS = 100;
+/** What KIP-848 calls the groups of JoinGroup and SyncGroup. */
+const CLASSIC_GROUP_TYPE = 'classic';
 
 export interface GroupShardOptions {
   readonly config: GroupConfig;
   readonly clock: Clock;
   readonly log: Log;
   readonly newMemberId: (prefix: string) => string;
+  readonly newUuid: () => string;
+  readonly image: () => ClusterImage;
+  readonly settingsOf: (groupId: string) => GroupSettings;
+  readonly patterns: Patterns;
+  readonly targets: Targets;
 }
 
 /** The groups of one partition of `__consumer_offsets`: what the log says of them, and how they live. */
@@ -47,6 +75,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   readonly store = new GroupStore();
   readonly offsets: Offsets;
   readonly removal: OffsetRemoval;
+  readonly consumers: ConsumerGroups;
+  readonly shares: ShareGroups;
+  /** Whatever may change who is in a group goes through it. */
+  readonly gate: WriteGate;
+  private readonly members: EpochMembers;
+  private readonly classicMembers: ClassicMembers;
+  private readonly log: Log;
   private readonly groups: GroupTable;
   private readonly membership: Membership;
   private readonly rebalancer: Rebalancer;
@@ -63,12 +98,22 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     this.clock = clock;
     this.timers = timers;
     this.pace = pace;
-    this.groups = new GroupTable(this.store);
-    this.rebalancer = new Rebalancer({ config, clock, timers, log });
-    this.membership = new Membership({ config, clock, rebalancer: this.rebalancer, newMemberId, log });
-    const parts = { config, clock, store: this.store, groups: this.groups, rebalancer: this.rebalancer };
-    this.removal = new OffsetRemoval({ ...parts, pace });
+    this.log = log;
+    const groups = new GroupTable(this.store, config.epochKinds);
+    const gate = new WriteGate(clock, timers);
+    const rebalancer = new Rebalancer({ config, clock, timers, log });
+    this.groups = groups;
+    this.gate = gate;
+    this.rebalancer = rebalancer;
+    this.membership = new Membership({ config, clock, rebalancer, newMemberId, log });
+    const parts = { ...options, timers, pace, store: this.store, groups, gate, rebalancer };
+    this.removal = new OffsetRemoval(parts);
     this.offsets = new Offsets({ ...parts, membership: this.membership, removal: this.removal });
+    this.members = new EpochMembers(parts);
+    const epochParts = { ...parts, members: this.members, conversions: new Conversions(parts) };
+    this.consumers = new ConsumerGroups(epochParts);
+    this.shares = new ShareGroups(epochParts);
+    this.classicMembers = new ClassicMembers({ ...epochParts, consumers: this.consumers });
   }
 
   replay(record: GroupRecord, position: RecordPosition): void {
@@ -90,10 +135,15 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       for (const member of group.members) this.rebalancer.touch(group, member);
       yield 1 + group.size;
     }
+    for (const { groupId, members } of this.groups.epochGroups) {
+      for (const memberId of members.keys()) this.members.watch(groupId, memberId);
+      yield 1 + 4 * members.size;
+    }
     this.setExpiry();
   }
 
   unloaded(): void {
+    this.gate.close();
     for (const group of this.groups.all) {
       const { members } = group;
       group.transitionTo('Dead', this.clock.nowMs());
@@ -110,6 +160,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       return this.sweep(EXPIRY_TIMER, () => this.removal.expire());
     }
     if (event.type === 'sweep') return this.sweepOn(event.name, event.sweep);
+    if (event.type === 'next-in-line') return this.gate.nextInLine(event.groupId);
+    if (!this.gate.isOpen(event.groupId)) return this.lookAgain(event);
+    if (event.type === 'duty') return this.dutyTimer(event);
     const group = this.groups.find(event.groupId);
     if (group === undefined || group.is('Dead')) return undefined;
     const result = this.groupTimer(group, event);
@@ -117,10 +170,32 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     return result;
   }
 
-  private groupTimer(
-    group: ClassicGroup,
-    event: Exclude<GroupTimer, { type: 'expire-offsets' | 'sweep' }>,
-  ): GroupResult {
+  /** What is under way for the group may be the very thing that the timer waits for, and cancels it then. */
+  private lookAgain(event: ClassicTimer | DutyTimer): undefined {
+    this.timers.set(timerKeyOf(event), this.clock.monotonicMs() + LOOK_AGAIN_MS, event);
+    return undefined;
+  }
+
+  private dutyTimer({ groupId, memberId, duty }: DutyTimer): GroupResult {
+    const group = this.groups.findEpochGroup(groupId);
+    if (group?.members.has(memberId) !== true) return undefined;
+    const draft = new Draft(group);
+    const reason = `did not ${duty} in time`;
+    // Its time begins anew then.
+    const whenWritten = (result: unknown): void => {
+      if (result instanceof Refusal)
+        this.log.warn('could not write that a member is gone', {
+          group: groupId,
+          memberId,
+          error: result.error,
+        });
+    };
+    if (group.kind === 'consumer') return this.consumers.remove(draft, [memberId], reason, whenWritten, null);
+    this.members.remove(draft, [memberId], reason);
+    return this.members.write(draft, whenWritten, null);
+  }
+
+  private groupTimer(group: ClassicGroup, event: ClassicTimer): GroupResult {
     switch (event.type) {
       case 'session':
         return this.rebalancer.onSessionTimeout(group, event.memberId);
@@ -177,6 +252,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   join(request: JoinRequest, respond: (result: JoinResult) => void): GroupResult {
+    const epochGroup = this.groups.findEpochGroup(request.groupId);
+    if (epochGroup !== undefined) return this.joinEpochGroup(epochGroup, request, respond);
     const known = this.groups.find(request.groupId);
     if (known === undefined && request.memberId !== UNKNOWN_MEMBER_ID) {
       respond(joinError(request.memberId, ErrorCode.UNKNOWN_MEMBER_ID));
@@ -188,7 +265,33 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     return result;
   }
 
+  /** A consumer group without members makes way for a classic one, which has its offsets. */
+  private joinEpochGroup(
+    group: EpochGroup,
+    request: JoinRequest,
+    respond: (result: JoinResult) => void,
+  ): GroupResult {
+    if (group.kind === 'share')
+      return answer(respond, joinError(UNKNOWN_MEMBER_ID, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
+    if (!group.isEmpty) return this.classicMembers.join(group, request, respond);
+    return this.gate.hold(group.groupId, {
+      records: group.tombstones(),
+      committed: (error) =>
+        error === ErrorCode.NONE
+          ? this.join(request, respond)
+          : answer(respond, joinError(request.memberId, epochWriteError(error))),
+    });
+  }
+
+  /** The consumer group in which classic members of that id are served, if any. */
+  private consumerGroup(groupId: string): EpochGroup | undefined {
+    const group = this.groups.findEpochGroup(groupId);
+    return group?.kind === 'consumer' ? group : undefined;
+  }
+
   sync(request: SyncRequest, respond: (result: SyncResult) => void): GroupResult {
+    const consumers = this.consumerGroup(request.groupId);
+    if (consumers !== undefined) return answer(respond, this.classicMembers.sync(consumers, request));
     const group = this.groups.find(request.groupId);
     if (group !== undefined) return this.membership.sync(group, request, respond);
     respond(syncError(ErrorCode.UNKNOWN_MEMBER_ID));
@@ -196,6 +299,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   heartbeat(request: HeartbeatRequest): number {
+    const consumers = this.consumerGroup(request.groupId);
+    if (consumers !== undefined) return this.classicMembers.heartbeat(consumers, request);
     const group = this.groups.find(request.groupId);
     return group === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : this.membership.heartbeat(group, request);
   }
@@ -205,6 +310,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     leaving: readonly LeavingMember[],
     respond: (result: LeaveResult) => void,
   ): GroupResult {
+    const consumers = this.consumerGroup(groupId);
+    if (consumers !== undefined) return this.classicMembers.leave(consumers, leaving, respond);
     const group = this.groups.find(groupId);
     if (group === undefined) {
       const members = leaving.map(({ memberId, groupInstanceId }) => ({
@@ -221,7 +328,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   describe(groupId: string): DescribedGroup {
-    const group = this.groups.find(groupId);
+    const group = this.groups.findEpochGroup(groupId) === undefined ? this.groups.find(groupId) : undefined;
     const head = { error: ErrorCode.NONE, groupId };
     if (group === undefined) return { ...head, state: 'Dead', protocolType: '', protocol: '', members: [] };
     const { protocolName } = group;
@@ -244,12 +351,32 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   list(): ListedGroup[] {
-    return this.groups.all.map((group) => ({
-      groupId: group.groupId,
-      protocolType: group.protocolType ?? '',
-      state: group.state,
-      groupType: CLASSIC_GROUP_TYPE,
-    }));
+    const classic = this.groups.all.filter(
+      ({ groupId }) => this.groups.findEpochGroup(groupId) === undefined,
+    );
+    return [
+      ...classic.map(({ groupId, protocolType, state }) => ({
+        groupId,
+        protocolType: protocolType ?? '',
+        state,
+        groupType: CLASSIC_GROUP_TYPE,
+      })),
+      ...this.epochGroups.map(({ groupId, kind, state }) => ({
+        groupId,
+        protocolType: kind,
+        state,
+        groupType: kind,
+      })),
+    ];
+  }
+
+  get epochGroups(): EpochGroup[] {
+    return this.groups.epochGroups;
+  }
+
+  /** As it is committed. */
+  findEpochGroup(groupId: string): EpochGroup | undefined {
+    return this.groups.findEpochGroup(groupId);
   }
 
   /** For checks from outside: a group as it lives, undefined when there is none. */

@@ -1,5 +1,7 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { RecordPosition } from '../shard.ts';
+import { EpochGroup } from './epoch/epoch-group.ts';
+import type { EpochGroupKind, EpochGroupRecord } from './epoch/records.ts';
 import type { CommittedOffset, GroupRecord, OffsetRecord, StoredGroup } from './records.ts';
 
 /** A committed offset and the record that made it so. */
@@ -26,8 +28,8 @@ function remove(tables: Map<string, OffsetTable>, record: OffsetRecord): void {
 }
 
 /**
- * What one partition of `__consumer_offsets` says, and nothing else: the last generation of each group, its committed
- * offsets, and the offsets of transactions under way. {@link GroupStore.replay} and
+ * What one partition of `__consumer_offsets` says, and nothing else: the last generation of each classic group, the
+ * groups of epochs, committed offsets, and the offsets of transactions under way. {@link GroupStore.replay} and
  * {@link GroupStore.replayEndTransaction} are the only ways to change it, so that a broker that replays the log has
  * the very state of the broker that wrote it.
  */
@@ -36,6 +38,19 @@ export class GroupStore {
   private readonly offsetTables = new Map<string, OffsetTable>();
   /** Offsets that a transaction has written, by producer and then by group. */
   private readonly pending = new Map<bigint, Map<string, OffsetTable>>();
+  private readonly epochTables = {
+    consumer: new Map<string, EpochGroup>(),
+    share: new Map<string, EpochGroup>(),
+  };
+
+  get epochGroups(): Readonly<Record<EpochGroupKind, ReadonlyMap<string, EpochGroup>>> {
+    return this.epochTables;
+  }
+
+  /** The tombstones of whatever groups of epochs the log has under an id that another group has, or is to have. */
+  leftovers(groupId: string): EpochGroupRecord[] {
+    return Object.values(this.epochTables).flatMap((table) => table.get(groupId)?.tombstones() ?? []);
+  }
 
   get groups(): ReadonlyMap<string, StoredGroup> {
     return this.groupTable;
@@ -88,8 +103,16 @@ export class GroupStore {
 
   replay(record: GroupRecord, position: RecordPosition): void {
     if (record.type === 'offset') this.replayOffset(record, position);
+    else if (record.type !== 'group') this.replayEpochRecord(record);
     else if (record.value === null) this.groupTable.delete(record.group);
     else this.groupTable.set(record.group, record.value);
+  }
+
+  private replayEpochRecord(record: EpochGroupRecord): void {
+    const table = this.epochTables[record.kind];
+    const group = getOrPut(table, record.group, () => new EpochGroup(record.kind, record.group));
+    group.apply(record);
+    if (group.isBlank) table.delete(record.group);
   }
 
   private replayOffset(record: OffsetRecord, position: RecordPosition): void {

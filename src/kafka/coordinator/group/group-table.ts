@@ -1,17 +1,39 @@
 import { ClassicGroup, type GroupState } from './classic-group.ts';
+import type { EpochGroup } from './epoch/epoch-group.ts';
+import type { EpochGroupKind } from './epoch/records.ts';
 import type { GroupStore } from './group-store.ts';
 
 /** What it takes to bring a group to life, and each of its members. */
 const GROUP_US = 4;
 const MEMBER_US = 4;
 
-/** The groups of one partition as they live, on top of what the log says of them. */
+/**
+ * The groups of one partition as they live, on top of what the log says of them. A consumer group that has offsets stands here
+ * twice: its members in the store, and a classic group that nobody has joined for its offsets.
+ */
 export class GroupTable {
   private readonly table = new Map<string, ClassicGroup>();
   private readonly store: GroupStore;
+  private readonly kinds: readonly EpochGroupKind[];
 
-  constructor(store: GroupStore) {
+  /** Groups of epochs that are not of `kinds` are passed over, as Apache 3.9 does with all. */
+  constructor(store: GroupStore, kinds: readonly EpochGroupKind[]) {
     this.store = store;
+    this.kinds = kinds;
+  }
+
+  /** Where the log has a classic group of that id too, a coordinator that knew no others has given it the id. */
+  findEpochGroup(groupId: string): EpochGroup | undefined {
+    for (const kind of this.kinds) {
+      const group = this.store.epochGroups[kind].get(groupId);
+      if (group !== undefined) return this.store.groups.has(groupId) ? undefined : group;
+    }
+    return undefined;
+  }
+
+  get epochGroups(): EpochGroup[] {
+    const all = this.kinds.flatMap((kind) => [...this.store.epochGroups[kind].values()]);
+    return all.filter((group) => this.findEpochGroup(group.groupId) === group);
   }
 
   get all(): ClassicGroup[] {
@@ -34,7 +56,7 @@ export class GroupTable {
   /** Makes the groups that the loaded log describes, in steps for a {@link Pace}. */
   *load(nowMs: number): Generator<number, void> {
     for (const [groupId, stored] of this.store.groups) {
-      this.table.set(groupId, ClassicGroup.fromStored(groupId, stored));
+      this.obtain(groupId, nowMs).become(stored);
       yield GROUP_US + stored.members.length * MEMBER_US;
     }
     for (const groupId of this.store.groupsWithOffsets()) {

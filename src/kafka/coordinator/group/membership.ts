@@ -5,7 +5,8 @@ import { groupWriteError } from './append-errors.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import { type GroupConfig, NEW_MEMBER_JOIN_TIMEOUT_MS } from './group-config.ts';
 import { GroupMember, NO_BYTES } from './group-member.ts';
-import { type GroupResult, groupRecord, joinedResult, type Rebalancer } from './rebalancer.ts';
+import type { GroupResult } from './group-timers.ts';
+import { groupRecord, joinedResult, type Rebalancer } from './rebalancer.ts';
 import {
   type HeartbeatRequest,
   type JoinRequest,

@@ -2,14 +2,17 @@ import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Pace } from '../../../base/pace.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { groupWriteError } from './append-errors.ts';
+import { epochWriteError, groupWriteError } from './append-errors.ts';
 import { type ClassicGroup, CONSUMER_PROTOCOL_TYPE } from './classic-group.ts';
+import type { EpochGroup } from './epoch/epoch-group.ts';
 import type { GroupConfig } from './group-config.ts';
 import type { GroupStore, StoredOffset } from './group-store.ts';
 import type { GroupTable } from './group-table.ts';
-import type { GroupResult, Rebalancer, Sweep } from './rebalancer.ts';
+import type { GroupResult, Sweep } from './group-timers.ts';
+import type { Rebalancer } from './rebalancer.ts';
 import type { GroupRecord } from './records.ts';
 import type { OffsetDeleteResult, TopicPartitions } from './results.ts';
+import type { WriteGate } from './write-gate.ts';
 
 interface TopicPartition {
   readonly topic: string;
@@ -53,6 +56,7 @@ export class OffsetRemoval {
   private readonly groups: GroupTable;
   private readonly rebalancer: Rebalancer;
   private readonly pace: Pace;
+  private readonly gate: WriteGate;
   /** Groups that may have offsets of topics that have been deleted, and those topics. */
   private readonly toForget = new Map<ClassicGroup, Gone[]>();
   /** Offsets in them whose tombstones are under way, or could not be written. */
@@ -65,7 +69,9 @@ export class OffsetRemoval {
     groups: GroupTable;
     rebalancer: Rebalancer;
     pace: Pace;
+    gate: WriteGate;
   }) {
+    this.gate = options.gate;
     this.config = options.config;
     this.clock = options.clock;
     this.store = options.store;
@@ -76,6 +82,8 @@ export class OffsetRemoval {
 
   /** Deletes a group with all its offsets. */
   deleteGroup(groupId: string, respond: (error: number) => void): GroupResult {
+    const epochGroup = this.groups.findEpochGroup(groupId);
+    if (epochGroup !== undefined) return this.deleteConsumerGroup(epochGroup, respond);
     const group = this.groups.find(groupId);
     if (group === undefined || !group.is('Empty')) {
       const isGone = group === undefined || group.is('Dead');
@@ -97,14 +105,40 @@ export class OffsetRemoval {
     };
   }
 
+  private deleteConsumerGroup(consumers: EpochGroup, respond: (error: number) => void): GroupResult {
+    if (consumers.kind !== 'consumer' || !consumers.isEmpty) {
+      // A share group has come since the coordinator looked: its state has to go first.
+      respond(consumers.isEmpty ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NON_EMPTY_GROUP);
+      return undefined;
+    }
+    const group = this.groups.find(consumers.groupId);
+    const offsets =
+      group?.is('Empty') === true
+        ? this.removal([{ group, doomed: this.allOf(group), bury: true }])
+        : undefined;
+    return this.gate.hold(consumers.groupId, {
+      ...offsets,
+      records: [...(offsets?.records ?? []), ...consumers.tombstones()],
+      splittable: true,
+      committed: (error) => {
+        respond(epochWriteError(error));
+        return undefined;
+      },
+    });
+  }
+
   /** Deletes single offsets: any of an empty group, those of topics nobody reads of a group of consumers. */
   deleteOffsets(
     groupId: string,
     asked: readonly TopicPartitions[],
     respond: (result: OffsetDeleteResult) => void,
   ): GroupResult {
-    const group = this.groups.find(groupId);
-    if (group === undefined || group.is('Dead')) {
+    const epochGroup = this.groups.findEpochGroup(groupId);
+    const group =
+      epochGroup?.kind === 'consumer'
+        ? this.groups.obtain(groupId, this.clock.nowMs())
+        : this.groups.find(groupId);
+    if (group === undefined || group.is('Dead') || epochGroup?.kind === 'share') {
       respond({ error: ErrorCode.GROUP_ID_NOT_FOUND, topics: [] });
       return undefined;
     }
@@ -112,10 +146,10 @@ export class OffsetRemoval {
       respond({ error: ErrorCode.NON_EMPTY_GROUP, topics: [] });
       return undefined;
     }
-    const deletable = (topic: string): boolean => group.is('Empty') || !group.isSubscribedTo(topic);
+    const isRead = this.readTopicsOf(group);
     const doomed: Doomed = new Map();
     const errors = asked.map(({ topic, partitions }) => {
-      const error = deletable(topic) ? ErrorCode.NONE : ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC;
+      const error = isRead(topic) ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE;
       if (error === ErrorCode.NONE) {
         for (const partition of partitions) this.doomIfPresent(doomed, group, topic, partition);
       }
@@ -194,8 +228,30 @@ export class OffsetRemoval {
   }
 
   /** Removes offsets whose retention is over, and empty groups that have no offsets left. */
-  expire(): Sweep {
-    return this.inPortions(this.living(), (group) => ({ group, doomed: this.expired(group), bury: true }));
+  *expire(): Generator<GroupResult, GroupResult> {
+    const removalOf = (group: ClassicGroup) => ({ group, doomed: this.expired(group), bury: true });
+    const last = yield* this.inPortions(this.living(), removalOf);
+    if (!this.groups.epochGroups.some((group) => this.isAbandoned(group))) return last;
+    yield last;
+    for (const group of this.groups.epochGroups) {
+      if (!this.isAbandoned(group)) continue;
+      this.pace.spend(REMOVED_US);
+      yield this.gate.hold(group.groupId, { records: group.tombstones() });
+    }
+    return undefined;
+  }
+
+  /** A consumer group without members and offsets. Share groups stay until they are deleted, as in Apache 4.3. */
+  private isAbandoned(group: EpochGroup): boolean {
+    const { groupId } = group;
+    const isThere = group.kind === 'consumer' && this.groups.findEpochGroup(groupId) === group;
+    return isThere && group.isEmpty && this.gate.isOpen(groupId) && this.groups.find(groupId) === undefined;
+  }
+
+  /** Tells whether members of the group read a topic. */
+  private readTopicsOf(group: ClassicGroup): (topic: string) => boolean {
+    const topics = this.groups.findEpochGroup(group.groupId)?.subscribedTopics();
+    return (topic) => topics?.has(topic) ?? (!group.is('Empty') && group.isSubscribedTo(topic));
   }
 
   /** All groups of this moment, without those that are gone when it is their turn. */
@@ -209,7 +265,7 @@ export class OffsetRemoval {
   private *inPortions<E>(
     entries: Iterable<E>,
     removalOf: (entry: E) => GroupRemoval,
-  ): Sweep & Iterable<GroupResult> {
+  ): Generator<GroupResult, GroupResult> {
     let plan: GroupRemoval[] = [];
     let leftUs = PORTION_US;
     for (const entry of entries) {
@@ -231,8 +287,9 @@ export class OffsetRemoval {
     const since = this.retentionStart(group);
     if (since === undefined) return doomed;
     const nowMs = this.clock.nowMs();
+    const isRead = this.readTopicsOf(group);
     for (const [topic, partitions] of this.store.offsets(group.groupId)) {
-      if (!group.is('Empty') && group.isSubscribedTo(topic)) continue;
+      if (isRead(topic)) continue;
       for (const [partition, offset] of partitions) {
         const over =
           offset.expireTimestampMs === -1
@@ -253,11 +310,15 @@ export class OffsetRemoval {
    * became empty, and delete what was set a moment ago.
    */
   private retentionStart(group: ClassicGroup): ((offset: StoredOffset) => number) | undefined {
+    const consumers = this.groups.findEpochGroup(group.groupId);
+    // Apache 4.3 counts from each commit: a quiet group that is stopped for some minutes loses its offsets.
+    if (consumers?.isEmpty === true)
+      return (offset) => Math.max(consumers.assignedAtMs, Number(offset.commitTimestampMs));
     if (group.protocolType === null) return (offset) => Number(offset.commitTimestampMs);
     if (group.is('Empty'))
       return (offset) => Math.max(group.stateTimestampMs ?? 0, Number(offset.commitTimestampMs));
-    const consumers = group.protocolType === CONSUMER_PROTOCOL_TYPE && group.knowsSubscriptions;
-    return consumers && group.is('Stable') ? (offset) => Number(offset.commitTimestampMs) : undefined;
+    const isKnown = group.protocolType === CONSUMER_PROTOCOL_TYPE && group.knowsSubscriptions;
+    return isKnown && group.is('Stable') ? (offset) => Number(offset.commitTimestampMs) : undefined;
   }
 
   private doomIfPresent(doomed: Doomed, group: ClassicGroup, topic: string, partition: number): void {
@@ -296,6 +357,7 @@ export class OffsetRemoval {
       if (!bury || !this.isBareWithout(group, doomed)) continue;
       buried.push({ group, before: group.stateTimestampMs });
       group.transitionTo('Dead', this.clock.nowMs());
+      if (this.store.groups.has(group.groupId)) records.push(...this.store.leftovers(group.groupId));
       // A group that never had a generation has no record of its own, unless another coordinator wrote one.
       if (group.generation > 0 || this.store.groups.has(group.groupId))
         records.push({ type: 'group', group: group.groupId, value: null });

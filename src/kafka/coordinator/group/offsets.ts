@@ -1,18 +1,22 @@
 import { addInt64, type Int64 } from '../../../base/int64.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { InTransaction } from '../shard.ts';
 import { offsetWriteError } from './append-errors.ts';
 import type { ClassicGroup } from './classic-group.ts';
+import { checkEpochCommit, checkEpochFetch } from './epoch/offset-rights.ts';
 import type { GroupConfig } from './group-config.ts';
 import type { GroupStore, StoredOffset } from './group-store.ts';
 import type { GroupTable } from './group-table.ts';
+import type { GroupResult } from './group-timers.ts';
 import type { Membership } from './membership.ts';
 import type { OffsetRemoval } from './offset-removal.ts';
-import type { GroupResult, Rebalancer } from './rebalancer.ts';
+import type { Rebalancer } from './rebalancer.ts';
 import type { OffsetRecord } from './records.ts';
 import {
   type FetchedOffset,
+  type FetchingMember,
   type OffsetCommit,
   type OffsetCommitResult,
   type OffsetFetchResult,
@@ -46,6 +50,7 @@ export class Offsets {
   private readonly membership: Membership;
   private readonly rebalancer: Rebalancer;
   private readonly removal: Pick<OffsetRemoval, 'isForgotten'>;
+  private readonly image: () => ClusterImage;
 
   constructor(options: {
     config: GroupConfig;
@@ -55,7 +60,9 @@ export class Offsets {
     membership: Membership;
     rebalancer: Rebalancer;
     removal: Pick<OffsetRemoval, 'isForgotten'>;
+    image: () => ClusterImage;
   }) {
+    this.image = options.image;
     this.config = options.config;
     this.clock = options.clock;
     this.store = options.store;
@@ -73,7 +80,8 @@ export class Offsets {
     let group = this.groups.find(request.groupId);
     if (group === undefined) {
       // Without a generation the group only keeps its offsets here. With one, it was a group in an earlier life.
-      if (request.generation >= 0) return refuse(ErrorCode.ILLEGAL_GENERATION);
+      if (request.generation >= 0 && this.groups.findEpochGroup(request.groupId) === undefined)
+        return refuse(ErrorCode.ILLEGAL_GENERATION);
       group = this.groups.obtain(request.groupId, this.clock.nowMs());
     }
     const error = this.checkCommit(group, request, 'members');
@@ -116,6 +124,9 @@ export class Offsets {
   /** `who` commits for a group that has members: old producers cannot tell for whom they do. */
   private checkCommit(group: ClassicGroup, request: OffsetCommit, who: 'members' | 'anybody'): number {
     if (group.is('Dead')) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
+    const epochGroup = this.groups.findEpochGroup(group.groupId);
+    if (epochGroup !== undefined)
+      return checkEpochCommit(epochGroup, request, who === 'anybody', this.image());
     const { generation, memberId, groupInstanceId } = request;
     if (generation < 0 && group.is('Empty')) return ErrorCode.NONE;
     if (generation < 0 && memberId === UNKNOWN_MEMBER_ID && groupInstanceId === null) {
@@ -178,7 +189,11 @@ export class Offsets {
     groupId: string,
     asked: readonly TopicPartitions[] | null,
     requireStable: boolean,
+    member: FetchingMember | undefined,
   ): OffsetFetchResult {
+    const epochGroup = this.groups.findEpochGroup(groupId);
+    const error = epochGroup?.kind === 'consumer' ? checkEpochFetch(epochGroup, member) : ErrorCode.NONE;
+    if (error !== ErrorCode.NONE) return { error, topics: [] };
     const found = this.groups.find(groupId);
     const group = found?.is('Dead') ? undefined : found;
     const topics = asked ?? (group === undefined ? [] : this.topicsOf(group));

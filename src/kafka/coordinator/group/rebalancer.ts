@@ -1,50 +1,32 @@
 import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import type { CoordinatorResult } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
 import { groupWriteError } from './append-errors.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { GroupConfig } from './group-config.ts';
 import { type GroupMember, NO_BYTES } from './group-member.ts';
-import type { GroupMetadataRecord, GroupRecord } from './records.ts';
+import {
+  type GroupResult,
+  type GroupTimer,
+  joinTimerKey,
+  memberTimerKey,
+  syncTimerKey,
+} from './group-timers.ts';
+import type { GroupMetadataRecord, StoredGroup } from './records.ts';
 import { type JoinResult, joinError, syncError, UNKNOWN_MEMBER_ID } from './results.ts';
-
-/** What a group's timers say when they are due. */
-export type GroupTimer =
-  | { readonly type: 'session'; readonly groupId: string; readonly memberId: string }
-  | { readonly type: 'join'; readonly groupId: string }
-  | {
-      readonly type: 'initial-join';
-      readonly groupId: string;
-      readonly delayMs: number;
-      /** How much longer the delay may be drawn out for members that come late. */
-      readonly remainingMs: number;
-    }
-  | { readonly type: 'sync'; readonly groupId: string; readonly generation: number }
-  | { readonly type: 'expire-offsets' }
-  | { readonly type: 'sweep'; readonly name: string; readonly sweep: Sweep };
 
 /** Clients choose their rebalance timeout: one of 0 must not make a drawn-out rebalance spin. */
 const REDO_MIN_MS = 1000;
 
-export type GroupResult = CoordinatorResult<GroupRecord> | undefined;
-
-/** Work on all groups, a portion a turn; what it returns is the last one. */
-export type Sweep = Iterator<GroupResult, GroupResult>;
-
-export function joinTimerKey(groupId: string): string {
-  return `join/${groupId}`;
-}
-
-export function syncTimerKey(groupId: string): string {
-  return `sync/${groupId}`;
-}
-
-/** The length keeps apart what the slash alone would not: both parts are free text. */
-export function sessionTimerKey(groupId: string, memberId: string): string {
-  return `session/${groupId.length}/${groupId}/${memberId}`;
-}
+const NEVER_JOINED: StoredGroup = {
+  protocolType: '',
+  generation: 0,
+  protocol: null,
+  leader: null,
+  currentStateTimestampMs: -1,
+  members: [],
+};
 
 /** The record that makes the group's generation durable. */
 export function groupRecord(
@@ -99,11 +81,15 @@ export class Rebalancer {
 
   setSession(groupId: string, memberId: string, timeoutMs: number): void {
     const deadlineMs = this.clock.monotonicMs() + timeoutMs;
-    this.timers.set(sessionTimerKey(groupId, memberId), deadlineMs, { type: 'session', groupId, memberId });
+    this.timers.set(memberTimerKey('session', groupId, memberId), deadlineMs, {
+      type: 'session',
+      groupId,
+      memberId,
+    });
   }
 
   cancelSession(groupId: string, memberId: string): void {
-    this.timers.cancel(sessionTimerKey(groupId, memberId));
+    this.timers.cancel(memberTimerKey('session', groupId, memberId));
   }
 
   /** Takes back the ids that have been given out and not been used. */
@@ -112,6 +98,19 @@ export class Rebalancer {
       group.remove(memberId);
       this.cancelSession(group.groupId, memberId);
     }
+  }
+
+  /** The group has become one of another kind, which has its members now. Those that wait are told to join again. */
+  dissolve(group: ClassicGroup): void {
+    this.forgetPending(group);
+    for (const member of group.members) {
+      group.answerJoin(member, joinError(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS));
+      group.answerSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS));
+      this.cancelSession(group.groupId, member.memberId);
+    }
+    this.timers.cancel(joinTimerKey(group.groupId));
+    this.clearPendingSync(group);
+    group.become(NEVER_JOINED);
   }
 
   /** Starts a rebalance, unless one is waiting for members already; then completes it when nobody is missing. */

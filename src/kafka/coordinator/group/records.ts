@@ -1,3 +1,6 @@
+import type { Int64 } from '../../../base/int64.ts';
+import type { EpochGroupRecord } from './epoch/records.ts';
+
 /** A committed position of one group in one partition. */
 export interface CommittedOffset {
   readonly offset: Int64;
@@ -51,6 +54,4 @@ export interface GroupMetadataRecord {
 }
 
 /** What `__consumer_offsets` holds. */
-export type GroupRecord = OffsetRecord | GroupMetadataRecord;
-
-import type { Int64 } from '../../../base/int64.ts';
+export type GroupRecord = OffsetRecord | GroupMetadataRecord | EpochGroupRecord;

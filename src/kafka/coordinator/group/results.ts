@@ -121,6 +121,14 @@ export interface OffsetCommit {
   /** -1: the broker's retention. */
   readonly retentionMs: Int64;
   readonly offsets: readonly OffsetToCommit[];
+  /** OffsetCommit 9+: the client knows that its generation may be a member epoch (KIP-848). */
+  readonly knowsEpochs?: boolean;
+}
+
+/** Who says to fetch offsets as a member (OffsetFetch 9+). */
+export interface FetchingMember {
+  readonly memberId: string | null;
+  readonly memberEpoch: number;
 }
 
 /** One error per offset, in the order of the request. */

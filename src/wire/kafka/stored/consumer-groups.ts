@@ -1,5 +1,16 @@
 /** Records of __consumer_offsets for new-style consumer groups (KIP-848). Prefixes as in offsets.ts. */
-import { array, bytes, int8, int32, int64, message, string, struct, uuid } from '../schema/index.ts';
+import {
+  array,
+  bigint64,
+  bytes,
+  int8,
+  int32,
+  int64,
+  message,
+  string,
+  struct,
+  uuid,
+} from '../schema/index.ts';
 
 export const ConsumerGroupMetadataKey = message(
   'ConsumerGroupMetadataKey',
@@ -14,7 +25,7 @@ export const ConsumerGroupMetadataValue = message(
   { key: 3, kind: 'coordinator-value', versions: '0', flexible: '0+' },
   {
     epoch: int32('0+'),
-    metadataHash: int64('0+', { tag: 0, default: 0 }),
+    metadataHash: bigint64('0+', { tag: 0, default: 0 }),
   },
 );
 
@@ -90,6 +101,7 @@ export const ConsumerGroupTargetAssignmentMetadataValue = message(
   { key: 6, kind: 'coordinator-value', versions: '0', flexible: '0+' },
   {
     assignmentEpoch: int32('0+'),
+    assignmentTimestamp: int64('0+', { tag: 0, default: 0 }),
   },
 );
 
@@ -125,6 +137,7 @@ export const ConsumerGroupCurrentMemberAssignmentKey = message(
 const TopicPartitions = {
   topicId: uuid('0+'),
   partitions: array('0+', 'int32'),
+  assignmentEpochs: array('0+', 'int32', { nullable: '0+', tag: 0 }),
 };
 
 export const ConsumerGroupCurrentMemberAssignmentValue = message(

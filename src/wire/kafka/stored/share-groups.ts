@@ -3,7 +3,7 @@
  *
  * Type 9 was written by the early access in 3.9 only.
  */
-import { array, int8, int32, message, string, uuid } from '../schema/index.ts';
+import { array, bigint64, int8, int32, int64, message, string, uuid } from '../schema/index.ts';
 
 export const ShareGroupPartitionMetadataKey = message(
   'ShareGroupPartitionMetadataKey',
@@ -61,12 +61,13 @@ export const ShareGroupMetadataKey = message(
   },
 );
 
-/** As in 3.9; 4.1 added a metadata hash without a new version. */
+/** As in 4.1, which added the hash without a new version. */
 export const ShareGroupMetadataValue = message(
   'ShareGroupMetadataValue',
   { key: 11, kind: 'coordinator-value', versions: '0', flexible: '0+' },
   {
     epoch: int32('0+'),
+    metadataHash: bigint64('0+'),
   },
 );
 
@@ -83,6 +84,7 @@ export const ShareGroupTargetAssignmentMetadataValue = message(
   { key: 12, kind: 'coordinator-value', versions: '0', flexible: '0+' },
   {
     assignmentEpoch: int32('0+'),
+    assignmentTimestamp: int64('0+', { tag: 0, default: 0 }),
   },
 );
 

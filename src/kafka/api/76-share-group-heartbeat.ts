@@ -1,0 +1,20 @@
+import {
+  ShareGroupHeartbeatRequest,
+  ShareGroupHeartbeatResponse,
+} from '../../wire/kafka/messages/76-share-group-heartbeat.ts';
+import { heartbeatResponse, senderOf } from './epoch-groups.ts';
+import type { GroupApi } from './group-request.ts';
+import { type Handler, handler } from './handler.ts';
+
+/** ShareGroupHeartbeat (KIP-932). Version 0 was an unstable one of 3.9. */
+export function shareGroupHeartbeatHandler({ coordinator: { epochs } }: GroupApi): Handler {
+  return handler({
+    request: ShareGroupHeartbeatRequest,
+    response: ShareGroupHeartbeatResponse,
+    versions: [1, 1],
+    async handle(request, context) {
+      const { clientId, clientHost } = senderOf(context);
+      return heartbeatResponse(await epochs.shareHeartbeat({ clientId, clientHost, ...request }));
+    },
+  });
+}

@@ -1,0 +1,17 @@
+import {
+  ShareGroupDescribeRequest,
+  ShareGroupDescribeResponse,
+} from '../../wire/kafka/messages/77-share-group-describe.ts';
+import { describeEpochGroups } from './epoch-groups.ts';
+import type { GroupApi } from './group-request.ts';
+import { type Handler, handler } from './handler.ts';
+
+/** ShareGroupDescribe (KIP-932). Version 0 was an unstable one of 3.9. */
+export function shareGroupDescribeHandler(api: GroupApi): Handler {
+  return handler({
+    request: ShareGroupDescribeRequest,
+    response: ShareGroupDescribeResponse,
+    versions: [1, 1],
+    handle: (request) => describeEpochGroups(api, 'share', request, () => ({})),
+  });
+}

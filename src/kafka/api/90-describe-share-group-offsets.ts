@@ -1,0 +1,67 @@
+import { getOrPut } from '../../base/get-or-put.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import {
+  DescribeShareGroupOffsetsRequest,
+  DescribeShareGroupOffsetsResponse,
+} from '../../wire/kafka/messages/90-describe-share-group-offsets.ts';
+import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { Refusal } from '../coordinator/group/epoch/requests.ts';
+import type { ShareStateSummary } from '../coordinator/share/share-states.ts';
+import { zeroUuid } from '../metadata/model.ts';
+import { errorFields } from './epoch-groups.ts';
+import type { GroupApi } from './group-request.ts';
+import { type Handler, handler } from './handler.ts';
+
+type AskedGroup = Infer<typeof DescribeShareGroupOffsetsRequest>['groups'][number];
+
+const NOT_BEGUN = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: ErrorCode.NONE };
+
+/** DescribeShareGroupOffsets (KIP-932): of the partitions that are asked for, or with null topics of all that a group reads. */
+export function describeShareGroupOffsetsHandler(api: GroupApi): Handler {
+  return handler({
+    request: DescribeShareGroupOffsetsRequest,
+    response: DescribeShareGroupOffsetsResponse,
+    versions: [0, 1],
+    async handle(request) {
+      const groups = [];
+      for (const group of request.groups) groups.push(await describeGroup(api, group));
+      return { throttleTimeMs: 0, groups };
+    },
+  });
+}
+
+async function describeGroup({ coordinator, image }: GroupApi, { groupId, topics }: AskedGroup) {
+  const cluster = image();
+  const idOf = (name: string) => cluster.topic(name)?.id ?? zeroUuid;
+  const asked = topics?.flatMap(({ topicName, partitions }) =>
+    partitions.map((partition) => ({ topicId: idOf(topicName), partition })),
+  );
+  const summaries = await coordinator.epochs.summarize(
+    groupId,
+    asked?.filter(({ topicId }) => topicId !== zeroUuid) ?? null,
+  );
+  if (summaries instanceof Refusal) return { groupId, topics: [], ...errorFields(summaries) };
+  const byTopic = new Map<string, ReturnType<typeof partitionDraft>[]>();
+  for (const summary of summaries) getOrPut(byTopic, summary.topicId, () => []).push(partitionDraft(summary));
+  const known = Array.from(byTopic, ([topicId, partitions]) => ({
+    topicName: cluster.topicById(topicId)?.name ?? '',
+    topicId,
+    partitions,
+  }));
+  const unknown = (topics ?? [])
+    .filter(({ topicName }) => idOf(topicName) === zeroUuid)
+    .map(({ topicName, partitions }) => ({
+      topicName,
+      topicId: zeroUuid,
+      partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...NOT_BEGUN })),
+    }));
+  return { groupId, topics: [...known, ...unknown], errorCode: ErrorCode.NONE };
+}
+
+/** Apache 4.3 answers every failure as if the group had not begun; here only a partition that there is not. */
+function partitionDraft(summary: ShareStateSummary) {
+  const { partition: partitionIndex, error, startOffset, leaderEpoch, lag } = summary;
+  if (error === ErrorCode.NONE) return { partitionIndex, startOffset, leaderEpoch, lag, errorCode: error };
+  const isAbsent = error === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || error === ErrorCode.INVALID_REQUEST;
+  return { partitionIndex, ...NOT_BEGUN, ...(isAbsent ? {} : errorFields(summary)) };
+}

@@ -1,0 +1,49 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import {
+  AlterShareGroupOffsetsRequest,
+  AlterShareGroupOffsetsResponse,
+} from '../../wire/kafka/messages/91-alter-share-group-offsets.ts';
+import { Refusal } from '../coordinator/group/epoch/requests.ts';
+import type { ShareStart } from '../coordinator/group/epoch/share-offsets.ts';
+import { zeroUuid } from '../metadata/model.ts';
+import { errorFields } from './epoch-groups.ts';
+import type { GroupApi } from './group-request.ts';
+import { type Handler, handler } from './handler.ts';
+
+const NO_SUCH_PARTITION = new Refusal(
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  'There is no such topic or partition.',
+);
+
+/** AlterShareGroupOffsets (KIP-932): a share group without members begins anew at these offsets. */
+export function alterShareGroupOffsetsHandler({ coordinator, image }: GroupApi): Handler {
+  return handler({
+    request: AlterShareGroupOffsetsRequest,
+    response: AlterShareGroupOffsetsResponse,
+    versions: [0, 0],
+    async handle({ groupId, topics }) {
+      const cluster = image();
+      const idOf = (name: string) => cluster.topic(name)?.id ?? zeroUuid;
+      const starts = new Map<string, ShareStart>();
+      for (const { topicName, partitions } of topics) {
+        const topicId = idOf(topicName);
+        for (const { partitionIndex: partition, startOffset } of topicId === zeroUuid ? [] : partitions) {
+          if (cluster.partition(topicName, partition) !== undefined)
+            starts.set(`${topicId}/${partition}`, { topicId, partition, startOffset });
+        }
+      }
+      const outcomes = await coordinator.epochs.shareOffsets.alter(groupId, [...starts.values()]);
+      if (outcomes instanceof Refusal) return { throttleTimeMs: 0, responses: [], ...errorFields(outcomes) };
+      const byPartition = new Map(outcomes.map((each) => [`${each.topicId}/${each.partition}`, each]));
+      const responses = topics.map(({ topicName, partitions }) => ({
+        topicName,
+        topicId: idOf(topicName),
+        partitions: partitions.map(({ partitionIndex }) => ({
+          partitionIndex,
+          ...errorFields(byPartition.get(`${idOf(topicName)}/${partitionIndex}`) ?? NO_SUCH_PARTITION),
+        })),
+      }));
+      return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };
+    },
+  });
+}

@@ -1,0 +1,44 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import {
+  DeleteShareGroupOffsetsRequest,
+  DeleteShareGroupOffsetsResponse,
+} from '../../wire/kafka/messages/92-delete-share-group-offsets.ts';
+import { Refusal } from '../coordinator/group/epoch/requests.ts';
+import { zeroUuid } from '../metadata/model.ts';
+import { errorFields } from './epoch-groups.ts';
+import type { GroupApi } from './group-request.ts';
+import { type Handler, handler } from './handler.ts';
+
+const NOTHING_THERE = new Refusal(
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  'The group has no offsets of such a topic.',
+);
+
+/** DeleteShareGroupOffsets (KIP-932): a share group without members forgets what it has done with these topics. */
+export function deleteShareGroupOffsetsHandler({ coordinator, image }: GroupApi): Handler {
+  return handler({
+    request: DeleteShareGroupOffsetsRequest,
+    response: DeleteShareGroupOffsetsResponse,
+    versions: [0, 0],
+    async handle({ groupId, topics }) {
+      const cluster = image();
+      const asked = topics.map(({ topicName }) => ({
+        topicName,
+        topicId: cluster.topic(topicName)?.id ?? zeroUuid,
+      }));
+      const topicIds = new Set(asked.map(({ topicId }) => topicId));
+      const results = await coordinator.epochs.shareOffsets.deleteTopics(groupId, topicIds);
+      if (results instanceof Refusal) return { throttleTimeMs: 0, responses: [], ...errorFields(results) };
+      const responses = asked.map(({ topicName, topicId }) => {
+        const failure = results.get(topicId);
+        if (failure === undefined) return { topicName, topicId: zeroUuid, ...errorFields(NOTHING_THERE) };
+        return {
+          topicName,
+          topicId,
+          ...(failure === null ? { errorCode: ErrorCode.NONE } : errorFields(failure)),
+        };
+      });
+      return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };
+    },
+  });
+}

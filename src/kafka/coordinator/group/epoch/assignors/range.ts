@@ -1,0 +1,35 @@
+import { getOrPut } from '../../../../../base/get-or-put.ts';
+import type { Assignor, Candidate } from './assignor.ts';
+
+function compare(left: string, right: string): number {
+  return left < right ? -1 : Number(left > right);
+}
+
+/** Static members first: they keep their ranges over restarts, and while others come and go behind them. */
+function inRangeOrder(left: Candidate, right: Candidate): number {
+  if (left.instanceId !== null && right.instanceId !== null)
+    return compare(left.instanceId, right.instanceId);
+  if (left.instanceId === null && right.instanceId === null) return compare(left.memberId, right.memberId);
+  return left.instanceId === null ? 1 : -1;
+}
+
+/** Cuts each topic into ranges, so that a member has the same partitions of topics that have as many: what joins need. */
+export const rangeAssignor: Assignor = (members, assignable) => {
+  const seats = members.map((member) => ({ member, target: new Map<string, Set<number>>() }));
+  const readers = new Map<string, typeof seats>();
+  for (const seat of seats.toSorted((left, right) => inRangeOrder(left.member, right.member))) {
+    for (const topicId of seat.member.topics) getOrPut(readers, topicId, () => []).push(seat);
+  }
+  for (const [topicId, subscribed] of readers) {
+    const partitions = assignable.get(topicId) ?? [];
+    const least = Math.floor(partitions.length / subscribed.length);
+    const withOneMore = partitions.length % subscribed.length;
+    let start = 0;
+    for (const [i, { target }] of subscribed.entries()) {
+      const end = start + least + Number(i < withOneMore);
+      if (end > start) target.set(topicId, new Set(partitions.slice(start, end)));
+      start = end;
+    }
+  }
+  return seats.map(({ target }) => target);
+};

@@ -1,0 +1,189 @@
+import type { Clock } from '../../../../env/clock.ts';
+import type { Log } from '../../../../env/log.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import type { GroupSettings } from '../../../metadata/group-settings.ts';
+import type { TimerTable } from '../../timer-table.ts';
+import { epochWriteError } from '../append-errors.ts';
+import type { GroupTable } from '../group-table.ts';
+import { type Duty, type GroupResult, type GroupTimer, memberTimerKey } from '../group-timers.ts';
+import type { WriteGate } from '../write-gate.ts';
+import type { Draft } from './draft.ts';
+import type { EpochGroup } from './epoch-group.ts';
+import {
+  areSamePartitions,
+  eachPartition,
+  hasPartition,
+  listPartitions,
+  type Partitions,
+} from './partitions.ts';
+import { updateProfile } from './profile.ts';
+import { reconcile } from './reconcile.ts';
+import type { MemberProfile } from './records.ts';
+import { type HeartbeatAnswer, JOIN_EPOCH, Refusal, type Respond } from './requests.ts';
+import type { Targets } from './targets.ts';
+
+const DUTIES: readonly Duty[] = ['heartbeat', 'revoke', 'rejoin', 'resync'];
+
+export interface EpochMembersParts {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly timers: TimerTable<GroupTimer>;
+  readonly groups: GroupTable;
+  readonly gate: WriteGate;
+  readonly targets: Targets;
+  readonly image: () => ClusterImage;
+  readonly settingsOf: (groupId: string) => GroupSettings;
+}
+
+export function unknownMember({ groupId }: EpochGroup, memberId: string): Refusal {
+  return new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not in group ${groupId}.`);
+}
+
+export function checkRoom(group: EpochGroup, memberId: string, maxSize: number): Refusal | undefined {
+  if (group.members.size < maxSize || group.members.has(memberId)) return undefined;
+  const message = `The group has ${maxSize} members, as many as group.${group.kind}.max.size allows.`;
+  return new Refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, message);
+}
+
+/**
+ * A member has to know its epoch. The one before will do where the answer that told of the new one may have been lost: the
+ * member owns nothing (`owned`) that is not its own any more.
+ */
+export function checkEpoch(
+  group: EpochGroup,
+  memberId: string,
+  received: number,
+  owned: Partitions | null,
+): Refusal | undefined {
+  const { epoch, previousEpoch, assigned } = group.progressOf(memberId);
+  if (received === JOIN_EPOCH || received === epoch) return undefined;
+  const isOneBehind = received < epoch && received === previousEpoch;
+  if (
+    isOneBehind &&
+    owned !== null &&
+    [...eachPartition(owned)].every((each) => hasPartition(assigned, ...each))
+  )
+    return undefined;
+  const message = `The member's epoch is ${epoch}, not ${received}: it has to give up its partitions and join again.`;
+  return new Refusal(ErrorCode.FENCED_MEMBER_EPOCH, message);
+}
+
+/** What consumer groups and share groups do alike with their members: the steps of a heartbeat, leaving, the time for each duty. */
+export class EpochMembers {
+  private readonly parts: EpochMembersParts;
+
+  constructor(parts: EpochMembersParts) {
+    this.parts = parts;
+  }
+
+  /** From what a member says, by the group's epoch and the targets, to the member's next step. */
+  takeUp(draft: Draft, memberId: string, profile: MemberProfile, owned: Partitions | null): void {
+    const { targets, gate, image } = this.parts;
+    const hasSubscriptionChanged = updateProfile(draft, memberId, profile);
+    targets.advance(draft, hasSubscriptionChanged);
+    targets.assign(draft, gate.hasWaiting(draft.group.groupId));
+    reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged });
+  }
+
+  /** Writes what a heartbeat has changed, and answers it. `tellsAll`: the member wants its partitions told, changed or not. */
+  answerHeartbeat(
+    draft: Draft,
+    memberId: string,
+    tellsAll: boolean,
+    respond: Respond<HeartbeatAnswer>,
+  ): GroupResult {
+    const { kind, groupId } = draft.group;
+    const { epoch, assigned } = draft.group.progressOf(memberId);
+    const isNews = tellsAll || !areSamePartitions(assigned, draft.base.progressOf(memberId).assigned);
+    const settings = this.parts.settingsOf(groupId);
+    this.touch(draft.base, memberId);
+    return this.write(draft, respond, {
+      memberId,
+      memberEpoch: epoch,
+      heartbeatIntervalMs:
+        kind === 'share' ? settings.shareHeartbeatIntervalMs : settings.consumerHeartbeatIntervalMs,
+      assignment: isNews ? listPartitions(assigned) : null,
+    });
+  }
+
+  remove(draft: Draft, memberIds: readonly string[], reason: string): void {
+    for (const memberId of memberIds) {
+      this.parts.log.info('removing member', { group: draft.group.groupId, memberId, reason });
+      draft.removeMember(memberId);
+    }
+    this.parts.targets.advance(draft, true);
+    const { isEmpty, assignmentEpoch } = draft.group;
+    // From now on the retention of its offsets counts.
+    if (isEmpty) {
+      draft.write({
+        type: 'target-epoch',
+        value: { epoch: assignmentEpoch, timestampMs: this.parts.clock.nowMs() },
+      });
+    }
+  }
+
+  /** Answers with `result` once the draft is committed. `concerned`: members whose duties may change, besides those it names. */
+  write<T>(draft: Draft, respond: Respond<T>, result: T, concerned: readonly string[] = []): GroupResult {
+    const { groupId } = draft.group;
+    const named = draft.records.flatMap((each) =>
+      each.type === 'profile' || each.type === 'progress' ? [each.memberId] : [],
+    );
+    return this.parts.gate.hold(groupId, {
+      records: draft.records,
+      settled: () => {
+        draft.whenSettled?.();
+        for (const memberId of new Set([...named, ...concerned])) this.watch(groupId, memberId);
+      },
+      committed: (error) => {
+        respond(error === ErrorCode.NONE ? result : new Refusal(epochWriteError(error)));
+        return undefined;
+      },
+    });
+  }
+
+  /** The member has shown that it lives. */
+  touch(group: EpochGroup, memberId: string): void {
+    const profile = group.members.get(memberId);
+    if (profile === undefined) return;
+    const settings = this.parts.settingsOf(group.groupId);
+    const usualMs =
+      group.kind === 'share' ? settings.shareSessionTimeoutMs : settings.consumerSessionTimeoutMs;
+    this.expect(group.groupId, memberId, 'heartbeat', profile.classic?.sessionTimeoutMs ?? usualMs);
+  }
+
+  /** Sets and cancels the member's timers by what the log says of it now. */
+  watch(groupId: string, memberId: string): void {
+    const group = this.parts.groups.findEpochGroup(groupId);
+    const profile = group?.members.get(memberId);
+    if (group === undefined || profile === undefined) {
+      for (const duty of DUTIES) this.release(groupId, memberId, duty);
+      return;
+    }
+    this.touch(group, memberId);
+    if (profile.classic === null) {
+      this.release(groupId, memberId, 'rejoin');
+      this.release(groupId, memberId, 'resync');
+    }
+    // A classic member's time for giving partitions up is that for joining again.
+    const mustRevoke = profile.classic === null && group.progressOf(memberId).revoking.size > 0;
+    if (mustRevoke) this.expectOnce(groupId, memberId, 'revoke', profile.rebalanceTimeoutMs);
+    else this.release(groupId, memberId, 'revoke');
+  }
+
+  expect(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
+    const { timers, clock } = this.parts;
+    const event = { type: 'duty', groupId, memberId, duty } as const;
+    timers.set(memberTimerKey(duty, groupId, memberId), clock.monotonicMs() + withinMs, event);
+  }
+
+  /** Unless the time for that runs already. */
+  expectOnce(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
+    const isRunning = this.parts.timers.deadlineOf(memberTimerKey(duty, groupId, memberId)) !== undefined;
+    if (!isRunning) this.expect(groupId, memberId, duty, withinMs);
+  }
+
+  release(groupId: string, memberId: string, duty: Duty): void {
+    this.parts.timers.cancel(memberTimerKey(duty, groupId, memberId));
+  }
+}

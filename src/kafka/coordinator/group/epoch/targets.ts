@@ -1,0 +1,144 @@
+import { createHash } from 'node:crypto';
+import { getOrPut } from '../../../../base/get-or-put.ts';
+import type { Clock } from '../../../../env/clock.ts';
+import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import { zeroUuid } from '../../../metadata/model.ts';
+import type { Assignable, Assignor } from './assignors/assignor.ts';
+import { rangeAssignor } from './assignors/range.ts';
+import { simpleAssignor } from './assignors/simple.ts';
+import { uniformAssignor } from './assignors/uniform.ts';
+import type { Draft } from './draft.ts';
+import type { EpochGroup } from './epoch-group.ts';
+import { areSamePartitions, NO_PARTITIONS } from './partitions.ts';
+import type { Patterns } from './patterns.ts';
+import { areSameNames } from './profile.ts';
+
+const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
+  ['uniform', uniformAssignor],
+  ['range', rangeAssignor],
+]);
+
+const SHARE_ASSIGNOR = 'simple';
+
+/** While members keep coming, targets are made no more often. */
+const ASSIGNMENT_INTERVAL_MS = 1000;
+
+/** The names, as members ask for them, of those in `group.consumer.assignors` that there are. */
+export function assignorNames(configured: readonly string[]): string[] {
+  return configured
+    .map((name) => name.toLowerCase().replace(/^.*\.|assignor$/g, ''))
+    .filter((name) => ASSIGNORS.has(name));
+}
+
+/** A group's epoch, which goes up with every change of what it reads, and the target of each member in that epoch. */
+export class Targets {
+  private readonly clock: Clock;
+  private readonly image: () => ClusterImage;
+  private readonly patterns: Patterns;
+  private readonly assignors: readonly string[];
+  /** Groups of the store whose hash is right for an image: their heartbeats need not look again. */
+  private readonly checked = new WeakMap<ClusterImage, WeakMap<EpochGroup, object>>();
+
+  constructor(parts: {
+    clock: Clock;
+    image: () => ClusterImage;
+    patterns: Patterns;
+    assignors: readonly string[];
+  }) {
+    this.clock = parts.clock;
+    this.image = parts.image;
+    this.patterns = parts.patterns;
+    this.assignors = parts.assignors;
+  }
+
+  /** The one that most members ask for. */
+  assignorOf(group: EpochGroup): string {
+    if (group.kind === 'share') return SHARE_ASSIGNOR;
+    const votes = new Map<string, number>();
+    for (const { assignor } of group.members.values()) {
+      if (assignor !== null && this.assignors.includes(assignor))
+        votes.set(assignor, (votes.get(assignor) ?? 0) + 1);
+    }
+    const most = Math.max(0, ...votes.values());
+    return this.assignors.find((name) => (votes.get(name) ?? 0) === most) ?? 'uniform';
+  }
+
+  /** The next epoch, if members want other topics (`hasChanged`) or the cluster has other partitions of them. */
+  advance(draft: Draft, hasChanged: boolean): void {
+    const image = this.image();
+    const checked = getOrPut(this.checked, image, () => new WeakMap());
+    // A share group has more to assign when more states are kept.
+    if (!hasChanged && checked.get(draft.base) === draft.base.keptStates) return;
+    checked.delete(draft.base);
+    const isResolved = this.resolvePatterns(draft, image);
+    const { group } = draft;
+    const metadataHash = hashOf(assignableOf(group, image));
+    if (hasChanged || metadataHash !== group.metadataHash) {
+      draft.write({ type: 'epoch', value: { epoch: group.epoch + 1, metadataHash } });
+    } else if (isResolved && group === draft.base) checked.set(group, group.keptStates);
+  }
+
+  /** Makes the targets of the group's epoch, unless that is done. `isBusy`: other requests wait, which may change it again. */
+  assign(draft: Draft, isBusy: boolean): void {
+    const { group } = draft;
+    const timestampMs = this.clock.nowMs();
+    if (group.assignmentEpoch >= group.epoch) return;
+    if (isBusy && Math.abs(timestampMs - group.assignedAtMs) < ASSIGNMENT_INTERVAL_MS) return;
+    const image = this.image();
+    const assignable = assignableOf(group, image);
+    const subscriptions = new Map<string, ReadonlySet<string>>();
+    const members = Array.from(group.members, ([memberId, profile]) => {
+      const ids = group.topicsOf(profile).map((name) => image.topic(name)?.id ?? zeroUuid);
+      const wanted = ids.filter((id) => assignable.has(id));
+      const topics = getOrPut(subscriptions, wanted.join(), () => new Set(wanted));
+      return { memberId, instanceId: profile.instanceId, topics, previous: group.targetOf(memberId) };
+    });
+    const assignor = ASSIGNORS.get(this.assignorOf(group)) ?? simpleAssignor;
+    const targets = assignor(members, assignable);
+    for (const [i, { memberId, previous }] of members.entries()) {
+      const target = targets[i] ?? NO_PARTITIONS;
+      if (group.hasTarget(memberId) && areSamePartitions(previous, target)) continue;
+      draft.write({ type: 'target', memberId, value: target });
+    }
+    draft.write({ type: 'target-epoch', value: { epoch: group.epoch, timestampMs } });
+  }
+
+  /** False while one of them is being looked for. */
+  private resolvePatterns(draft: Draft, image: ClusterImage): boolean {
+    const wanted = new Set(Array.from(draft.group.members.values(), ({ pattern }) => pattern));
+    wanted.delete('');
+    for (const pattern of [...draft.group.patterns.keys()]) {
+      if (!wanted.has(pattern)) draft.write({ type: 'pattern', pattern, value: null });
+    }
+    for (const pattern of wanted) {
+      const topicNames = this.patterns.matches(pattern, image);
+      const known = draft.group.patterns.get(pattern)?.topicNames;
+      if (topicNames === undefined || (known !== undefined && areSameNames(known, topicNames))) continue;
+      draft.write({ type: 'pattern', pattern, value: { topicNames, timestampMs: this.clock.nowMs() } });
+    }
+    return [...wanted].every((pattern) => this.patterns.isCurrent(pattern, image));
+  }
+}
+
+/** Members name topics by their ids: one that has none cannot be assigned. */
+function assignableOf(group: EpochGroup, image: ClusterImage): Assignable {
+  const assignable = new Map<string, readonly number[]>();
+  const { initialized } = group.keptStates;
+  for (const name of [...group.subscribedTopics()].sort()) {
+    const topic = image.topic(name);
+    if (topic === undefined || topic.id === zeroUuid) continue;
+    const all = [...topic.partitions.keys()];
+    const partitions =
+      group.kind === 'share' ? all.filter((each) => initialized.get(topic.id)?.has(each)) : all;
+    if (partitions.length > 0) assignable.set(topic.id, partitions);
+  }
+  return assignable;
+}
+
+/** Not Apache's function: a coordinator that finds another's hash merely begins a new epoch. */
+function hashOf(assignable: Assignable): bigint {
+  if (assignable.size === 0) return 0n;
+  const hash = createHash('sha256');
+  for (const [topicId, { length }] of assignable) hash.update(`${topicId}:${length},`);
+  return hash.digest().readBigInt64BE();
+}
