@@ -7,7 +7,7 @@ import { GroupCoordinator } from '../../src/kafka/coordinator/group/group-coordi
 import type { CoordinatorLog } from '../../src/kafka/coordinator/ports.ts';
 import { batchesIn } from '../../src/wire/kafka/records/batch.ts';
 import { readAll } from '../../src/wire/kafka/records/records.ts';
-import { quietLog } from '../support/group-harness.ts';
+import { quietLog, Surroundings } from '../support/group-harness.ts';
 import { untar } from '../support/tar.ts';
 import { VirtualTime } from '../support/virtual-time.ts';
 import type { GoldenCheck, GoldenFile } from './check.ts';
@@ -61,6 +61,7 @@ async function load(archive: GoldenFile): Promise<GroupCoordinator> {
     pace: new Pace(time, Number.POSITIVE_INFINITY),
     config: { ...DEFAULT_GROUP_CONFIG, offsetsTopicPartitions },
     partitionLog: logOf(offsetsPartitions(archive)),
+    ...new Surroundings().options,
   });
   for (let partition = 0; partition < offsetsTopicPartitions; partition++)
     await coordinator.elect(partition, 0);

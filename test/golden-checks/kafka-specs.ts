@@ -1,4 +1,5 @@
 import { strict as assert } from 'node:assert';
+import { inspect } from 'node:util';
 import { type Field, type Fields, hasVersion, type Message } from '../../src/wire/kafka/schema/index.ts';
 import { parseVersionRange } from '../../src/wire/kafka/schema/version-range.ts';
 import type { GoldenCheck } from './check.ts';
@@ -31,24 +32,19 @@ interface MessageSpec {
  * has them.
  */
 const taggedLater: ReadonlyMap<string, readonly string[]> = new Map([
+  ['ConsumerGroupCurrentMemberAssignmentValue', ['assignmentEpochs']],
   ['ConsumerGroupMetadataValue', ['metadataHash']],
+  ['ConsumerGroupTargetAssignmentMetadataValue', ['assignmentTimestamp']],
   ['OffsetCommitValue', ['topicId']],
   ['RemoteLogSegmentMetadataRecord', ['txnIndexEmpty']],
   ['RemoteLogSegmentMetadataSnapshotRecord', ['txnIndexEmpty']],
+  ['ShareGroupTargetAssignmentMetadataValue', ['assignmentTimestamp']],
   ['ShareSnapshotValue', ['deliveryCompleteCount']],
   ['ShareUpdateValue', ['deliveryCompleteCount']],
   [
     'TransactionLogValue',
     ['previousProducerId', 'nextProducerId', 'nextProducerEpoch', 'clientTransactionVersion'],
   ],
-]);
-
-/**
- * Fields that 4.1 put into unstable versions of 3.9's early access of share groups. The bytes can't be told
- * apart; the schema follows 3.9.
- */
-const changedInPlace: ReadonlyMap<string, readonly string[]> = new Map([
-  ['ShareGroupMetadataValue', ['metadataHash']],
 ]);
 
 /**
@@ -97,14 +93,8 @@ function checkVersion(name: string, spec: MessageSpec, version: number): void {
   );
   const commons = new Map(spec.commonStructs?.map((common) => [common.name, common.fields]));
   const expected = specFacts(spec.fields ?? [], version, { commons, located });
-  const later = (taggedLater.get(message.name) ?? []).filter(
-    (field) => !expected.some(({ name }) => name === field),
-  );
-  const actual = schemaFacts(message.fields, located.version);
-  assert.deepEqual(
-    actual.filter((fact) => fact.tag === undefined || !later.includes(fact.name)),
-    expected,
-  );
+  const later = (taggedLater.get(message.name) ?? []).filter((field) => !inspect(expected, { depth: null }).includes(`'${field}'`));
+  assert.deepEqual(schemaFacts(message.fields, located.version, later), expected);
   checkIgnorable(message, spec, version, { commons, located });
 }
 
@@ -114,11 +104,9 @@ interface Context {
 }
 
 function specFacts(specs: readonly FieldSpec[], version: number, context: Context): FieldFacts[] {
-  const unwanted = changedInPlace.get(context.located.message.name) ?? [];
   return specs
     .filter((spec) => hasField(spec, version))
-    .map((spec) => specFact(spec, version, context))
-    .filter((fact) => !unwanted.includes(fact.name));
+    .map((spec) => specFact(spec, version, context));
 }
 
 function hasField(spec: FieldSpec, version: number): boolean {
@@ -159,18 +147,20 @@ function specDefault({ type, default: value }: FieldSpec): unknown {
   return BigInt(value);
 }
 
-function schemaFacts(fields: Fields, version: number): FieldFacts[] {
+/** Without the tagged fields that are named in `later`. */
+function schemaFacts(fields: Fields, version: number, later: readonly string[]): FieldFacts[] {
   return Object.entries(fields)
     .filter(([, field]) => hasVersion(parseVersionRange(field.versions), version))
-    .map(([name, field]) => schemaFact(name, field, version));
+    .filter(([name, field]) => field.options.tag === undefined || !later.includes(name))
+    .map(([name, field]) => schemaFact(name, field, version, later));
 }
 
-function schemaFact(name: string, field: Field, version: number): FieldFacts {
+function schemaFact(name: string, field: Field, version: number, later: readonly string[]): FieldFacts {
   const { nullable, tag, compact } = field.options;
   const value = field.options.default;
   return {
     name,
-    type: schemaType(field.type, version),
+    type: schemaType(field.type, version, later),
     nullable: nullable !== undefined && hasVersion(parseVersionRange(nullable), version),
     tag,
     default: typeof value === 'number' ? BigInt(value) : value,
@@ -178,11 +168,11 @@ function schemaFact(name: string, field: Field, version: number): FieldFacts {
   };
 }
 
-function schemaType(type: Field['type'], version: number): unknown {
+function schemaType(type: Field['type'], version: number, later: readonly string[]): unknown {
   if (type === 'bigint64' || type === 'exactInt64') return 'int64';
   if (typeof type === 'string') return type;
-  if (type.kind === 'array') return { array: schemaType(type.of, version) };
-  return schemaFacts(type.fields, version);
+  if (type.kind === 'array') return { array: schemaType(type.of, version, later) };
+  return schemaFacts(type.fields, version, later);
 }
 
 /** A field that this version lacks must be as droppable as the specification says. */

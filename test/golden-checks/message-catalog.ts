@@ -59,6 +59,7 @@ export function locate(name: string, version: number, key: number | undefined): 
 /** The field that 4.1 put into a version that was unstable in 3.9. The bytes can't be told apart; the schemas follow 4.1. */
 const addedInPlace: ReadonlyMap<string, string> = new Map([
   ['ReadShareGroupStateSummaryResponse', 'leaderEpoch'],
+  ['ShareGroupMetadataValue', 'metadataHash'],
 ]);
 
 /** Golden data from before a field was added in place is compared with the rest of the schema. */

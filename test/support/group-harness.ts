@@ -1,10 +1,15 @@
+import { createHash } from 'node:crypto';
+import type { SharePartitionId } from '../../src/kafka/coordinator/share/share-states.ts';
+import { ClusterImage } from '../../src/kafka/metadata/cluster-image.ts';
+import type { GroupSettings } from '../../src/kafka/metadata/group-settings.ts';
+import { leaderDuringDelete } from '../../src/kafka/metadata/model.ts';
 import { Pace } from '../../src/base/pace.ts';
 import type { Env } from '../../src/env/env.ts';
 import type { Log } from '../../src/env/log.ts';
 import { SimRandom } from '../../src/env/sim/sim-random.ts';
 import { groupCodec } from '../../src/kafka/coordinator/group/group-codec.ts';
 import { DEFAULT_GROUP_CONFIG, type GroupConfig } from '../../src/kafka/coordinator/group/group-config.ts';
-import { GroupCoordinator } from '../../src/kafka/coordinator/group/group-coordinator.ts';
+import { GroupCoordinator, type GroupCoordinatorOptions } from '../../src/kafka/coordinator/group/group-coordinator.ts';
 import type { GroupShard } from '../../src/kafka/coordinator/group/group-shard.ts';
 import { GroupStore } from '../../src/kafka/coordinator/group/group-store.ts';
 import type { JoinRequest, JoinResult, SyncResult } from '../../src/kafka/coordinator/group/results.ts';
@@ -125,6 +130,63 @@ export async function flush(): Promise<void> {
   for (let i = 0; i < 8; i++) await null;
 }
 
+export const GROUP_SETTINGS: GroupSettings = {
+  consumerSessionTimeoutMs: 45_000,
+  consumerHeartbeatIntervalMs: 5000,
+  shareSessionTimeoutMs: 45_000,
+  shareHeartbeatIntervalMs: 5000,
+  shareRecordLockDurationMs: 30_000,
+  shareDeliveryCountLimit: 5,
+  sharePartitionMaxRecordLocks: 2000,
+  shareAutoOffsetReset: { kind: 'latest' },
+  shareIsolationLevel: 'read_uncommitted',
+  shareRenewAcknowledgeEnable: true,
+};
+
+/** What a coordinator needs of the rest of a broker: topics, whose ids are made of their names, and the share coordinators. */
+export class Surroundings {
+  cluster = ClusterImage.empty;
+  /** What the share coordinators were asked, a line each. */
+  readonly asked: string[] = [];
+  /** What they answer. */
+  stateError = 0;
+
+  constructor() {
+    this.setTopic('__consumer_offsets', 1);
+  }
+
+  static idOf(topic: string): string {
+    return createHash('md5').update(topic).digest('base64url');
+  }
+
+  /** Makes it, or gives it more partitions; 0 deletes it. */
+  setTopic(topic: string, count: number, id = Surroundings.idOf(topic)): void {
+    const { length } = count === 0 ? [...(this.cluster.topic(topic)?.partitions ?? [])] : { length: count };
+    const state = { leader: count === 0 ? leaderDuringDelete : 0, leaderEpoch: 0, partitionEpoch: 0, controllerEpoch: 0 };
+    const replicas = { isr: [0], replicas: [0], offlineReplicas: [] };
+    const partitions = Array.from({ length }, (_, partition) => ({ topic, partition, ...state, ...replicas }));
+    this.cluster = this.cluster.with({ partitions, topicIds: new Map([[topic, id]]) });
+  }
+
+  get options(): Pick<GroupCoordinatorOptions, 'image' | 'settingsOf' | 'shareStates'> {
+    const answer = async (what: string, partitions: readonly SharePartitionId[]) => {
+      const names = partitions.map(({ topicId, partition }) => `${this.cluster.topicById(topicId)?.name}-${partition}`);
+      this.asked.push(`${what} ${names.join(' ')}`);
+      const nothing = { leaderEpoch: 0, startOffset: -1, lag: -1, message: null };
+      return partitions.map((each) => ({ ...each, ...nothing, error: this.stateError }));
+    };
+    return {
+      image: () => this.cluster,
+      settingsOf: () => GROUP_SETTINGS,
+      shareStates: {
+        initialize: (_, stateEpoch, partitions) => answer(`initialize in epoch ${stateEpoch}`, partitions),
+        delete: (_, partitions) => answer('delete', partitions),
+        summarize: (_, partitions) => answer('summarize', partitions),
+      },
+    };
+  }
+}
+
 export const GROUP = 'readers';
 const RANGE = Buffer.from('range-metadata');
 
@@ -132,7 +194,8 @@ const RANGE = Buffer.from('range-metadata');
 export class GroupHarness {
   readonly time = new VirtualTime();
   readonly log = new MemoryPartitionLog();
-  readonly config: GroupConfig;
+  readonly around = new Surroundings();
+  config: GroupConfig;
   coordinator: GroupCoordinator;
   epoch = 0;
   private readonly env: Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
@@ -169,7 +232,7 @@ export class GroupHarness {
   private newCoordinator(): GroupCoordinator {
     const { env, config, log } = this;
     const pace = new Pace(env.timers, this.shareUs);
-    const coordinator = new GroupCoordinator({ env, pace, config, partitionLog: log });
+    const coordinator = new GroupCoordinator({ env, pace, config, partitionLog: log, ...this.around.options });
     this.log.onHighWatermark = (highWatermark) => coordinator.highWatermarkAdvanced(0, highWatermark);
     return coordinator;
   }

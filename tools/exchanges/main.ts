@@ -1,11 +1,13 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { gzipSync } from 'node:zlib';
 import { createNodeEnv } from '../../src/env/node/create-node-env.ts';
-import { conversationSettings, hold } from '../../test/support/kafka/conversation.ts';
+import { type Conversation, hold, settingsOf } from '../../test/support/kafka/conversation.ts';
 import { conversations } from '../../test/support/kafka/conversations/index.ts';
 import { Talk } from '../../test/support/kafka/talk.ts';
 import { dumpZnodes } from '../../test/support/kafka/znode-dump.ts';
+import { ApacheKraft } from '../peers/apache-kraft.ts';
 import { freePorts, startApacheBroker, startApacheZooKeeper } from '../peers/targets.ts';
 import { Toolbox } from '../peers/toolbox.ts';
 import { Workspace } from '../workspace.ts';
@@ -19,6 +21,7 @@ each, to test/golden/kafka/exchanges (or DIR), where the tests compare ours with
 /** Apache's ZooKeeper and broker for one conversation, so that none sees the topics of another. */
 async function withApache(
   toolbox: Toolbox,
+  conversation: Conversation,
   work: (port: number, zookeeper: string) => Promise<void>,
 ): Promise<void> {
   const workspace = new Workspace();
@@ -33,7 +36,7 @@ async function withApache(
       logDir: workspace.dir('kafka'),
       port,
       zookeeper: `127.0.0.1:${zookeeperPort}`,
-      config: { ...conversationSettings },
+      config: settingsOf(conversation),
       workspace,
     });
     try {
@@ -45,6 +48,38 @@ async function withApache(
     await zookeeper.stop('SIGKILL');
     workspace.remove();
   }
+}
+
+/** Apache 4.3 would make targets once a second at most, and answers would depend on the time between requests. */
+const AT_ONCE = { 'group.consumer.assignment.interval.ms': '0', 'group.share.assignment.interval.ms': '0' };
+
+async function withKraft(
+  toolbox: Toolbox,
+  conversation: Conversation,
+  work: (port: number, zookeeper: string) => Promise<void>,
+): Promise<void> {
+  const workspace = new Workspace();
+  try {
+    const config = { ...settingsOf(conversation), ...AT_ONCE };
+    const peer = await ApacheKraft.start(toolbox, workspace, { firstId: 0, config });
+    try {
+      await work(peer.nodes[0]?.port ?? 0, '');
+    } finally {
+      await peer.stop('SIGKILL');
+    }
+    if (conversation.groupLog === true) keepGroupLog(toolbox, conversation, workspace.dir('apache-kraft-0'));
+  } finally {
+    workspace.remove();
+  }
+}
+
+/** The batches of all partitions, one behind the other: no group is in two. */
+function keepGroupLog(toolbox: Toolbox, { name }: Conversation, logDir: string): void {
+  const partitions = readdirSync(logDir).filter((entry) => entry.startsWith('__consumer_offsets-'));
+  const logs = partitions.sort().map((entry) => readFileSync(join(logDir, entry, `${'0'.repeat(20)}.log`)));
+  const folder = join(toolbox.root, 'test/golden/kafka/group-logs');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, `${name}.batches.gz`), gzipSync(Buffer.concat(logs)));
 }
 
 async function main(): Promise<number> {
@@ -61,7 +96,8 @@ async function main(): Promise<number> {
   const env = createNodeEnv({ logLevel: 'silent' });
   for (const conversation of conversations) {
     if (values.only !== undefined && !conversation.name.includes(values.only)) continue;
-    await withApache(toolbox, async (port, zookeeper) => {
+    const withBroker = conversation.apache === '4.3' ? withKraft : withApache;
+    await withBroker(toolbox, conversation, async (port, zookeeper) => {
       const exchanges = await hold(conversation, new Talk(env.net, { host: '127.0.0.1', port }));
       const file = join(folder, `${conversation.name}.json`);
       writeFileSync(file, `${JSON.stringify(exchanges, null, 1)}\n`);

@@ -8,6 +8,8 @@ import type { Toolbox } from './toolbox.ts';
 export interface KraftOptions {
   /** Default 1. The first one is the controller, too. */
   readonly brokers?: number;
+  /** The id of the first broker; default 1. */
+  readonly firstId?: number;
   /** Settings of all brokers besides those below. */
   readonly config?: Readonly<Record<string, string>>;
   /** The rack of each broker. Default: none. */
@@ -15,7 +17,6 @@ export interface KraftOptions {
 }
 
 export interface KraftNode {
-  /** From 1 on. */
   readonly id: number;
   readonly port: number;
   daemon: Daemon | undefined;
@@ -24,8 +25,8 @@ export interface KraftNode {
 const READY = /Kafka Server started/;
 
 /**
- * Brokers of the newest Apache Kafka, without ZooKeeper: what our broker does not serve (transactions of the second
- * version, the new group protocol, share groups) is tried on them.
+ * Brokers of the newest Apache Kafka, without ZooKeeper: the model for what came after 3.9 (transactions of the second
+ * version, the new group protocol, share groups).
  */
 export class ApacheKraft {
   readonly name = 'apache-kraft';
@@ -39,13 +40,13 @@ export class ApacheKraft {
   private constructor(
     parts: { readonly toolbox: Toolbox; readonly workspace: Workspace },
     ports: readonly number[],
-    { config = {}, racks = [] }: KraftOptions,
+    { config = {}, racks = [], firstId = 1 }: KraftOptions,
   ) {
     this.toolbox = parts.toolbox;
     this.workspace = parts.workspace;
     const [controllerPort = 0, ...brokerPorts] = ports;
     this.controllerPort = controllerPort;
-    this.nodes = brokerPorts.map((port, index) => ({ id: index + 1, port, daemon: undefined }));
+    this.nodes = brokerPorts.map((port, index) => ({ id: index + firstId, port, daemon: undefined }));
     this.config = config;
     this.racks = racks;
   }
@@ -113,14 +114,15 @@ export class ApacheKraft {
   }
 
   private properties({ id, port }: KraftNode): string {
-    const isController = id === 1;
-    const rack = this.racks[id - 1];
+    const firstId = this.nodes[0]?.id ?? id;
+    const isController = id === firstId;
+    const rack = this.racks[id - firstId];
     const replicas = `${Math.min(3, this.nodes.length)}`;
     const listener = `PLAINTEXT://127.0.0.1:${port}`;
     const settings = {
       'process.roles': isController ? 'broker,controller' : 'broker',
       'node.id': `${id}`,
-      'controller.quorum.voters': `1@127.0.0.1:${this.controllerPort}`,
+      'controller.quorum.voters': `${firstId}@127.0.0.1:${this.controllerPort}`,
       'controller.listener.names': 'CONTROLLER',
       listeners: isController ? `${listener},CONTROLLER://127.0.0.1:${this.controllerPort}` : listener,
       'advertised.listeners': listener,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { conversationSettings, hold } from '../../support/kafka/conversation.ts';
+import { hold, settingsOf } from '../../support/kafka/conversation.ts';
 import { conversations } from '../../support/kafka/conversations/index.ts';
 import { startCluster } from '../../support/kafka/real-broker.ts';
 import { type Exchange, Talk } from '../../support/kafka/talk.ts';
@@ -11,7 +11,7 @@ import { memoryEnv } from '../../support/memory-env.ts';
 
 const folder = new URL('../../../../test/golden/kafka/exchanges/', import.meta.url);
 
-/** What Apache's broker 3.9.2 answered, see tools/exchanges. */
+/** What Apache's broker answered, see tools/exchanges. */
 function recorded<T>(name: string): T[] {
   return JSON.parse(readFileSync(new URL(`${name}.json`, folder), 'utf8'));
 }
@@ -35,7 +35,7 @@ describe('the broker answers as Apache does when it comes to', () => {
     const { name } = conversation;
     test(name.replaceAll('-', ' '), async (t) => {
       const env = memoryEnv();
-      await using cluster = await startCluster(env, conversationSettings);
+      await using cluster = await startCluster(env, { ...settingsOf(conversation), ...conversation.settings });
       const [listener] = cluster.broker.listeners;
       assert(listener !== undefined);
       const talk = new Talk(env.net, { host: '127.0.0.1', port: listener.port });

@@ -25,7 +25,7 @@ export const ConsumerGroupMetadataValue = message(
   { key: 3, kind: 'coordinator-value', versions: '0', flexible: '0+' },
   {
     epoch: int32('0+'),
-    metadataHash: bigint64('0+', { tag: 0, default: 0 }),
+    metadataHash: bigint64('0+', { tag: 0, default: 0n }),
   },
 );
 

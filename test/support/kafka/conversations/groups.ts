@@ -20,7 +20,7 @@ const MEMBER = { mask: ['memberId', 'leader', 'clientHost', 'commitTimestamp'] }
 /** A subscription to no topic: Apache's coordinator falls silent when it cannot read one. */
 const metadata = Buffer.from('000000000000ffffffff', 'hex');
 
-async function coordinatorReady(talk: Talk): Promise<void> {
+export async function coordinatorReady(talk: Talk): Promise<void> {
   await talk.until(FindCoordinator, 3, { key: 'any', keyType: 0 }, ({ errorCode }) => errorCode === 0);
   for (const groupId of ['any', 'joined', 'static', 'offsets', 'simple', 'other']) {
     await talk.until(OffsetFetch, 5, { groupId, topics: [] }, ({ errorCode }) => errorCode === 0);

@@ -1,10 +1,12 @@
 import type { Conversation } from '../conversation.ts';
 import { configuring, describingServers, nonsense } from './administration.ts';
+import { consumerGroups, convertingGroups } from './consumer-groups.ts';
 import { fetching, fetchSessions } from './fetches.ts';
 import { findingCoordinators, groupMembership, groupOffsets } from './groups.ts';
 import { describingProducers, refusing } from './producers.ts';
 import { reconfiguring } from './reconfiguration.ts';
 import { epochEnds, listingOffsets, producing, sequences, topicRules } from './records.ts';
+import { shareGroups } from './share-groups.ts';
 import { creatingTopics, deletingTopics, growingTopics, metadata } from './topics.ts';
 import { endingTransactions, transactionalOffsets, transactions } from './transactions.ts';
 import { quotas, scramCredentials } from './users.ts';
@@ -35,4 +37,7 @@ export const conversations: readonly Conversation[] = [
   endingTransactions,
   transactionalOffsets,
   reconfiguring,
+  consumerGroups,
+  convertingGroups,
+  shareGroups,
 ];

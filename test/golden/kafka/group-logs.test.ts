@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { listPartitions } from '../../../src/kafka/coordinator/group/epoch/partitions.ts';
+import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
+import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
+import { readBatch } from '../../../src/wire/kafka/records/records.ts';
+import { GroupHarness } from '../../support/group-harness.ts';
+import { conversations } from '../../support/kafka/conversations/index.ts';
+
+const folder = new URL('../../../../test/golden/kafka/', import.meta.url);
+
+/** What 3.9 kept of a consumer group's topics; 4.x only deletes it. */
+const PARTITION_METADATA = 4;
+
+interface Described {
+  groupId: string;
+  groupState: string;
+  members: { assignment: { topicPartitions: { partitions: number[] }[] } }[];
+}
+
+const sorted = (members: number[][][]) => members.map((topics) => topics.map(String).sort().join(' ')).sort();
+
+for (const { name } of conversations.filter(({ groupLog }) => groupLog)) {
+  describe(`what Apache 4.3 has written to __consumer_offsets in ${name}`, () => {
+    const bytes = gunzipSync(readFileSync(new URL(`group-logs/${name}.batches.gz`, folder)));
+
+    it('is read, and written alike', () => {
+      let count = 0;
+      for (const { key, value } of [...batchesIn(bytes)].flatMap((batch) => [...readBatch(batch)])) {
+        assert(key !== null);
+        const record = groupCodec.decode(key, value);
+        assert(record !== undefined || key.readInt16BE() === PARTITION_METADATA);
+        if (record === undefined || !('kind' in record)) continue;
+        const ours = groupCodec.encode(record);
+        assert.deepEqual(ours.key, key);
+        assert.deepEqual(groupCodec.decode(ours.key, ours.value), record);
+        // The version of KRaft's image is not kept.
+        if (record.type !== 'pattern') assert.deepEqual(ours.value, value, record.type);
+        count++;
+      }
+      assert(count > 20);
+    });
+
+    it('gives the groups that it described at the end', async () => {
+      const harness = new GroupHarness();
+      for (const batch of batchesIn(bytes)) harness.log.appendRaw(Buffer.from(batch.bytes));
+      await harness.elect();
+      const exchanges: { step: string; answer: { groups: Described[] } }[] = JSON.parse(
+        readFileSync(new URL(`exchanges/${name}.json`, folder), 'utf8'),
+      );
+      const last = exchanges.filter(({ step }) => step.startsWith('at the end')).flatMap(({ answer }) => answer.groups);
+      assert(last.length > 0);
+      for (const { groupId, groupState, members } of last) {
+        const group = harness.shard.findEpochGroup(groupId);
+        assert(group !== undefined);
+        assert.equal(group.state, groupState);
+        const held = Array.from(group.members.keys(), (memberId) => {
+          const { assigned, revoking } = group.progressOf(memberId);
+          return listPartitions(assigned, revoking).map(({ partitions }) => [...partitions]);
+        });
+        const told = members.map(({ assignment }) => assignment.topicPartitions.map(({ partitions }) => partitions));
+        assert.deepEqual(sorted(held), sorted(told));
+      }
+    });
+  });
+}
