@@ -1,7 +1,9 @@
 /** The value under `key`; made and put there when there is none. */
 export function getOrPut<K, V>(
   map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
-  key: K, make: () => V): V {
+  key: K,
+  make: () => V,
+): V {
   const known = map.get(key);
   if (known !== undefined) return known;
   const made = make();

@@ -93,7 +93,9 @@ function checkVersion(name: string, spec: MessageSpec, version: number): void {
   );
   const commons = new Map(spec.commonStructs?.map((common) => [common.name, common.fields]));
   const expected = specFacts(spec.fields ?? [], version, { commons, located });
-  const later = (taggedLater.get(message.name) ?? []).filter((field) => !inspect(expected, { depth: null }).includes(`'${field}'`));
+  const later = (taggedLater.get(message.name) ?? []).filter(
+    (field) => !inspect(expected, { depth: null }).includes(`'${field}'`),
+  );
   assert.deepEqual(schemaFacts(message.fields, located.version, later), expected);
   checkIgnorable(message, spec, version, { commons, located });
 }
@@ -104,9 +106,7 @@ interface Context {
 }
 
 function specFacts(specs: readonly FieldSpec[], version: number, context: Context): FieldFacts[] {
-  return specs
-    .filter((spec) => hasField(spec, version))
-    .map((spec) => specFact(spec, version, context));
+  return specs.filter((spec) => hasField(spec, version)).map((spec) => specFact(spec, version, context));
 }
 
 function hasField(spec: FieldSpec, version: number): boolean {

@@ -18,7 +18,12 @@ export class EpochMember {
   private readonly kind: 'consumer' | 'share';
   private readonly own: Partial<ConsumerHeartbeat>;
 
-  constructor(harness: GroupHarness, kind: 'consumer' | 'share', memberId: string, own: Partial<ConsumerHeartbeat> = {}) {
+  constructor(
+    harness: GroupHarness,
+    kind: 'consumer' | 'share',
+    memberId: string,
+    own: Partial<ConsumerHeartbeat> = {},
+  ) {
     this.harness = harness;
     this.kind = kind;
     this.memberId = memberId;

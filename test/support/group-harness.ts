@@ -1,20 +1,23 @@
 import { createHash } from 'node:crypto';
-import type { SharePartitionId } from '../../src/kafka/coordinator/share/share-states.ts';
-import { ClusterImage } from '../../src/kafka/metadata/cluster-image.ts';
-import type { GroupSettings } from '../../src/kafka/metadata/group-settings.ts';
-import { leaderDuringDelete } from '../../src/kafka/metadata/model.ts';
 import { Pace } from '../../src/base/pace.ts';
 import type { Env } from '../../src/env/env.ts';
 import type { Log } from '../../src/env/log.ts';
 import { SimRandom } from '../../src/env/sim/sim-random.ts';
 import { groupCodec } from '../../src/kafka/coordinator/group/group-codec.ts';
 import { DEFAULT_GROUP_CONFIG, type GroupConfig } from '../../src/kafka/coordinator/group/group-config.ts';
-import { GroupCoordinator, type GroupCoordinatorOptions } from '../../src/kafka/coordinator/group/group-coordinator.ts';
+import {
+  GroupCoordinator,
+  type GroupCoordinatorOptions,
+} from '../../src/kafka/coordinator/group/group-coordinator.ts';
 import type { GroupShard } from '../../src/kafka/coordinator/group/group-shard.ts';
 import { GroupStore } from '../../src/kafka/coordinator/group/group-store.ts';
 import type { JoinRequest, JoinResult, SyncResult } from '../../src/kafka/coordinator/group/results.ts';
 import { replayBatches } from '../../src/kafka/coordinator/loader.ts';
 import type { AppendResult, CoordinatorLog, LoadedChunk } from '../../src/kafka/coordinator/ports.ts';
+import type { SharePartitionId } from '../../src/kafka/coordinator/share/share-states.ts';
+import { ClusterImage } from '../../src/kafka/metadata/cluster-image.ts';
+import type { GroupSettings } from '../../src/kafka/metadata/group-settings.ts';
+import { leaderDuringDelete } from '../../src/kafka/metadata/model.ts';
 import { batchAt } from '../../src/wire/kafka/records/batch.ts';
 import { VirtualTime } from './virtual-time.ts';
 
@@ -162,15 +165,27 @@ export class Surroundings {
   /** Makes it, or gives it more partitions; 0 deletes it. */
   setTopic(topic: string, count: number, id = Surroundings.idOf(topic)): void {
     const { length } = count === 0 ? [...(this.cluster.topic(topic)?.partitions ?? [])] : { length: count };
-    const state = { leader: count === 0 ? leaderDuringDelete : 0, leaderEpoch: 0, partitionEpoch: 0, controllerEpoch: 0 };
-    const replicas = { isr: [0], replicas: [0], offlineReplicas: [] };
-    const partitions = Array.from({ length }, (_, partition) => ({ topic, partition, ...state, ...replicas }));
+    const state = {
+      leader: count === 0 ? leaderDuringDelete : 0,
+      leaderEpoch: 0,
+      partitionEpoch: 0,
+      controllerEpoch: 0,
+    };
+    const replicas = { isr: [0], replicas: [0], offlineReplicas: [], leaderRecovering: false };
+    const partitions = Array.from({ length }, (_, partition) => ({
+      topic,
+      partition,
+      ...state,
+      ...replicas,
+    }));
     this.cluster = this.cluster.with({ partitions, topicIds: new Map([[topic, id]]) });
   }
 
   get options(): Pick<GroupCoordinatorOptions, 'image' | 'settingsOf' | 'shareStates'> {
     const answer = async (what: string, partitions: readonly SharePartitionId[]) => {
-      const names = partitions.map(({ topicId, partition }) => `${this.cluster.topicById(topicId)?.name}-${partition}`);
+      const names = partitions.map(
+        ({ topicId, partition }) => `${this.cluster.topicById(topicId)?.name}-${partition}`,
+      );
       this.asked.push(`${what} ${names.join(' ')}`);
       const nothing = { leaderEpoch: 0, startOffset: -1, lag: -1, message: null };
       return partitions.map((each) => ({ ...each, ...nothing, error: this.stateError }));
@@ -232,7 +247,13 @@ export class GroupHarness {
   private newCoordinator(): GroupCoordinator {
     const { env, config, log } = this;
     const pace = new Pace(env.timers, this.shareUs);
-    const coordinator = new GroupCoordinator({ env, pace, config, partitionLog: log, ...this.around.options });
+    const coordinator = new GroupCoordinator({
+      env,
+      pace,
+      config,
+      partitionLog: log,
+      ...this.around.options,
+    });
     this.log.onHighWatermark = (highWatermark) => coordinator.highWatermarkAdvanced(0, highWatermark);
     return coordinator;
   }

@@ -45,7 +45,7 @@ for (const { name } of conversations.filter(({ groupLog }) => groupLog)) {
 
     it('gives the groups that it described at the end', async () => {
       const harness = new GroupHarness();
-      for (const batch of batchesIn(bytes)) harness.log.appendRaw(Buffer.from(batch.bytes));
+      for (const batch of batchesIn(bytes)) harness.log.appendRaw(Buffer.from(batch.bytes()));
       await harness.elect();
       const exchanges: { step: string; answer: { groups: Described[] } }[] = JSON.parse(
         readFileSync(new URL(`exchanges/${name}.json`, folder), 'utf8'),

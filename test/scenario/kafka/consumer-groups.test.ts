@@ -20,7 +20,8 @@ async function started(config: Partial<GroupConfig> = {}, shareUs?: number) {
   h.around.setTopic('orders', 4);
   const member = (memberId: string, own = {}) => new EpochMember(h, 'consumer', memberId, own);
   const members = () => [...(h.shard.findEpochGroup(GROUP)?.members.keys() ?? [])];
-  const listed = () => h.coordinator.list([], []).groups.map(({ groupType, state }) => `${groupType} ${state}`);
+  const listed = () =>
+    h.coordinator.list([], []).groups.map(({ groupType, state }) => `${groupType} ${state}`);
   return { h, member, members, listed };
 }
 
@@ -120,7 +121,10 @@ describe('a consumer group of KIP-848', () => {
   });
 
   it('keeps the offsets of what it reads, the others for their retention, and goes with the last', async () => {
-    const { h, member, listed } = await started({ offsetsRetentionMs: 30_000, offsetsRetentionCheckIntervalMs: 1000 });
+    const { h, member, listed } = await started({
+      offsetsRetentionMs: 30_000,
+      offsetsRetentionCheckIntervalMs: 1000,
+    });
     await h.commit({ 'orders-0': 5, 'other-0': 6 }).promise;
     const a = member('a');
     await settle(a);
@@ -215,7 +219,9 @@ describe('between the protocols', () => {
       topics: ['orders'],
       ownedPartitions: [{ topic: 'orders', partitions }],
     });
-  const joining = (...owned: number[]) => ({ protocols: [{ name: 'sticky', metadata: subscription(...owned) }] });
+  const joining = (...owned: number[]) => ({
+    protocols: [{ name: 'sticky', metadata: subscription(...owned) }],
+  });
 
   /** Generation 1, with all partitions. */
   async function classicLeader(h: GroupHarness): Promise<string> {
@@ -223,7 +229,13 @@ describe('between the protocols', () => {
     await h.pass(0);
     const assignedPartitions = [{ topic: 'orders', partitions: [0, 1, 2, 3] }];
     const assignment = prefixed(1, ConsumerProtocolAssignment.at(1), { assignedPartitions });
-    const common = { groupId: GROUP, memberId, groupInstanceId: null, protocolType: null, protocolName: null };
+    const common = {
+      groupId: GROUP,
+      memberId,
+      groupInstanceId: null,
+      protocolType: null,
+      protocolName: null,
+    };
     await h.coordinator.sync({ ...common, generation: 1, assignments: [{ memberId, assignment }] });
     return memberId;
   }
@@ -321,7 +333,10 @@ describe('between the protocols', () => {
     const old = await classicLeader(h);
     h.config = config;
     await h.failOver();
-    assert.deepEqual([listed(), h.committed(), await h.heartbeat(old, 1)], [['classic Stable'], { 'orders-0': 5 }, 0]);
+    assert.deepEqual(
+      [listed(), h.committed(), await h.heartbeat(old, 1)],
+      [['classic Stable'], { 'orders-0': 5 }, 0],
+    );
     await member('b').beat();
     await h.failOver();
     assert.deepEqual(members(), [old, 'b']);

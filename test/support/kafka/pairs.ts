@@ -1,9 +1,5 @@
 /** Requests with their responses, as a test names them. */
-import { ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse } from '../../../src/wire/kafka/messages/76-share-group-heartbeat.ts';
-import { ShareGroupDescribeRequest, ShareGroupDescribeResponse } from '../../../src/wire/kafka/messages/77-share-group-describe.ts';
-import { DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse } from '../../../src/wire/kafka/messages/90-describe-share-group-offsets.ts';
-import { AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse } from '../../../src/wire/kafka/messages/91-alter-share-group-offsets.ts';
-import { DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse } from '../../../src/wire/kafka/messages/92-delete-share-group-offsets.ts';
+
 import { ProduceRequest, ProduceResponse } from '../../../src/wire/kafka/messages/00-produce.ts';
 import { FetchRequest, FetchResponse } from '../../../src/wire/kafka/messages/01-fetch.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../../src/wire/kafka/messages/02-list-offsets.ts';
@@ -162,6 +158,26 @@ import {
   ConsumerGroupDescribeRequest,
   ConsumerGroupDescribeResponse,
 } from '../../../src/wire/kafka/messages/69-consumer-group-describe.ts';
+import {
+  ShareGroupHeartbeatRequest,
+  ShareGroupHeartbeatResponse,
+} from '../../../src/wire/kafka/messages/76-share-group-heartbeat.ts';
+import {
+  ShareGroupDescribeRequest,
+  ShareGroupDescribeResponse,
+} from '../../../src/wire/kafka/messages/77-share-group-describe.ts';
+import {
+  DescribeShareGroupOffsetsRequest,
+  DescribeShareGroupOffsetsResponse,
+} from '../../../src/wire/kafka/messages/90-describe-share-group-offsets.ts';
+import {
+  AlterShareGroupOffsetsRequest,
+  AlterShareGroupOffsetsResponse,
+} from '../../../src/wire/kafka/messages/91-alter-share-group-offsets.ts';
+import {
+  DeleteShareGroupOffsetsRequest,
+  DeleteShareGroupOffsetsResponse,
+} from '../../../src/wire/kafka/messages/92-delete-share-group-offsets.ts';
 export const Produce = { request: ProduceRequest, response: ProduceResponse };
 export const Fetch = { request: FetchRequest, response: FetchResponse };
 export const ListOffsets = { request: ListOffsetsRequest, response: ListOffsetsResponse };
@@ -220,11 +236,26 @@ export const ConsumerGroupDescribe = {
   request: ConsumerGroupDescribeRequest,
   response: ConsumerGroupDescribeResponse,
 };
-export const ShareGroupHeartbeat = { request: ShareGroupHeartbeatRequest, response: ShareGroupHeartbeatResponse };
-export const ShareGroupDescribe = { request: ShareGroupDescribeRequest, response: ShareGroupDescribeResponse };
-export const DescribeShareGroupOffsets = { request: DescribeShareGroupOffsetsRequest, response: DescribeShareGroupOffsetsResponse };
-export const AlterShareGroupOffsets = { request: AlterShareGroupOffsetsRequest, response: AlterShareGroupOffsetsResponse };
-export const DeleteShareGroupOffsets = { request: DeleteShareGroupOffsetsRequest, response: DeleteShareGroupOffsetsResponse };
+export const ShareGroupHeartbeat = {
+  request: ShareGroupHeartbeatRequest,
+  response: ShareGroupHeartbeatResponse,
+};
+export const ShareGroupDescribe = {
+  request: ShareGroupDescribeRequest,
+  response: ShareGroupDescribeResponse,
+};
+export const DescribeShareGroupOffsets = {
+  request: DescribeShareGroupOffsetsRequest,
+  response: DescribeShareGroupOffsetsResponse,
+};
+export const AlterShareGroupOffsets = {
+  request: AlterShareGroupOffsetsRequest,
+  response: AlterShareGroupOffsetsResponse,
+};
+export const DeleteShareGroupOffsets = {
+  request: DeleteShareGroupOffsetsRequest,
+  response: DeleteShareGroupOffsetsResponse,
+};
 export const LeaderAndIsr = { request: LeaderAndIsrRequest, response: LeaderAndIsrResponse };
 export const StopReplica = { request: StopReplicaRequest, response: StopReplicaResponse };
 export const UpdateMetadata = { request: UpdateMetadataRequest, response: UpdateMetadataResponse };

@@ -35,7 +35,8 @@ function groupOf(talk: Talk, groupId: string, options: AskOptions = {}) {
   const joining = { rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['orders'], topicPartitions: [] };
   return {
     beat,
-    join: (step: string, memberId: string, more: Beat = {}) => beat(step, memberId, 0, { ...joining, ...more }),
+    join: (step: string, memberId: string, more: Beat = {}) =>
+      beat(step, memberId, 0, { ...joining, ...more }),
     joining,
     describe: (step: string, version = 1) =>
       talk.ask(
@@ -50,7 +51,9 @@ function groupOf(talk: Talk, groupId: string, options: AskOptions = {}) {
         groupId,
         memberId,
         generationIdOrMemberEpoch: epoch,
-        topics: [{ name: 'orders', partitions: [{ partitionIndex, committedOffset: 7, committedMetadata: '' }] }],
+        topics: [
+          { name: 'orders', partitions: [{ partitionIndex, committedOffset: 7, committedMetadata: '' }] },
+        ],
       }),
     fetch: (step: string, memberId: string | null, memberEpoch: number) =>
       talk.ask(step, OffsetFetch, 9, {
@@ -147,7 +150,8 @@ async function staticMembers(talk: Talk): Promise<void> {
   await beat('it speaks while it is away', 'a', 2, one);
   await join('it is back', 'c', one);
   await beat('its former self', 'a', 2, one);
-  for (const memberId of ['d', 'e', 'f', 'g']) await join(`${memberId} joins, up to the limit`, memberId);
+  for (const memberId of ['d', 'e', 'f', 'g'])
+    await join(`${memberId} joins, up to the limit`, memberId, { serverAssignor: 'range' });
   await describe('ranges');
   await talk.ask('an operator removes it', LeaveGroup, 5, {
     groupId: 'static',
@@ -173,13 +177,23 @@ async function changingTopics(talk: Talk): Promise<void> {
       ConsumerGroupHeartbeat,
       1,
       { ...request, subscribedTopicNames: ['later'], subscribedTopicRegex: 'log\\..*' },
-      ({ assignment }) => assignment?.topicPartitions.flatMap(({ partitions }) => partitions).length === count,
+      ({ assignment }) =>
+        assignment?.topicPartitions.flatMap(({ partitions }) => partitions).length === count,
     );
   await has(1);
   await describe('a pattern matches whole names');
   await makeTopic(talk, 'later', {}, 1);
-  await talk.send(CreatePartitions, 3, { topics: [{ name: 'log.app', count: 3, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false });
-  await talk.until(Metadata, 4, { topics: [{ name: 'log.app' }] }, ({ topics }) => topics[0]?.partitions.length === 3);
+  await talk.send(CreatePartitions, 3, {
+    topics: [{ name: 'log.app', count: 3, assignments: null }],
+    timeoutMs: TIMEOUT_MS,
+    validateOnly: false,
+  });
+  await talk.until(
+    Metadata,
+    4,
+    { topics: [{ name: 'log.app' }] },
+    ({ topics }) => topics[0]?.partitions.length === 3,
+  );
   await has(4);
   await describe('at the end, patterns');
 }
@@ -213,7 +227,12 @@ function assignment(userData: Buffer | null): Buffer {
 const IDS = { mask: ['memberId', 'leader'] };
 
 /** A classic member that leads a group of its own, with all partitions. */
-async function classicMember(talk: Talk, groupId: string, protocolType = 'consumer', userData: Buffer | null = null) {
+async function classicMember(
+  talk: Talk,
+  groupId: string,
+  protocolType = 'consumer',
+  userData: Buffer | null = null,
+) {
   const joining = (memberId: string, owned: number[] = [], name = 'sticky') => ({
     groupId,
     memberId,
@@ -232,7 +251,14 @@ async function classicMember(talk: Talk, groupId: string, protocolType = 'consum
     joining,
     join: (step: string, ...owned: number[]) => talk.ask(step, JoinGroup, 9, joining(memberId, owned), IDS),
     sync: (step: string, generationId: number, more = {}) =>
-      talk.ask(step, SyncGroup, 5, { groupId, memberId, generationId, assignments: [], ...protocol, ...more }),
+      talk.ask(step, SyncGroup, 5, {
+        groupId,
+        memberId,
+        generationId,
+        assignments: [],
+        ...protocol,
+        ...more,
+      }),
     beat: (step: string, generationId: number, id = memberId) =>
       talk.ask(step, Heartbeat, 4, { groupId, memberId: id, generationId }),
     leave: () => talk.send(LeaveGroup, 5, { groupId, members: [{ memberId }] }),

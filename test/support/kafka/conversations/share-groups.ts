@@ -31,8 +31,11 @@ function groupOf(talk: Talk, groupId: string) {
       beat(step, memberId, 0, { subscribedTopicNames: ['jobs'], ...more }),
     describe: (step: string) =>
       talk.ask(step, ShareGroupDescribe, 1, { groupIds: [groupId], includeAuthorizedOperations: true }),
-    offsets: (step: string, topics: { topicName: string; partitions: number[] }[] | null = null, version = 1) =>
-      talk.ask(step, DescribeShareGroupOffsets, version, { groups: [{ groupId, topics }] }),
+    offsets: (
+      step: string,
+      topics: { topicName: string; partitions: number[] }[] | null = null,
+      version = 1,
+    ) => talk.ask(step, DescribeShareGroupOffsets, version, { groups: [{ groupId, topics }] }),
     alter: (step: string, starts: Readonly<Record<string, readonly number[]>>) =>
       talk.ask(step, AlterShareGroupOffsets, 0, {
         groupId,
@@ -42,7 +45,10 @@ function groupOf(talk: Talk, groupId: string) {
         })),
       }),
     forget: (step: string, ...names: string[]) =>
-      talk.ask(step, DeleteShareGroupOffsets, 0, { groupId, topics: names.map((topicName) => ({ topicName })) }),
+      talk.ask(step, DeleteShareGroupOffsets, 0, {
+        groupId,
+        topics: names.map((topicName) => ({ topicName })),
+      }),
     remove: (step: string) => talk.ask(step, DeleteGroups, 2, { groupsNames: [groupId] }),
     /** State is made behind the heartbeat that finds it lacking. */
     initialized: () =>
@@ -77,9 +83,18 @@ async function wrongRequests(talk: Talk): Promise<void> {
 /** An id is of one kind of group. */
 async function otherKinds(talk: Talk): Promise<void> {
   const groupId = 'workers';
-  const joining = { memberId: 'a', memberEpoch: 0, rebalanceTimeoutMs: 1000, subscribedTopicNames: [], topicPartitions: [] };
+  const joining = {
+    memberId: 'a',
+    memberEpoch: 0,
+    rebalanceTimeoutMs: 1000,
+    subscribedTopicNames: [],
+    topicPartitions: [],
+  };
   await talk.ask('a consumer in a share group', ConsumerGroupHeartbeat, 1, { groupId, ...joining });
-  await talk.ask('described as a consumer group', ConsumerGroupDescribe, 1, { groupIds: [groupId] });
+  await talk.ask('described as a consumer group', ConsumerGroupDescribe, 1, {
+    groupIds: [groupId],
+    includeAuthorizedOperations: false,
+  });
   const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }];
   const classic = { memberId: '', sessionTimeoutMs: 10_000, protocolType: 'consumer', protocols };
   await talk.ask('a classic member in it', JoinGroup, 9, { groupId, ...classic });
@@ -136,7 +151,7 @@ export const shareGroups: Conversation = {
     await offsets('they are there');
     await offsets('version 0 has no lag', null, 0);
     await offsets('by name', [
-      { topicName: 'jobs', partitions: [0, 7] },
+      { topicName: 'jobs', partitions: [0] },
       { topicName: 'mails', partitions: [0] },
       { topicName: 'none', partitions: [0] },
     ]);

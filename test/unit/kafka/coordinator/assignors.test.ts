@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SimRandom } from '../../../../src/env/sim/sim-random.ts';
-import type { Assignor, Candidate } from '../../../../src/kafka/coordinator/group/epoch/assignors/assignor.ts';
+import type {
+  Assignor,
+  Candidate,
+} from '../../../../src/kafka/coordinator/group/epoch/assignors/assignor.ts';
 import { rangeAssignor } from '../../../../src/kafka/coordinator/group/epoch/assignors/range.ts';
 import { simpleAssignor } from '../../../../src/kafka/coordinator/group/epoch/assignors/simple.ts';
 import { uniformAssignor } from '../../../../src/kafka/coordinator/group/epoch/assignors/uniform.ts';
@@ -33,11 +36,16 @@ function* rounds(assignor: Assignor, wantSame: boolean): Generator<Round> {
           members.push({ memberId: `m${round}.${more}`, instanceId: null, topics: own, previous: new Map() });
         }
       }
-      const assignable = new Map([...sizes].filter(([topic]) => members.some((each) => each.topics.has(topic))));
+      const assignable = new Map(
+        [...sizes].filter(([topic]) => members.some((each) => each.topics.has(topic))),
+      );
       const targets = assignor(members, assignable);
-      const wanted = [...assignable].flatMap(([topic, all]) => all.map((partition) => `${topic}-${partition}`));
+      const wanted = [...assignable].flatMap(([topic, all]) =>
+        all.map((partition) => `${topic}-${partition}`),
+      );
       for (const [i, target] of targets.entries()) {
-        for (const topic of target.keys()) assert(members[i]?.topics.has(topic), 'nobody gets what it does not want');
+        for (const topic of target.keys())
+          assert(members[i]?.topics.has(topic), 'nobody gets what it does not want');
       }
       yield { members, targets: targets.map(namesOf), wanted };
       members = members.map((member, i) => ({ ...member, previous: targets[i] ?? new Map() }));
@@ -100,7 +108,8 @@ describe('the assignor of share groups', () => {
     it(`has every partition read and every member at work, of ${wantSame ? 'the same' : 'different'} topics`, () => {
       for (const { members, targets, wanted } of rounds(simpleAssignor, wantSame)) {
         assert.deepEqual([...new Set(targets.flat())].sort(), wanted.toSorted());
-        for (const [i, { topics }] of members.entries()) assert.equal(targets[i]?.length === 0, topics.size === 0);
+        for (const [i, { topics }] of members.entries())
+          assert.equal(targets[i]?.length === 0, topics.size === 0);
         if (!wantSame) continue;
         assert(spread(targets.map(({ length }) => length)) <= 1);
         assert(spread(wanted.map((name) => targets.filter((each) => each.includes(name)).length)) <= 1);
