@@ -21,6 +21,8 @@ export interface ConfigListener {
 
 const BROKER_DEFAULT = '<default>';
 const RETRY_MS = 1000;
+/** How long a notification stands for brokers that are behind, as in `ZkNodeChangeNotificationListener` (3.9). */
+const NOTIFICATION_LIFE_MS = 15 * 60_000;
 /** In place of settings of brokers that nobody can read: what they were to keep is not removed by a default. */
 const KEEP_RECORDS: ReadonlyMap<string, string> = new Map([
   ['log.retention.ms', '-1'],
@@ -38,6 +40,8 @@ export class ConfigWatcher {
   private readonly listener: ConfigListener;
   private tail: Promise<void> = Promise.resolve();
   private lastSequence = -1;
+  /** When this broker first saw each of the notifications that stand. */
+  private seenAtMs = new Map<string, number>();
   private stopped = false;
 
   constructor(env: Env, configs: ConfigStore, brokerId: number, listener: ConfigListener) {
@@ -76,6 +80,7 @@ export class ConfigWatcher {
     // The watch is set before the reading, so that nothing falls in between.
     const nodes = await this.configs.changeNodes(() => this.enqueue(() => this.changes()));
     this.lastSequence = nodes.at(-1)?.sequence ?? -1;
+    await this.removeOld(nodes);
     const topics = await this.configs.entities('topics');
     await Promise.all([
       this.loadBroker(),
@@ -91,6 +96,16 @@ export class ConfigWatcher {
       const found = await this.configs.change(node);
       if (found !== null) await this.apply(found.change);
       this.lastSequence = sequence;
+    }
+    await this.removeOld(nodes);
+  }
+
+  /** Every broker reads the names of all that stand at every change. */
+  private async removeOld(nodes: readonly { readonly node: string }[]): Promise<void> {
+    const nowMs = this.env.clock.monotonicMs();
+    this.seenAtMs = new Map(nodes.map(({ node }) => [node, this.seenAtMs.get(node) ?? nowMs]));
+    for (const [node, atMs] of this.seenAtMs) {
+      if (nowMs - atMs > NOTIFICATION_LIFE_MS && !this.stopped) await this.configs.removeChange(node);
     }
   }
 

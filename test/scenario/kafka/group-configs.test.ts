@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
 import { ApiKey } from '../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import {
@@ -24,11 +25,14 @@ async function inCluster(
   story: (cluster: ClusterSimulation) => Promise<void>,
 ): Promise<void> {
   const cluster = new ClusterSimulation(1, settings);
-  await cluster.sim.run(async () => {
-    await cluster.start(brokers);
-    await story(cluster);
-    cluster.end();
-  });
+  await cluster.sim.run(
+    async () => {
+      await cluster.start(brokers);
+      await story(cluster);
+      cluster.end();
+    },
+    { withinMs: 3_600_000 },
+  );
 }
 
 /** Null deletes the key. */
@@ -102,4 +106,17 @@ test('with the classic protocol alone groups are no resources, as in 3.9', () =>
     assert.deepEqual(await described(cluster, 1, 'g'), [ErrorCode.INVALID_REQUEST]);
     const { apiKeys } = await cluster.ask(1, ApiVersions, 0, {});
     assert.ok(!apiKeys.some(({ apiKey }) => apiKey === ApiKey.ListConfigResources));
+  }));
+
+test('notifications of changes are removed at the first change after a quarter of an hour', () =>
+  inCluster({ 'zookeeper.session.timeout.ms': '10000' }, 1, async (cluster) => {
+    await alter(cluster, 'old', 'earliest');
+    await cluster.sim.advance(16 * 60_000);
+    await alter(cluster, 'new', 'earliest');
+    await cluster.sim.advance(1000);
+    const client = await ZooKeeperClient.connect(cluster.sim.host('client').env, {
+      connectString: 'zk:2181',
+    });
+    assert.deepEqual(await client.getChildren('/config/changes'), ['config_change_0000000001']);
+    await client.close();
   }));
