@@ -55,7 +55,7 @@ const singleBroker = {
 };
 
 /** Members of the new groups learn of each step at their next heartbeat, which Apache has 5 s apart. */
-const quickGroups = {
+const singleBrokerGroups = {
   'group.consumer.heartbeat.interval.ms': '200',
   'group.consumer.min.heartbeat.interval.ms': '50',
   'group.consumer.min.session.timeout.ms': '1000',
@@ -203,7 +203,9 @@ async function startKafka(
 /** Who sets a minimum has Apache's default for what it bounds, which ours may be below. */
 function quickGroupsBeside(config: Readonly<Record<string, string>>): Record<string, string> {
   const minimumOf = (key: string) => key.replace('.heartbeat.', '.min.heartbeat.');
-  return Object.fromEntries(Object.entries(quickGroups).filter(([key]) => !(minimumOf(key) in config)));
+  return Object.fromEntries(
+    Object.entries(singleBrokerGroups).filter(([key]) => !(minimumOf(key) in config)),
+  );
 }
 
 function codeOf(error: unknown): string {

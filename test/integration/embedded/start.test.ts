@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import { createConsumer, createProducer, stringSerde } from '../../../src/clients/kafka/index.ts';
+import {
+  createAdmin,
+  createConsumer,
+  createProducer,
+  stringSerde,
+} from '../../../src/clients/kafka/index.ts';
 import { connectZooKeeper } from '../../../src/clients/zookeeper/index.ts';
 import { type Servers, StartError, start } from '../../../src/embedded/index.ts';
 
@@ -42,6 +47,18 @@ describe('the embedded start', { timeout: 60_000 }, () => {
   it('tells what a server of its own would', async () => {
     assert.match(await ask(servers.zookeeperConnect, 'mntr'), /^zk_open_file_descriptor_count\t\d+$/m);
     assert.match(await ask(servers.zookeeperConnect, 'envi'), /^user\.dir=/m);
+  });
+
+  it('starts with a minimum of heartbeats that is above its own short interval', async () => {
+    const config = { 'group.share.min.heartbeat.interval.ms': '5000' };
+    await using other = await start({ ...quiet, zookeeper: { port: 0 }, kafka: { port: 0, config } });
+    await using admin = createAdmin({ bootstrapServers: other.bootstrapServers });
+    const keys = ['consumer.heartbeat.interval.ms', 'share.heartbeat.interval.ms'];
+    const [described] = (await admin.describeConfigs([{ type: 'GROUP', name: 'any', keys }])).values();
+    assert.deepEqual(
+      described?.entries.map(({ value }) => value),
+      ['200', '5000'],
+    );
   });
 
   it('has transactions', async () => {

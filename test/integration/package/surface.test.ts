@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { camelCase } from '../../../src/base/config-keys/config-def.ts';
+import { allBrokerDefs, brokerDefs } from '../../../src/kafka/server/config/broker-defs/index.ts';
 import { Checkout } from '../../../tools/surface/checkout.ts';
 import { recordCommands } from '../../../tools/surface/commands.ts';
 import { recordDefaults } from '../../../tools/surface/defaults.ts';
@@ -11,11 +13,16 @@ import { recordTypes } from '../../../tools/surface/types.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 
+/** Of 4.x, and our own. */
+const KEYS_BEYOND_39 = Object.keys(allBrokerDefs).filter((key) => !Object.hasOwn(brokerDefs, key));
+
 /** Differences that harm no program. */
 const COMPATIBLE = [
   // Programs get both from `loadBrokerConfig`, which fills these in.
-  'BrokerConfig needs: +streamkeeperQueuedMaxResponseBytes +streamkeeperTransactionsV2',
+  `BrokerConfig needs: +${KEYS_BEYOND_39.map(camelCase).sort().join(' +')}`,
   'Listeners needs: +controlPlaneListener',
+  // Interceptors are handed one by the broker.
+  'ConnectionInfo needs: +closeListeners',
   // Accepted all the same, with a warning that it has no effect.
   'zoo.cfg oraclePath takes: gone',
   // Only the types of schemas lead here: no entry point hands out a reader.
@@ -25,10 +32,20 @@ const COMPATIBLE = [
     `DataNode.${name}() is: gone`,
     `DataNode.${name}(0) takes: gone`,
   ]),
-  // One broker could not make the topic of transactions with three replicas, and all clients here share the one address
-  // that `maxClientCnxns` limits. The other four have the values that they had.
-  'embedded presets is: +4lw.commands.whitelist +admin.enableServer +extendedTypesEnabled +maxClientCnxns +tickTime ' +
+  // One broker could not make the topics of transactions and of share groups with three replicas, and all clients here share
+  // the one address that `maxClientCnxns` limits. Keys `group.*` had no effect. The other four have the values that they had.
+  'embedded presets is: +4lw.commands.whitelist +admin.enableServer +extendedTypesEnabled ' +
+    '+group.consumer.heartbeat.interval.ms +group.consumer.min.heartbeat.interval.ms +group.consumer.min.session.timeout.ms ' +
+    '+group.share.heartbeat.interval.ms +group.share.min.heartbeat.interval.ms +group.share.min.record.lock.duration.ms ' +
+    '+group.share.min.session.timeout.ms +maxClientCnxns ' +
+    '+share.coordinator.state.topic.min.isr +share.coordinator.state.topic.replication.factor +tickTime ' +
     '+transaction.state.log.min.isr +transaction.state.log.replication.factor',
+  // These had no effect, and are about groups that were refused: they have the defaults of 4.3. Classic groups are as they were.
+  'server.properties group.consumer.migration.policy is: -"disabled" +"bidirectional"',
+  'server.properties group.coordinator.rebalance.protocols is: -["classic"] +["classic","consumer","share"]',
+  'server.properties group.share.partition.max.record.locks is: -200 +2000',
+  // It takes an extension of that type, whose further member is optional.
+  'Admin.listShareGroupOffsets(1) takes: -CallOptions',
 ];
 
 describe('the public surface of commit 9ea0bd8', () => {
