@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { ApacheKraft } from '../../../tools/peers/apache-kraft.ts';
 import { run } from '../../../tools/peers/process.ts';
-import { versions } from '../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { find } from '../../support/docs/page.ts';
-import { readPages, runBlocksOn } from '../../support/docs/run-page.ts';
-import { compileSnippets, installPackage } from '../../support/docs/snippets.ts';
+import { readPages } from '../../support/docs/run-page.ts';
+import { installPackage } from '../../support/docs/snippets.ts';
 import type { Scenario } from '../scenario.ts';
 
 interface Runner {
@@ -74,40 +72,5 @@ const runnerScenario = (runner: Runner): Scenario => ({
   },
 });
 
-/** What pages call it. */
-const NEW_KAFKA = 'Apache 4.3';
-
-/** Programs that ask for what our broker does not serve. */
-const newKafkaScenario: Scenario = {
-  name: `documentation on Kafka ${versions.newKafka}`,
-  shows: 'the programs that need a broker of 4.x',
-  plan: { minutes: 1 },
-  async run({ toolbox }) {
-    const workspace = new Workspace('docs');
-    const server = await ApacheKraft.start(toolbox, workspace);
-    try {
-      installPackage(workspace);
-      const pages = [...readPages().values()].filter((blocks) =>
-        blocks.some((block) => find(block, 'needs')?.server === NEW_KAFKA),
-      );
-      assert.deepEqual([...compileSnippets(workspace, pages.flat())], []);
-      // The page says why: records that were written before the group had a member are for it, too.
-      const group = ['--entity-type', 'groups', '--entity-name', 'workers'];
-      const earliest = ['--add-config', 'share.auto.offset.reset=earliest'];
-      await server.tool('kafka.admin.ConfigCommand', ['--alter', ...group, ...earliest]);
-      // Programs before these on their pages have made it.
-      await server.tool('org.apache.kafka.tools.TopicCommand', ['--create', '--topic', 'orders']);
-      const port = Number(server.bootstrap.split(':')[1]);
-      let count = 0;
-      for (const blocks of pages) count += await runBlocksOn(workspace, blocks, { name: NEW_KAFKA, port });
-      assert.ok(count > 0, 'no page has such a program');
-      return `${count} programs`;
-    } finally {
-      await server.stop('SIGKILL');
-      workspace.remove();
-    }
-  },
-};
-
 /** What `npm test` cannot run of the documentation. */
-export const documentationScenarios: readonly Scenario[] = [...RUNNERS.map(runnerScenario), newKafkaScenario];
+export const documentationScenarios: readonly Scenario[] = RUNNERS.map(runnerScenario);

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type Admin,
   createAdmin,
+  createConsumer,
   createProducer,
   createShareConsumer,
 } from '../../../src/clients/kafka/index.ts';
@@ -56,7 +58,14 @@ async function prepare(admin: Admin, bootstrapServers: string): Promise<void> {
   ]);
   await using producer = createProducer({ bootstrapServers });
   await producer.sendMany([0, 0, 0, 1].map((partition) => ({ topic: 'jobs', partition, value: 'job' })));
-  await admin.alterConsumerGroupOffsets('readers', [{ topic: 'jobs', partition: 0, offset: 1 }]);
+  await using reader = createConsumer({
+    bootstrapServers,
+    groupId: 'readers',
+    groupProtocol: 'consumer',
+    autoOffsetReset: 'earliest',
+  });
+  reader.subscribe('jobs');
+  assert.notEqual((await reader.poll({ timeoutMs: 120_000 })).length, 0);
   const earliest = { name: 'share.auto.offset.reset', operation: 'SET', value: 'earliest' } as const;
   await admin.incrementalAlterConfigs([{ type: 'GROUP', name: 'busy', changes: [earliest] }]);
 }
@@ -100,22 +109,64 @@ async function compare({ toolbox, say }: Context, bootstrapServers: string): Pro
   return `${LINES.length} command lines`;
 }
 
+/** Both tools decode all that the coordinators have written; gives how many records that is. */
+async function compareDumps({ toolbox }: Context, logDir: string): Promise<number> {
+  let count = 0;
+  for (const [topic, decoder] of [
+    ['__consumer_offsets', '--offsets-decoder'],
+    ['__share_group_state', '--share-group-state-decoder'],
+  ] as const) {
+    const files = readdirSync(logDir, { recursive: true, encoding: 'utf8' })
+      .filter((path) => path.startsWith(topic) && path.endsWith('.log'))
+      .map((path) => join(logDir, path))
+      .filter((path) => statSync(path).size > 0);
+    const args = ['--files', files.join(), decoder];
+    const theirs = await toolbox.javaTool(
+      await toolbox.newKafkaServer(),
+      'org.apache.kafka.tools.DumpLogSegments',
+      args,
+    );
+    const ours = await run(process.execPath, [join(toolbox.root, 'bin/kafka-dump-log.sh'), ...args]);
+    const records = theirs.stdout.match(/ key: .*/g) ?? [];
+    assert.notEqual(records.length, 0, theirs.stderr);
+    assert.doesNotMatch(theirs.stdout, /skipping/);
+    assert.deepEqual(ours.stdout.match(/ key: .*/g), records);
+    count += records.length;
+  }
+  return count;
+}
+
+async function onOurs(context: Context, { path }: Workspace): Promise<string> {
+  await using servers = await start({
+    zookeeper: { port: 0 },
+    kafka: { port: 0 },
+    storage: { directory: path },
+  });
+  const compared = await compare(context, servers.bootstrapServers);
+  await servers.close();
+  return `${compared}; ${await compareDumps(context, join(path, 'kafka'))} records of the coordinators decoded alike`;
+}
+
+async function onApache(context: Context, workspace: Workspace): Promise<string> {
+  const peer = await ApacheKraft.start(context.toolbox, workspace);
+  try {
+    return await compare(context, peer.bootstrap);
+  } finally {
+    await peer.stop('SIGKILL');
+  }
+}
+
 export const shareGroupsToolScenario: Scenario = {
   name: "our commands of share groups beside Apache's 4.3",
-  shows: 'kafka-share-groups, kafka-groups and kafka-configs --group print the same on one broker',
+  shows:
+    'kafka-share-groups, kafka-groups, kafka-configs --group and kafka-dump-log print the same on one broker',
   fullOnly: true,
   plan: { minutes: 2 },
   async run(context) {
-    if (context.which === 'ours') {
-      await using servers = await start({ zookeeper: { port: 0 }, kafka: { port: 0 }, storage: 'memory' });
-      return await compare(context, servers.bootstrapServers);
-    }
     const workspace = new Workspace('share-groups-tool');
-    const peer = await ApacheKraft.start(context.toolbox, workspace);
     try {
-      return await compare(context, peer.bootstrap);
+      return await (context.which === 'ours' ? onOurs : onApache)(context, workspace);
     } finally {
-      await peer.stop('SIGKILL');
       workspace.remove();
     }
   },

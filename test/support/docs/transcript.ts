@@ -53,19 +53,12 @@ export class Transcript {
     this.environment = environment;
   }
 
-  /**
-   * The workspace has the package (`installPackage`) and the compiled programs; the page gets a directory in it. `taken`
-   * are the ports where servers are already, by those that the page names.
-   */
-  static async create(
-    workspace: Workspace,
-    page: string,
-    taken: readonly (readonly [number, number])[] = [],
-  ): Promise<Transcript> {
+  /** The workspace has the package (`installPackage`) and the compiled programs; the page gets a directory in it. */
+  static async create(workspace: Workspace, page: string): Promise<Transcript> {
     const home = workspace.dir(page.replaceAll(/\W/g, '-'));
     const free = await freePorts(SHOWN_PORTS.length);
     const shown = SHOWN_PORTS.map((port, index): [number, number] => [port, free[index] ?? 0]);
-    const ports = new Map([...shown, ...taken]);
+    const ports = new Map(shown);
     cpSync(join(workspace.path, 'node_modules/streamkeeper/config'), join(home, 'config'), {
       recursive: true,
     });
