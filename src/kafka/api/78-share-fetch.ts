@@ -57,7 +57,7 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
       else sessions.update(session, named, epoch === OPENING_EPOCH ? [] : forgottenIn(request));
       // First, so that locks do not run while the answer waits for the coordinator.
       const acknowledged = await acknowledging;
-      const fetched = await fetch(api, session, request, context);
+      const fetched = await fetchIn(api, session, request, context);
       const { shareRecordLockDurationMs } = api.settingsOf(member.groupId);
       const answer = new ShareAnswer<PartitionAnswer>(api.metadata, connection.listenerName);
       fill(answer, fetched, acknowledged);
@@ -90,7 +90,7 @@ function forgottenIn({ forgottenTopicsData }: Request): SharePartitionId[] {
   );
 }
 
-async function fetch(
+async function fetchIn(
   { env, partitions, sessions, maxBytes: brokerMaxBytes }: ShareDeliveryApi,
   session: ShareSession,
   { maxRecords, batchSize, ...request }: Request,
