@@ -11,6 +11,7 @@ import { ensembleFigures, measureEnsembles } from './ensembles.ts';
 import { measurePairs, pairFigures } from './pairs.ts';
 import { measureProcesses, processFigures } from './processes.ts';
 import { measureRestarts, restartFigure } from './restart.ts';
+import { measureShareGroups, shareFigures } from './share-groups.ts';
 import type { Bench } from './sides.ts';
 import { measureStalls, trials } from './stalls/measure-stalls.ts';
 import { format, putTable, type Samples, table } from './table.ts';
@@ -21,7 +22,7 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --rounds   how often each measure runs on each server, alternating (5)
   --quick    small loads, one round: shows that the benchmark works, not how fast anything is
   --only     the measures whose names contain one of these texts; whole tables: clients, servers, or of those
-             servers:single, servers:processes, servers:ensembles, servers:clusters, servers:restart
+             servers:single, servers:processes, servers:ensembles, servers:clusters, servers:restart, servers:shares
   --write    puts each table that is measured whole into docs/BENCHMARKS.md, and the plots beside it; not with --quick`;
 
 const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
@@ -33,6 +34,7 @@ const parts = [
   { marker: 'ensembles', figures: ensembleFigures, measure: measureEnsembles },
   { marker: 'clusters', figures: clusterFigures, measure: measureClusters },
   { marker: 'restart', figures: [restartFigure], measure: measureRestarts, rounds: 1 },
+  { marker: 'shares', figures: shareFigures, measure: measureShareGroups, apache: `Kafka ${versions.newKafka}` },
 ];
 type Part = (typeof parts)[number];
 
@@ -67,7 +69,7 @@ const stalls: Section = {
   measure: async (job) => `One run on ${MACHINE}.\n\n${await measureStalls(job)}`,
 };
 
-async function measureServers(job: Job, { figures, measure }: Part): Promise<string> {
+async function measureServers(job: Job, { figures, measure, apache }: Part): Promise<string> {
   const samples: Samples = new Map();
   const bench: Bench = {
     ...job,
@@ -89,7 +91,7 @@ async function measureServers(job: Job, { figures, measure }: Part): Promise<str
     console.log(`\nMeasured before the failure:\n\n${table(samples, figures)}\n`);
     throw error;
   }
-  const peers = `Apache Kafka ${versions.kafka} and ZooKeeper ${versions.zookeeper} beside Streamkeeper`;
+  const peers = `Apache ${apache ?? `Kafka ${versions.kafka} and ZooKeeper ${versions.zookeeper}`} beside Streamkeeper`;
   const rounds =
     job.rounds === 1
       ? `one round${job.quick ? ' of small loads' : ''}`

@@ -6,9 +6,9 @@ import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { stringSerde } from '../../../src/clients/kafka/serde.ts';
 import { ShareConsumer } from '../../../src/clients/kafka/share/share-consumer.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
-import { ApacheKraft } from '../../../tools/peers/apache-kraft.ts';
 import { until } from '../../../tools/until.ts';
-import { Workspace } from '../../../tools/workspace.ts';
+import type { Workspace } from '../../../tools/workspace.ts';
+import { type GroupBroker, onBothBrokers } from '../group-broker.ts';
 import { JavaMember } from '../java-member.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
@@ -17,27 +17,18 @@ const env = createNodeEnv({ logLevel: 'silent' });
 interface World {
   readonly context: Context;
   readonly workspace: Workspace;
-  readonly peer: ApacheKraft;
+  readonly peer: GroupBroker;
   readonly admin: Admin;
   readonly producer: Producer;
 }
 
-/** One broker of Apache's newest. */
-async function onKraft(context: Context, story: (world: World) => Promise<string>): Promise<string> {
-  const workspace = new Workspace('new-groups');
-  try {
-    const peer = await ApacheKraft.start(context.toolbox, workspace);
-    try {
-      const bootstrapServers = peer.bootstrap;
-      await using admin = new Admin(env, { bootstrapServers });
-      await using producer = new Producer(env, { bootstrapServers });
-      return await story({ context, workspace, peer, admin, producer });
-    } finally {
-      await peer.stop('SIGKILL');
-    }
-  } finally {
-    workspace.remove();
-  }
+function withClients(story: (world: World) => Promise<string>) {
+  return async (context: Context, peer: GroupBroker): Promise<string> => {
+    const { bootstrap: bootstrapServers, workspace } = peer;
+    await using admin = new Admin(env, { bootstrapServers });
+    await using producer = new Producer(env, { bootstrapServers });
+    return await story({ context, workspace, peer, admin, producer });
+  };
 }
 
 function values(from: number, count: number): string[] {
@@ -55,13 +46,6 @@ class Ledger {
 
   by(name: string): number {
     return [...this.closed.values()].filter((names) => names.includes(name)).length;
-  }
-}
-
-async function restart(peer: ApacheKraft): Promise<void> {
-  for (const broker of peer.nodes) {
-    await peer.kill(broker);
-    await peer.boot(broker);
   }
 }
 
@@ -184,7 +168,7 @@ async function queue({ context, workspace, peer, admin, producer }: World): Prom
     await round();
     if (!context.quick) {
       // Between rounds: of an acknowledgement whose answer is lost nobody could tell whether it counts.
-      await restart(peer);
+      await peer.restart();
       await round();
     }
   } catch (error) {
@@ -324,16 +308,20 @@ async function upgrade({ context, workspace, peer, admin, producer }: World): Pr
 }
 
 export const newGroupsScenarios: readonly Scenario[] = [
-  {
-    name: 'share group (ours and Java) on Apache 4.3',
-    shows: "two of our share consumers and one of Java's share the records of a topic",
-    plan: { minutes: 2 },
-    run: (context) => onKraft(context, queue),
-  },
-  {
-    name: 'consumer group of both protocols (ours and Java) on Apache 4.3',
-    shows: 'a classic group becomes one of KIP-848 and back, member by member',
-    fullOnly: true,
-    run: (context) => onKraft(context, upgrade),
-  },
+  ...onBothBrokers(
+    {
+      name: 'share group (ours and Java)',
+      shows: "two of our share consumers and one of Java's share the records of a topic",
+      plan: { minutes: 2 },
+    },
+    withClients(queue),
+  ),
+  ...onBothBrokers(
+    {
+      name: 'consumer group of both protocols (ours and Java)',
+      shows: 'a classic group becomes one of KIP-848 and back, member by member',
+      fullOnly: true,
+    },
+    withClients(upgrade),
+  ),
 ];
