@@ -34,7 +34,12 @@ const parts = [
   { marker: 'ensembles', figures: ensembleFigures, measure: measureEnsembles },
   { marker: 'clusters', figures: clusterFigures, measure: measureClusters },
   { marker: 'restart', figures: [restartFigure], measure: measureRestarts, rounds: 1 },
-  { marker: 'shares', figures: shareFigures, measure: measureShareGroups, apache: `Kafka ${versions.newKafka}` },
+  {
+    marker: 'shares',
+    figures: shareFigures,
+    measure: measureShareGroups,
+    apache: `Kafka ${versions.newKafka}`,
+  },
 ];
 type Part = (typeof parts)[number];
 

@@ -24,7 +24,9 @@ type Server = Pick<Target, 'bootstrap' | 'pids' | 'stop'>;
 export async function measureShareGroups(bench: Bench, workspace: Workspace): Promise<void> {
   const { toolbox, quick, rounds } = bench;
   const records = quick ? 100_000 : 1_000_000;
-  const classPath = await toolbox.compileJava('share-load', await toolbox.newKafka(), ['bench/macro/ShareLoad.java']);
+  const classPath = await toolbox.compileJava('share-load', await toolbox.newKafka(), [
+    'bench/macro/ShareLoad.java',
+  ]);
   const once = async ({ bootstrap, pids }: Server, round: number): Promise<Sample[]> => {
     // The first group has the consumers' code compiled.
     const groups = [`warm-${round}`, `measured-${round}`];
@@ -48,7 +50,8 @@ export async function measureShareGroups(bench: Bench, workspace: Workspace): Pr
       if (!quick) await once(server, 0);
     }
     for (let round = 1; round <= rounds; round++) {
-      for (const who of inTurn(both, round)) bench.record(who, round, await once(servers.get(who) ?? assert.fail(), round));
+      for (const who of inTurn(both, round))
+        bench.record(who, round, await once(servers.get(who) ?? assert.fail(), round));
     }
   } finally {
     for (const server of servers.values()) await server.stop('SIGKILL');
@@ -59,7 +62,10 @@ async function fill(bootstrapServers: string, records: number): Promise<void> {
   await using admin = createAdmin({ bootstrapServers });
   await admin.createTopics([{ name: TOPIC, partitions: 1, replicationFactor: 1 }]);
   // Batches as Java's producer makes them.
-  await using producer = createProducer({ bootstrapServers, batchSize: 16_384 });
-  const some = Array.from({ length: SENT_AT_ONCE }, () => ({ topic: TOPIC, value: Buffer.alloc(RECORD_BYTES, 'x') }));
+  await using producer = createProducer({ bootstrapServers, batchBytes: 16_384 });
+  const some = Array.from({ length: SENT_AT_ONCE }, () => ({
+    topic: TOPIC,
+    value: Buffer.alloc(RECORD_BYTES, 'x'),
+  }));
   for (let sent = 0; sent < records; sent += SENT_AT_ONCE) await producer.sendMany(some);
 }

@@ -22,7 +22,8 @@ import { ourProducerScenarios } from './scenarios/our-producer.ts';
 import { ourShellScenario } from './scenarios/our-shell.ts';
 import { ourToolsScenario } from './scenarios/our-tools.ts';
 import { programScenarios } from './scenarios/programs.ts';
-import { shareConsoleScenario } from './scenarios/share-console.ts';
+import { shareConsoleScenarios } from './scenarios/share-console.ts';
+import { shareFailoverScenario } from './scenarios/share-failover.ts';
 import { shareGroupsToolScenario } from './scenarios/share-groups-tool.ts';
 import { zookeeperEnsembleScenarios } from './scenarios/zookeeper-ensemble.ts';
 import { zookeeperFailoverScenarios } from './scenarios/zookeeper-failover.ts';
@@ -62,7 +63,8 @@ export const allScenarios: readonly Scenario[] = [
   ...kafkaRollingScenarios,
   ...kafkaClusterToolsScenarios,
   ...newGroupsScenarios,
-  shareConsoleScenario,
+  ...shareConsoleScenarios,
+  shareFailoverScenario,
   shareGroupsToolScenario,
   mainJobScenario,
   ...documentationScenarios,

@@ -27,12 +27,21 @@ export const briskGroups: Readonly<Record<string, string>> = {
 export function onBothBrokers(scenario: Omit<Scenario, 'run'>, story: Story): Scenario[] {
   return [
     { ...scenario, run: (context) => (context.which === 'ours' ? onOurs : onApache)(context, story) },
-    { ...scenario, name: `${scenario.name} on Apache 4.3`, fullOnly: true, run: (context) => onApache(context, story) },
+    {
+      ...scenario,
+      name: `${scenario.name} on Apache 4.3`,
+      fullOnly: true,
+      run: (context) => onApache(context, story),
+    },
   ];
 }
 
 async function onOurs(context: Context, story: Story): Promise<string> {
-  const cluster = await KafkaCluster.start(context, { brokers: ['ours'], zookeeper: ['ours'], config: briskGroups });
+  const cluster = await KafkaCluster.start(context, {
+    brokers: ['ours'],
+    zookeeper: ['ours'],
+    config: briskGroups,
+  });
   try {
     const restart = () => cluster.replace(cluster.broker(0), 'ours', 'SIGKILL');
     return await story(context, { bootstrap: cluster.bootstrap, workspace: cluster.workspace, restart });

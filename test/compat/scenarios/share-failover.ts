@@ -15,22 +15,36 @@ const PATIENCE = { withinMs: 120_000, everyMs: 100 };
 const jobs = (from: number, count: number) => Array.from({ length: count }, (_, at) => `job-${from + at}`);
 
 async function failOverALeadersDeath({ toolbox }: Context): Promise<string> {
-  const config = { ...briskGroups, 'streamkeeper.share.auto.offset.reset': 'earliest', 'zookeeper.session.timeout.ms': '6000' };
-  const cluster = await KafkaCluster.start({ toolbox }, { brokers: ['ours', 'ours', 'ours'], zookeeper: ['ours'], config });
+  const config = {
+    ...briskGroups,
+    'streamkeeper.share.auto.offset.reset': 'earliest',
+    'zookeeper.session.timeout.ms': '6000',
+  };
+  const cluster = await KafkaCluster.start(
+    { toolbox },
+    { brokers: ['ours', 'ours', 'ours'], zookeeper: ['ours'], config },
+  );
   let member: Daemon | undefined;
   try {
     const { bootstrap: bootstrapServers, workspace } = cluster;
     await using admin = createAdmin({ bootstrapServers });
     await using producer = createProducer({ bootstrapServers });
-    const send = (values: readonly string[]) => producer.sendMany(values.map((value) => ({ topic: TOPIC, value })));
+    const send = (values: readonly string[]) =>
+      producer.sendMany(values.map((value) => ({ topic: TOPIC, value })));
     await admin.createTopics([{ name: TOPIC, partitions: 1, replicationFactor: 3 }]);
     await send([...jobs(0, 10), 'poison', ...jobs(10, 10)]);
     const files = ['test/compat/java/FailingMember.java'];
     const classPath = await toolbox.compileJava('failing-member', await toolbox.newKafka(), files);
     const [gate, logFile] = [join(workspace.path, 'gate'), join(workspace.path, 'failing-member.log')];
-    member = toolbox.javaDaemon(classPath, 'FailingMember', { args: [bootstrapServers, GROUP, TOPIC, gate], logFile });
+    member = toolbox.javaDaemon(classPath, 'FailingMember', {
+      args: [bootstrapServers, GROUP, TOPIC, gate],
+      logFile,
+    });
     const told = (pattern: RegExp) =>
-      Array.from((existsSync(logFile) ? readFileSync(logFile, 'utf8') : '').matchAll(pattern), ([, what]) => what);
+      Array.from(
+        (existsSync(logFile) ? readFileSync(logFile, 'utf8') : '').matchAll(pattern),
+        ([, what]) => what,
+      );
     const accepted = () => told(/^accepted (\S+) \d+$/gm);
     const failures = () => told(/^released poison (\d+)$/gm);
 
@@ -45,7 +59,7 @@ async function failOverALeadersDeath({ toolbox }: Context): Promise<string> {
 
     assert.deepEqual(failures(), ['1', '2', '3', '4', '5']);
     assert.deepEqual(accepted(), jobs(0, 30));
-    const [offsets] = await admin.listShareGroupOffsets(GROUP);
+    const [offsets] = (await admin.listShareGroupOffsets([GROUP])).get(GROUP)?.values() ?? [];
     assert.deepEqual([offsets?.startOffset, offsets?.lag], [31, 0]);
     return `released 5 times and then given up, broker ${leader.id} killed during the third delivery; 30 others accepted once`;
   } finally {
@@ -56,7 +70,8 @@ async function failOverALeadersDeath({ toolbox }: Context): Promise<string> {
 
 export const shareFailoverScenario: Scenario = {
   name: "share group: a failing record over a leader's death",
-  shows: "Java's share consumer gets a record that it releases up to the limit, counted on by the next leader of three brokers",
+  shows:
+    "Java's share consumer gets a record that it releases up to the limit, counted on by the next leader of three brokers",
   fullOnly: true,
   run: failOverALeadersDeath,
 };

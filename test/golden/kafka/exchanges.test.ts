@@ -20,6 +20,11 @@ function recorded<T>(name: string): T[] {
 const BETTER: Readonly<Record<string, RegExp>> = {
   // It remembers more batches of a producer, and says where this one is.
   'a batch six back': /"errorCode":0,"baseOffset":7,/,
+  // Apache 4.3 fails the whole request with UNKNOWN_SERVER_ERROR.
+  'sharing a topic that is not there': /^{"errorCode":0,.*"partitionIndex":0,"errorCode":100,/,
+  'acknowledging there with a fetch': /^{"errorCode":0,.*"acknowledgeErrorCode":100,/,
+  // It says why.
+  'a group without state': /"partitionIndex":0,"errorCode":-1,"errorMessage":"a sentence"/,
 };
 
 /** Looks until what is there is as expected: what the controller does last is not answered to anyone. */

@@ -6,6 +6,7 @@ import { findingCoordinators, groupMembership, groupOffsets } from './groups.ts'
 import { describingProducers, refusing } from './producers.ts';
 import { reconfiguring } from './reconfiguration.ts';
 import { epochEnds, listingOffsets, producing, sequences, topicRules } from './records.ts';
+import { shareDelivery, shareState } from './share-delivery.ts';
 import { shareGroups } from './share-groups.ts';
 import { creatingTopics, deletingTopics, growingTopics, metadata } from './topics.ts';
 import { endingTransactions, transactionalOffsets, transactions } from './transactions.ts';
@@ -40,4 +41,6 @@ export const conversations: readonly Conversation[] = [
   consumerGroups,
   convertingGroups,
   shareGroups,
+  shareState,
+  shareDelivery,
 ];

@@ -24,16 +24,29 @@ const NO_TOPIC = 'AAAAAAAAAAAAAAAAAAAAZA';
 const BRIEFLY = { maxWaitMs: 30 };
 
 function about<const P>(groupId: string, topicId: string, details: P, partitions: readonly number[] = [0]) {
-  return { groupId, topics: [{ topicId, partitions: partitions.map((partition) => ({ partition, ...details })) }] };
+  return {
+    groupId,
+    topics: [{ topicId, partitions: partitions.map((partition) => ({ partition, ...details })) }],
+  };
 }
 
 /** Until the partitions of `__share_group_state` serve: those keys fall on both. */
 async function stateTopicReady(talk: Talk, topicId: string): Promise<void> {
   const coordinatorKeys = [`any:${topicId}:0`];
-  await talk.until(FindCoordinator, 6, { keyType: 2, coordinatorKeys }, ({ coordinators }) => coordinators[0]?.nodeId === 0);
+  await talk.until(
+    FindCoordinator,
+    6,
+    { keyType: 2, coordinatorKeys },
+    ({ coordinators }) => coordinators[0]?.nodeId === 0,
+  );
   for (const groupId of ['a', 'b']) {
     const request = about(groupId, topicId, { leaderEpoch: 0 });
-    await talk.until(ReadShareGroupStateSummary, 1, request, ({ results }) => results[0]?.partitions[0]?.errorCode === ErrorCode.NONE);
+    await talk.until(
+      ReadShareGroupStateSummary,
+      1,
+      request,
+      ({ results }) => results[0]?.partitions[0]?.errorCode === ErrorCode.NONE,
+    );
   }
 }
 
@@ -51,21 +64,37 @@ export const shareState: Conversation = {
       'a topic by name': 'workers:jobs:0',
       'no number': `workers:${jobs}:first`,
     })) {
-      await talk.ask(`the coordinator of ${step}`, FindCoordinator, 6, { keyType: 2, coordinatorKeys: [key] }, { mask: ['key'] });
+      await talk.ask(
+        `the coordinator of ${step}`,
+        FindCoordinator,
+        6,
+        { keyType: 2, coordinatorKeys: [key] },
+        { mask: ['key'] },
+      );
     }
     const of = <const P>(details: P) => about('workers', jobs, details);
-    const read = (step: string, leaderEpoch = 3) => talk.ask(step, ReadShareGroupState, 0, of({ leaderEpoch }));
-    const summary = (step: string, version = 1) => talk.ask(step, ReadShareGroupStateSummary, version, of({ leaderEpoch: 0 }));
+    const read = (step: string, leaderEpoch = 3) =>
+      talk.ask(step, ReadShareGroupState, 0, of({ leaderEpoch }));
+    const summary = (step: string, version = 1) =>
+      talk.ask(step, ReadShareGroupStateSummary, version, of({ leaderEpoch: 0 }));
     const initialize = (step: string, stateEpoch: number, startOffset: number) =>
       talk.ask(step, InitializeShareGroupState, 0, of({ stateEpoch, startOffset }));
-    const writing = { stateEpoch: 5, leaderEpoch: 3, startOffset: 10, deliveryCompleteCount: 4, stateBatches: [] };
+    const writing = {
+      stateEpoch: 5,
+      leaderEpoch: 3,
+      startOffset: 10,
+      deliveryCompleteCount: 4,
+      stateBatches: [],
+    };
     const write = (step: string, more: object, batches: readonly (readonly number[])[] = [], version = 1) => {
-      const stateBatches = batches.map(([firstOffset = 0, lastOffset = 0, deliveryState = 0, deliveryCount = 0]) => ({
-        firstOffset,
-        lastOffset,
-        deliveryState,
-        deliveryCount,
-      }));
+      const stateBatches = batches.map(
+        ([firstOffset = 0, lastOffset = 0, deliveryState = 0, deliveryCount = 0]) => ({
+          firstOffset,
+          lastOffset,
+          deliveryState,
+          deliveryCount,
+        }),
+      );
       return talk.ask(step, WriteShareGroupState, version, of({ ...writing, stateBatches, ...more }));
     };
     await read('reading before there is state');
@@ -81,9 +110,19 @@ export const shareState: Conversation = {
     await read('somebody without an epoch reads', -1);
     await write('an earlier leader writes', { leaderEpoch: 2 });
     await write('writing to an earlier state', { stateEpoch: 4 });
-    await write('batches are written', {}, [[5, 12, 0, 1], [13, 14, 0, 1], [20, 29, 2, 1], [40, 49, 0, 2]]);
+    await write('batches are written', {}, [
+      [5, 12, 0, 1],
+      [13, 14, 0, 1],
+      [20, 29, 2, 1],
+      [40, 49, 0, 2],
+    ]);
     await read('they are cut and joined');
-    await write('others over them', { startOffset: -1 }, [[45, 55, 0, 1], [12, 22, 0, 2], [42, 43, 4, 2], [25, 26, 0, 1]]);
+    await write('others over them', { startOffset: -1 }, [
+      [45, 55, 0, 1],
+      [12, 22, 0, 2],
+      [42, 43, 4, 2],
+      [25, 26, 0, 1],
+    ]);
     await read('more deliveries hold, then the higher state');
     await summary('the summary');
     await write('the start moves, in version 0', { startOffset: 27, stateEpoch: -1, leaderEpoch: -1 }, [], 0);
@@ -117,11 +156,21 @@ export const shareState: Conversation = {
 function memberOf(talk: Talk, groupId: string, memberId: string, topicId: string, version = 2) {
   let epoch = 0;
   const next = (verdicts: readonly Verdict[]) => {
-    const acknowledgementBatches = verdicts.map(([firstOffset, lastOffset, ...acknowledgeTypes]) => ({ firstOffset, lastOffset, acknowledgeTypes }));
+    const acknowledgementBatches = verdicts.map(([firstOffset, lastOffset, ...acknowledgeTypes]) => ({
+      firstOffset,
+      lastOffset,
+      acknowledgeTypes,
+    }));
     const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }];
     return { groupId, memberId, shareSessionEpoch: epoch++, topics };
   };
-  const limits = { maxWaitMs: TIMEOUT_MS, minBytes: 1, maxRecords: 500, batchSize: 500, forgottenTopicsData: [] };
+  const limits = {
+    maxWaitMs: TIMEOUT_MS,
+    minBytes: 1,
+    maxRecords: 500,
+    batchSize: 500,
+    forgottenTopicsData: [],
+  };
   return {
     fetch: (step: string, more: Fetching = {}, ...verdicts: Verdict[]) =>
       talk.ask(step, ShareFetch, version, { ...next(verdicts), ...limits, ...more }),
@@ -191,12 +240,15 @@ async function sessions(talk: Talk, jobs: string): Promise<void> {
   await member('cy').sayWith('an epoch behind', { shareSessionEpoch: 1 });
   await cy.fetch('a partition is added', { maxRecords: 1 });
   await cy.fetch('it stays', { maxRecords: 1, topics: [] });
-  await cy.fetch('it is forgotten', { topics: [], forgottenTopicsData: [{ topicId: jobs, partitions: [0] }] });
+  await cy.fetch('it is forgotten', {
+    topics: [],
+    forgottenTopicsData: [{ topicId: jobs, partitions: [0] }],
+  });
   const anew = member('cy');
   await anew.fetch('a new session of the same member', { maxRecords: 1 });
   await anew.say('it has kept its records', [0, 8, 1]);
   const lost = member('di', NO_TOPIC);
-  await lost.fetch('a topic that is not there');
+  await lost.fetch('sharing a topic that is not there');
   await lost.fetch('acknowledging there with a fetch', {}, [0, 0, 1]);
   await lost.say('acknowledging there', [0, 0, 1]);
   const topics = [{ topicId: jobs, partitions: [{ partitionIndex: 9, acknowledgementBatches: [] }] }];
@@ -212,11 +264,19 @@ async function failing(talk: Talk): Promise<void> {
   for (let turn = 1; turn <= 9; turn++) {
     const answer = await gil.fetch(`records that keep failing, turn ${turn}`);
     const ranges = answer?.responses[0]?.partitions[0]?.acquiredRecords ?? [];
-    await gil.say(`released in turn ${turn}`, ...ranges.map(({ firstOffset, lastOffset }): Verdict => [firstOffset, lastOffset, 2]));
+    await gil.say(
+      `released in turn ${turn}`,
+      ...ranges.map(({ firstOffset, lastOffset }): Verdict => [firstOffset, lastOffset, 2]),
+    );
   }
   await gil.fetch('they are given up', BRIEFLY);
   await fill(talk, 'mails', [3, 3]);
-  await talk.ask('a start offset inside a batch', InitializeShareGroupState, 0, about('latecomers', mails, { stateEpoch: 2, startOffset: 9 }));
+  await talk.ask(
+    'a start offset inside a batch',
+    InitializeShareGroupState,
+    0,
+    about('latecomers', mails, { stateEpoch: 2, startOffset: 9 }),
+  );
   await memberOf(talk, 'latecomers', 'hal', mails).fetch('the rest of that batch');
 }
 
