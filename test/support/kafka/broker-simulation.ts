@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { SimHost } from '../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { type Broker, startBroker } from '../../../src/kafka/server/broker.ts';
+import { type Broker, type BrokerOptions, startBroker } from '../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
@@ -32,7 +32,7 @@ export class BrokerSimulation {
     await startZooKeeperServer(env, { dataDir: '/zookeeper', clientPort: 2181, tickTimeMs: 1000 });
   }
 
-  startBroker(): Promise<Broker> {
+  startBroker(options: BrokerOptions = {}): Promise<Broker> {
     const properties = {
       'broker.id': '7',
       listeners: `PLAINTEXT://broker:${PORT}`,
@@ -42,7 +42,7 @@ export class BrokerSimulation {
       ...this.settings,
     };
     const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the test' }));
-    return startBroker(this.host.env, loadBrokerConfig(given).config);
+    return startBroker(this.host.env, loadBrokerConfig(given).config, options);
   }
 
   connect(): Promise<RawKafkaClient> {

@@ -5,127 +5,10 @@ import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../../../src/clients/kafka/producer/producer-options.ts';
 import { CompatKafka } from '../../../../src/clients/kafkajs/kafka.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
-import { ProduceRequest, ProduceResponse } from '../../../../src/wire/kafka/messages/00-produce.ts';
-import {
-  InitProducerIdRequest,
-  InitProducerIdResponse,
-} from '../../../../src/wire/kafka/messages/22-init-producer-id.ts';
-import {
-  AddPartitionsToTxnRequest,
-  AddPartitionsToTxnResponse,
-} from '../../../../src/wire/kafka/messages/24-add-partitions-to-txn.ts';
-import {
-  AddOffsetsToTxnRequest,
-  AddOffsetsToTxnResponse,
-} from '../../../../src/wire/kafka/messages/25-add-offsets-to-txn.ts';
-import { EndTxnRequest, EndTxnResponse } from '../../../../src/wire/kafka/messages/26-end-txn.ts';
-import {
-  TxnOffsetCommitRequest,
-  TxnOffsetCommitResponse,
-} from '../../../../src/wire/kafka/messages/28-txn-offset-commit.ts';
-import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
-import { ScriptedBrokers } from '../../../support/kafka/scripted-brokers.ts';
-
-/** What an API answers next: an error, or nothing at all. */
-type Mishap = number | 'hang up';
-type Api = 'init' | 'partitions' | 'offsets' | 'offset commit' | 'end' | 'produce';
-
-const PRODUCER_ID = 7n;
-
-/** Brokers with a transaction coordinator that does as the test says; what it was asked, in order. */
-class Coordinator {
-  readonly brokers = new ScriptedBrokers();
-  readonly seen: string[] = [];
-  private readonly mishaps = new Map<Api, Mishap[]>();
-  private epoch = 0;
-  /** Of new transactions every one has an epoch of its own. */
-  private readonly isNew: boolean;
-
-  constructor(isNew: boolean) {
-    this.isNew = isNew;
-    const { brokers } = this;
-    if (isNew) brokers.features = { 'transaction.version': 2 };
-    brokers.on(InitProducerIdRequest, InitProducerIdResponse, ({ producerId, producerEpoch }) => {
-      const mishap = this.next('init', producerId < 0n ? 'init' : `bump ${producerEpoch}`);
-      if (mishap === 'hang up') return mishap;
-      if (producerId >= 0n) this.epoch++;
-      return { throttleTimeMs: 0, errorCode: mishap, producerId: PRODUCER_ID, producerEpoch: this.epoch };
-    });
-    brokers.on(AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, ({ v3AndBelowTopics: topics }) => {
-      const named = topics.map(({ name, partitions }) => `${name}-${partitions.toSorted()}`);
-      const mishap = this.next('partitions', `add ${named}`);
-      if (mishap === 'hang up') return mishap;
-      const resultsByTopicV3AndBelow = topics.map(({ name, partitions }) => ({
-        name,
-        resultsByPartition: partitions.map((partitionIndex) => ({
-          partitionIndex,
-          partitionErrorCode: mishap,
-        })),
-      }));
-      return { throttleTimeMs: 0, resultsByTopicV3AndBelow };
-    });
-    brokers.on(AddOffsetsToTxnRequest, AddOffsetsToTxnResponse, ({ groupId }) => {
-      const mishap = this.next('offsets', `add group ${groupId}`);
-      return mishap === 'hang up' ? mishap : { throttleTimeMs: 0, errorCode: mishap };
-    });
-    brokers.on(TxnOffsetCommitRequest, TxnOffsetCommitResponse, ({ topics, memberId }) => {
-      const mishap = this.next('offset commit', `offsets of ${memberId}`);
-      if (mishap === 'hang up') return mishap;
-      return {
-        throttleTimeMs: 0,
-        topics: topics.map(({ name, partitions }) => ({
-          name,
-          partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: mishap })),
-        })),
-      };
-    });
-    brokers.on(EndTxnRequest, EndTxnResponse, ({ committed, producerEpoch }) => {
-      const mishap = this.next('end', `${committed ? 'commit' : 'abort'} ${producerEpoch}`);
-      if (mishap === 'hang up') return mishap;
-      if (this.isNew) this.epoch++;
-      return { throttleTimeMs: 0, errorCode: mishap, producerId: PRODUCER_ID, producerEpoch: this.epoch };
-    });
-    brokers.on(ProduceRequest, ProduceResponse, ({ topicData }) => this.produced(topicData));
-  }
-
-  /** The next answers of an API. */
-  script(api: Api, ...mishaps: Mishap[]): void {
-    this.mishaps.set(api, mishaps);
-  }
-
-  private next(api: Api, what: string): Mishap {
-    this.seen.push(what);
-    return this.mishaps.get(api)?.shift() ?? ErrorCode.NONE;
-  }
-
-  private produced(
-    topics: readonly {
-      readonly name: string;
-      readonly topicId: string;
-      readonly partitionData: readonly { readonly index: number; readonly records: Buffer | null }[];
-    }[],
-  ) {
-    const batches = topics.flatMap(({ partitionData }) =>
-      partitionData.flatMap(({ records }) => [...batchesIn(records ?? Buffer.alloc(0))]),
-    );
-    const named = batches.map(({ producerEpoch, baseSequence, isTransactional }) => {
-      assert.equal(isTransactional, true);
-      return `${producerEpoch}/${baseSequence}`;
-    });
-    const mishap = this.next('produce', `produce ${named}`);
-    if (mishap === 'hang up') return mishap;
-    const responses = topics.map(({ name, topicId, partitionData }) => ({
-      // Old versions name topics, new ones number them.
-      name,
-      topicId,
-      partitionResponses: partitionData.map(({ index }) => ({ index, errorCode: mishap, baseOffset: 0 })),
-    }));
-    return { responses, throttleTimeMs: 0, nodeEndpoints: [] };
-  }
-}
+import { type Mishap, ScriptedTransactions } from '../../../support/kafka/scripted-transactions.ts';
 
 interface Story {
-  readonly coordinator: Coordinator;
+  readonly coordinator: ScriptedTransactions;
   readonly producer: Producer;
   send(): Promise<unknown>;
 }
@@ -135,12 +18,10 @@ async function tell(
   story: (stage: Story) => Promise<void>,
   options: Omit<ProducerOptions, 'bootstrapServers'> = {},
 ): Promise<void> {
-  const coordinator = new Coordinator(isNew);
-  const { brokers } = coordinator;
-  await brokers.sim.run(async () => {
-    await brokers.listen();
-    const { bootstrapServers } = brokers;
-    const { env } = brokers.sim.host('client');
+  const coordinator = new ScriptedTransactions(isNew ? 'on' : 'served');
+  await coordinator.run(async () => {
+    const { bootstrapServers } = coordinator;
+    const { env } = coordinator.sim.host('client');
     const producer = new Producer(env, { bootstrapServers, transactionalId: 'id', ...options });
     const send = () => producer.send({ topic: 'orders', value: 'v' });
     await producer.initTransactions();
@@ -160,11 +41,10 @@ describe('transactions of old brokers', () => {
         await send();
         await producer.sendOffsetsToTransaction([{ topic: 'orders', partition: 0, offset: 5 }], {
           groupId: 'g',
-          memberId: 'm',
         });
         await (isCommit ? producer.commitTransaction() : producer.abortTransaction());
       }
-      const offsets = ['add group g', 'offsets of m'];
+      const offsets = ['add group g', 'offsets of g'];
       assert.deepEqual(coordinator.seen, [
         'init',
         ...['add orders-0', 'produce 0/0', 'produce 0/2', ...offsets, 'commit 0'],
@@ -173,7 +53,7 @@ describe('transactions of old brokers', () => {
     });
   });
 
-  it('ask again after what passes, and another broker when the coordinator has moved', async () => {
+  it('ask again after what passes, and look for a coordinator that has moved', async () => {
     await tell(false, async ({ coordinator, producer, send }) => {
       coordinator.script('partitions', ErrorCode.CONCURRENT_TRANSACTIONS, 'hang up');
       coordinator.script('offsets', ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
@@ -183,14 +63,14 @@ describe('transactions of old brokers', () => {
         ErrorCode.REQUEST_TIMED_OUT,
       );
       coordinator.script('end', 'hang up', ErrorCode.NOT_COORDINATOR);
+      let searches = 0;
       await producer.transaction(async () => {
         await send();
-        coordinator.brokers.coordinatorId = 2;
         const offset = { topic: 'orders', partition: 0, offset: 5 };
         await producer.sendOffsetsToTransaction([offset], { groupId: 'g' });
+        searches = coordinator.searches;
       });
-      const asked = coordinator.brokers.asked.filter((line) => line.endsWith('EndTxnRequest'));
-      assert.equal(asked.at(-1), '2 EndTxnRequest');
+      assert.ok(coordinator.searches > searches);
       assert.equal(coordinator.seen.filter((line) => line === 'commit 0').length, 3);
       assert.equal(coordinator.seen.filter((line) => line === 'add orders-0').length, 3);
     });
@@ -244,13 +124,13 @@ describe('transactions of new brokers', () => {
         await send();
         await send();
         const offset = { topic: 'orders', partition: 0, offset: 5 };
-        await producer.sendOffsetsToTransaction([offset], { groupId: 'g', memberId: 'm' });
+        await producer.sendOffsetsToTransaction([offset], { groupId: 'g' });
         await (isCommit ? producer.commitTransaction() : producer.abortTransaction());
       }
       assert.deepEqual(coordinator.seen, [
         'init',
-        ...['produce 0/0', 'produce 0/1', 'offsets of m', 'commit 0'],
-        ...['produce 1/0', 'produce 1/1', 'offsets of m', 'abort 1'],
+        ...['produce 0/0', 'produce 0/1', 'offsets of g', 'commit 0'],
+        ...['produce 1/0', 'produce 1/1', 'offsets of g', 'abort 1'],
       ]);
     });
   });
@@ -337,7 +217,7 @@ for (const isNew of [false, true]) {
           coordinator.script('end', ErrorCode.INVALID_PRODUCER_EPOCH);
           const work = async (): Promise<void> => {
             await send();
-            await coordinator.brokers.sim.advance(6000);
+            await coordinator.sim.advance(6000);
             await send();
           };
           await assert.rejects(producer.transaction(work), /longer than transactionTimeoutMs \(5000\)/);
@@ -369,11 +249,10 @@ for (const isNew of [false, true]) {
 
 describe('a producer', () => {
   it('without a transactional id has no transactions', async () => {
-    const brokers = new ScriptedBrokers();
-    await brokers.sim.run(async () => {
-      await brokers.listen();
-      const { bootstrapServers } = brokers;
-      await using producer = new Producer(brokers.sim.host('client').env, { bootstrapServers });
+    const coordinator = new ScriptedTransactions('off');
+    await coordinator.run(async () => {
+      const { bootstrapServers } = coordinator;
+      await using producer = new Producer(coordinator.sim.host('client').env, { bootstrapServers });
       await assert.rejects(producer.initTransactions(), withCode('INVALID_STATE'));
       assert.throws(() => producer.beginTransaction(), withCode('INVALID_STATE'));
     });
@@ -381,8 +260,8 @@ describe('a producer', () => {
 
   it('asks for an id again when the coordinator has aborted the first attempt', async () => {
     await tell(true, async ({ coordinator }) => {
-      const other = new Producer(coordinator.brokers.sim.host('client').env, {
-        bootstrapServers: coordinator.brokers.bootstrapServers,
+      const other = new Producer(coordinator.sim.host('client').env, {
+        bootstrapServers: coordinator.bootstrapServers,
         transactionalId: 'id',
       });
       coordinator.script('init', ErrorCode.TRANSACTION_ABORTABLE);
@@ -394,13 +273,11 @@ describe('a producer', () => {
   });
 
   it('may ask for its id again when it was not allowed to have one', async () => {
-    const coordinator = new Coordinator(false);
-    const { brokers } = coordinator;
+    const coordinator = new ScriptedTransactions('off');
     coordinator.script('init', ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-    await brokers.sim.run(async () => {
-      await brokers.listen();
-      const { bootstrapServers } = brokers;
-      const { env } = brokers.sim.host('client');
+    await coordinator.run(async () => {
+      const { bootstrapServers } = coordinator;
+      const { env } = coordinator.sim.host('client');
       await using producer = new Producer(env, { bootstrapServers, transactionalId: 'id' });
       assert.throws(() => producer.beginTransaction(), withCode('INVALID_STATE'));
       await assert.rejects(producer.initTransactions(), withCode('TRANSACTIONAL_ID_AUTHORIZATION_FAILED'));
@@ -411,12 +288,10 @@ describe('a producer', () => {
 });
 
 it('a program for kafkajs begins the next transaction when the abort of one was not answered', async () => {
-  const coordinator = new Coordinator(false);
-  const { brokers } = coordinator;
-  await brokers.sim.run(async () => {
-    await brokers.listen();
-    const config = { brokers: brokers.bootstrapServers.split(',') };
-    const kafka = new CompatKafka(brokers.sim.host('client').env, config, () => () => undefined);
+  const coordinator = new ScriptedTransactions('off');
+  await coordinator.run(async () => {
+    const config = { brokers: coordinator.bootstrapServers.split(',') };
+    const kafka = new CompatKafka(coordinator.sim.host('client').env, config, () => () => undefined);
     const producer = kafka.producer({ transactionalId: 'id', idempotent: true, maxInFlightRequests: 1 });
     await producer.connect();
     const messages = [{ value: 'v' }];
@@ -447,7 +322,7 @@ describe('a record that reaches no batch', () => {
         const work = async (): Promise<void> => {
           await send();
           producer.send(record).catch(() => undefined);
-          await coordinator.brokers.sim.advance(100);
+          await coordinator.sim.advance(100);
         };
         await assert.rejects(producer.transaction(work), withCode('TRANSACTION_ABORTABLE'));
         assert.equal(coordinator.seen.at(-1), 'abort 0');
@@ -479,7 +354,7 @@ describe('a record that reaches no batch', () => {
       const sent = producer.send({ topic: 'missing' }, { signal: controller.signal });
       controller.abort();
       await assert.rejects(sent);
-      await coordinator.brokers.sim.advance(2000);
+      await coordinator.sim.advance(2000);
       await Promise.all([producer.commitTransaction(), assert.rejects(send(), withCode('INVALID_STATE'))]);
     };
     await tell(false, story, limits);
@@ -493,7 +368,7 @@ describe('a call that takes too long', () => {
   for (const call of ['initTransactions', 'commitTransaction', 'abortTransaction'] as const) {
     it(`keeps its outcome for the next ${call}`, async () => {
       await tell(false, async ({ coordinator }) => {
-        const { sim, bootstrapServers } = coordinator.brokers;
+        const { sim, bootstrapServers } = coordinator;
         const options = { bootstrapServers, transactionalId: 'id', ...limits };
         await using producer = new Producer(sim.host('client').env, options);
         if (call !== 'initTransactions') {
@@ -525,7 +400,7 @@ describe('a call that takes too long', () => {
         await assert.rejects(producer.transaction(send), { code: 'TIMED_OUT', retriable: false });
         await assert.rejects(producer.transaction(send), withCode('TIMED_OUT'));
         coordinator.script('end', isCommitted ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE);
-        await coordinator.brokers.sim.advance(5000);
+        await coordinator.sim.advance(5000);
         if (isCommitted) {
           await assert.rejects(producer.transaction(send), /has been committed since/);
           await producer.commitTransaction();
@@ -539,8 +414,8 @@ describe('a call that takes too long', () => {
 });
 
 describe('a commit after which brokers know new transactions, and refuse the next epoch', () => {
-  function upgrade(coordinator: Coordinator, ...bumps: Mishap[]): void {
-    coordinator.brokers.features = { 'transaction.version': 2 };
+  function upgrade(coordinator: ScriptedTransactions, ...bumps: Mishap[]): void {
+    coordinator.isUpgraded = true;
     // A new connection tells of the feature.
     coordinator.script('end', 'hang up');
     coordinator.script('init', ...bumps);
@@ -562,7 +437,7 @@ describe('a commit after which brokers know new transactions, and refuse the nex
       const slow = Array<Mishap>(8).fill(ErrorCode.CONCURRENT_TRANSACTIONS);
       upgrade(coordinator, ...slow, ErrorCode.TRANSACTION_ABORTABLE);
       await assert.rejects(producer.transaction(send), withCode('TIMED_OUT'));
-      await coordinator.brokers.sim.advance(20_000);
+      await coordinator.sim.advance(20_000);
       await assert.rejects(producer.transaction(send), /has been committed since/);
       await producer.commitTransaction();
       await producer.transaction(send);

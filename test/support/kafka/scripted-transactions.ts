@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict';
+import { closeConnection } from '../../../src/kafka/api/handler.ts';
+import type { RequestInterceptor } from '../../../src/kafka/server/request-dispatcher.ts';
+import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
+import type { Draft, Infer, Message } from '../../../src/wire/kafka/schema/index.ts';
+import { BrokerSimulation } from './broker-simulation.ts';
+import {
+  AddOffsetsToTxn,
+  AddPartitionsToTxn,
+  ApiVersions,
+  CreateTopics,
+  EndTxn,
+  FindCoordinator,
+  InitProducerId,
+  Produce,
+  TxnOffsetCommit,
+} from './pairs.ts';
+
+/** What an API answers next: an error, or nothing at all. With NONE the broker answers. */
+export type Mishap = number | 'hang up';
+type Api = 'init' | 'partitions' | 'offsets' | 'offset commit' | 'end' | 'produce';
+
+const LONGEST_TIMEOUT_MS = 900_000;
+
+/**
+ * A broker in virtual time with the topic `orders`, before which a test puts errors that it would seldom give; what producers have
+ * asked it, in order.
+ */
+export class ScriptedTransactions {
+  readonly bootstrapServers = 'broker:9092';
+  readonly seen: string[] = [];
+  /** How often a coordinator was looked for. */
+  searches = 0;
+  /** Whether new connections are told of protocol 2, as when brokers go from `served` to `on`. */
+  isUpgraded = false;
+  private readonly simulation: BrokerSimulation;
+  private readonly mishaps = new Map<Api, Mishap[]>();
+
+  constructor(protocol2: 'off' | 'served' | 'on') {
+    this.simulation = new BrokerSimulation(3, {
+      'streamkeeper.transactions.v2': protocol2,
+      'auto.create.topics.enable': 'false',
+      'offsets.topic.num.partitions': '1',
+      'offsets.topic.replication.factor': '1',
+      'transaction.state.log.num.partitions': '1',
+      'transaction.state.log.replication.factor': '1',
+    });
+  }
+
+  get sim() {
+    return this.simulation.sim;
+  }
+
+  run(story: () => Promise<void>): Promise<void> {
+    const { simulation, sim } = this;
+    const told = async (): Promise<void> => {
+      await simulation.startZooKeeper();
+      await simulation.startBroker({ interceptors: this.interceptors() });
+      const client = await simulation.connect();
+      const topic = { name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
+      await client.call(CreateTopics, 5, { topics: [topic], timeoutMs: 10_000 });
+      for (const keyType of [0, 1]) {
+        while ((await client.call(FindCoordinator, 2, { key: 'id', keyType })).errorCode !== ErrorCode.NONE)
+          await sim.advance(100);
+      }
+      client.destroy();
+      await story();
+      for (const host of [simulation.host, sim.host('zk')]) host.kill();
+    };
+    return sim.run(told, { withinMs: LONGEST_TIMEOUT_MS });
+  }
+
+  /** The next answers of an API. */
+  script(api: Api, ...mishaps: Mishap[]): void {
+    this.mishaps.set(api, mishaps);
+  }
+
+  private interceptors(): RequestInterceptor[] {
+    const throttleTimeMs = 0;
+    return [
+      (_, { apiKey }, next) => {
+        if (apiKey === FindCoordinator.request.key) this.searches++;
+        if (apiKey !== ApiVersions.request.key || !this.isUpgraded) return next();
+        const finalizedFeatures = [{ name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 }];
+        return { ...(next() as object), finalizedFeaturesEpoch: 100, finalizedFeatures };
+      },
+      this.before('init', InitProducerId, (request) => {
+        // A coordinator that is said to be loading aborts nothing meanwhile.
+        Object.assign(request, { transactionTimeoutMs: LONGEST_TIMEOUT_MS });
+        return {
+          what: request.producerId < 0n ? 'init' : `bump ${request.producerEpoch}`,
+          refusal: (errorCode) => ({ throttleTimeMs, errorCode, producerEpoch: -1 }),
+        };
+      }),
+      this.before('partitions', AddPartitionsToTxn, ({ v3AndBelowTopics: topics }) => ({
+        what: `add ${topics.map(({ name, partitions }) => `${name}-${partitions}`)}`,
+        refusal: (partitionErrorCode) => ({
+          throttleTimeMs,
+          resultsByTopicV3AndBelow: topics.map(({ name, partitions }) => ({
+            name,
+            resultsByPartition: partitions.map((partitionIndex) => ({ partitionIndex, partitionErrorCode })),
+          })),
+        }),
+      })),
+      this.before('offsets', AddOffsetsToTxn, ({ groupId }) => ({
+        what: `add group ${groupId}`,
+        refusal: (errorCode) => ({ throttleTimeMs, errorCode }),
+      })),
+      this.before('offset commit', TxnOffsetCommit, ({ groupId, topics }) => ({
+        what: `offsets of ${groupId}`,
+        refusal: (errorCode) => ({
+          throttleTimeMs,
+          topics: topics.map(({ name, partitions }) => ({
+            name,
+            partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+          })),
+        }),
+      })),
+      this.before('end', EndTxn, ({ committed, producerEpoch }) => ({
+        what: `${committed ? 'commit' : 'abort'} ${producerEpoch}`,
+        refusal: (errorCode) => ({ throttleTimeMs, errorCode }),
+      })),
+      this.before('produce', Produce, ({ topicData }) => ({
+        what: `produce ${topicData.flatMap(({ partitionData }) => partitionData.flatMap(({ records }) => namesOf(records)))}`,
+        refusal: (errorCode) => ({
+          responses: topicData.map(({ name, partitionData }) => ({
+            name,
+            partitionResponses: partitionData.map(({ index }) => ({ index, errorCode, baseOffset: -1 })),
+          })),
+          nodeEndpoints: [],
+        }),
+      })),
+    ];
+  }
+
+  private before<Q extends Message, R extends Message>(
+    api: Api,
+    messages: { request: Q; response: R },
+    read: (request: Infer<Q>) => { what: string; refusal: (errorCode: number) => Draft<R> },
+  ): RequestInterceptor {
+    return (request, { apiKey }, next) => {
+      if (apiKey !== messages.request.key) return next();
+      const { what, refusal } = read(request as Infer<Q>);
+      this.seen.push(what);
+      const mishap = this.mishaps.get(api)?.shift() ?? ErrorCode.NONE;
+      if (mishap === 'hang up') return closeConnection;
+      return mishap === ErrorCode.NONE ? next() : refusal(mishap);
+    };
+  }
+}
+
+/** `EPOCH/SEQUENCE` of each batch. */
+function namesOf(records: Buffer | null): string[] {
+  return Array.from(
+    batchesIn(records ?? Buffer.alloc(0)),
+    ({ producerEpoch, baseSequence, isTransactional }) => {
+      assert.equal(isTransactional, true);
+      return `${producerEpoch}/${baseSequence}`;
+    },
+  );
+}
