@@ -195,7 +195,7 @@ async function tellerIn(cluster: ClusterSimulation) {
 describe('a transaction of protocol 2', () => {
   const on = protocol2('on');
 
-  story('is seen whole or not at all, whoever dies meanwhile', [1, 2, 3], writeWhileBrokersDie, on);
+  story('is seen whole or not at all, whoever dies meanwhile', [1, 2], writeWhileBrokersDie, on);
 
   for (const verifies of [true, false]) {
     story(

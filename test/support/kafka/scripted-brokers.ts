@@ -31,8 +31,6 @@ export class ScriptedBrokers {
   topicErrorCode: number = ErrorCode.NONE;
   /** Those that are said to be alive. */
   alive: readonly number[];
-  /** Levels of features that are said to be finalized. */
-  features: Readonly<Record<string, number>> = {};
   /** Who coordinates everything. */
   coordinatorId = 1;
   private readonly ids: readonly number[];
@@ -58,12 +56,6 @@ export class ScriptedBrokers {
         apiKey,
         minVersion: request.versions.min,
         maxVersion: request.versions.max,
-      })),
-      finalizedFeaturesEpoch: 1,
-      finalizedFeatures: Object.entries(this.features).map(([name, level]) => ({
-        name,
-        maxVersionLevel: level,
-        minVersionLevel: level,
       })),
     }));
   }
