@@ -10,6 +10,7 @@ import { shareDelivery, shareState } from './share-delivery.ts';
 import { shareGroups } from './share-groups.ts';
 import { creatingTopics, deletingTopics, growingTopics, metadata } from './topics.ts';
 import { endingTransactions, transactionalOffsets, transactions } from './transactions.ts';
+import { epochsOfTransactions, offsetsOfTransactions } from './transactions-2.ts';
 import { quotas, scramCredentials } from './users.ts';
 
 export const conversations: readonly Conversation[] = [
@@ -37,6 +38,8 @@ export const conversations: readonly Conversation[] = [
   transactions,
   endingTransactions,
   transactionalOffsets,
+  epochsOfTransactions,
+  offsetsOfTransactions,
   reconfiguring,
   consumerGroups,
   convertingGroups,

@@ -21,19 +21,19 @@ import { makeTopic, produceDraft, someRecords } from './common.ts';
 
 const TIMEOUT_MS = 60_000;
 
-interface Producer {
+export interface Producer {
   readonly producerId: bigint;
   readonly producerEpoch: number;
 }
 
-const init = (transactionalId: string | null, more: object = {}) => ({
+export const init = (transactionalId: string | null, more: object = {}) => ({
   transactionalId,
   transactionTimeoutMs: TIMEOUT_MS,
   ...more,
 });
 
 /** The first producer of a transactional id, once its coordinator is there. */
-async function begin(talk: Talk, transactionalId: string): Promise<Producer> {
+export async function begin(talk: Talk, transactionalId: string): Promise<Producer> {
   const key = { key: transactionalId, keyType: 1 };
   await talk.until(FindCoordinator, 2, key, ({ errorCode }) => errorCode === ErrorCode.NONE);
   let producer: Producer = { producerId: -1n, producerEpoch: -1 };
@@ -45,7 +45,7 @@ async function begin(talk: Talk, transactionalId: string): Promise<Producer> {
 }
 
 /** Waits until a transaction's partitions know of its end. */
-function isOver(talk: Talk, transactionalId: string): Promise<void> {
+export function isOver(talk: Talk, transactionalId: string): Promise<void> {
   return talk.until(
     DescribeTransactions,
     0,
@@ -55,14 +55,14 @@ function isOver(talk: Talk, transactionalId: string): Promise<void> {
   );
 }
 
-const add = (transactionalId: string, { producerId, producerEpoch }: Producer, topics: object[]) => ({
+export const add = (transactionalId: string, { producerId, producerEpoch }: Producer, topics: object[]) => ({
   v3AndBelowTransactionalId: transactionalId,
   v3AndBelowProducerId: producerId,
   v3AndBelowProducerEpoch: producerEpoch,
   v3AndBelowTopics: topics as { name: string; partitions: number[] }[],
 });
 
-const inTransaction = (
+export const inTransaction = (
   topic: string,
   { producerId, producerEpoch }: Producer,
   baseSequence: number,
@@ -130,6 +130,17 @@ export const transactions: Conversation = {
     await talk.ask('records of the fenced one', Produce, 9, inTransaction('ledger', first, 1), {
       without: ['errorMessage'],
     });
+    const [own, other] = [inTransaction('ledger', second, 1), inTransaction('ledger', first, 0, 1)];
+    const partitionData = [own, other].flatMap(({ topicData }) =>
+      topicData.flatMap((topic) => topic.partitionData),
+    );
+    await talk.ask(
+      'records of both at once',
+      Produce,
+      9,
+      { ...own, topicData: [{ name: 'ledger', partitionData }] },
+      { without: ['errorMessage'] },
+    );
     const verify = (producer: Producer, ...partitions: number[]) => ({
       transactions: [
         { transactionalId: 'tx', ...producer, verifyOnly: true, topics: [ledger(...partitions)] },
