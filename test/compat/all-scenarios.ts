@@ -4,6 +4,10 @@ import { clientScenarios } from './scenarios/clients.ts';
 import { compactionScenarios } from './scenarios/compaction.ts';
 import { diskScenarios } from './scenarios/disk.ts';
 import { documentationScenarios } from './scenarios/documentation.ts';
+import { exactlyOnceKillsScenarios } from './scenarios/exactly-once-kills.ts';
+import { exactlyOnceMixedScenario } from './scenarios/exactly-once-mixed.ts';
+import { exactlyOnceProgramsScenarios } from './scenarios/exactly-once-programs.ts';
+import { hangingTransactionsScenario } from './scenarios/hanging-transactions.ts';
 import { javaToolsScenarios } from './scenarios/java-tools.ts';
 import { kafkaAdminScenarios } from './scenarios/kafka-admin.ts';
 import { kafkaClusterToolsScenarios } from './scenarios/kafka-cluster-tools.ts';
@@ -62,6 +66,10 @@ export const allScenarios: readonly Scenario[] = [
   ...kafkaLastReplicaScenarios,
   ...kafkaRollingScenarios,
   ...kafkaClusterToolsScenarios,
+  ...exactlyOnceKillsScenarios,
+  ...exactlyOnceProgramsScenarios,
+  exactlyOnceMixedScenario,
+  hangingTransactionsScenario,
   ...newGroupsScenarios,
   ...shareConsoleScenarios,
   shareFailoverScenario,

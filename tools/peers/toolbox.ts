@@ -155,9 +155,9 @@ export class Toolbox {
   }
 
   /** Class path of Kafka Streams. */
-  kafkaStreams(): Promise<string> {
-    return this.jars('kafka-streams', [
-      `org.apache.kafka:kafka-streams:${versions.kafka}`,
+  kafkaStreams(version: string = versions.kafka): Promise<string> {
+    return this.jars(`kafka-streams-${version}`, [
+      `org.apache.kafka:kafka-streams:${version}`,
       'org.slf4j:slf4j-nop:1.7.36',
     ]);
   }

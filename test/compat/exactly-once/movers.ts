@@ -15,11 +15,14 @@ async function starterOf(stage: Stage, kind: MoverKind): Promise<Team['start']> 
   const { toolbox } = stage.context;
   const logFile = stage.logFile(kind);
   const argsOf = (number: number) => [stage.cluster.bootstrap, kind, `${number}`];
-  const program = (command: string, ...first: string[]) => (number: number) =>
-    new Daemon(command, [...first, ...argsOf(number)], { logFile });
+  const program =
+    (command: string, ...first: string[]) =>
+    (number: number) =>
+      new Daemon(command, [...first, ...argsOf(number)], { logFile });
   if (kind === 'ours') return program(process.execPath, join(import.meta.dirname, 'our-mover.js'));
   if (kind === 'franz-go') return program(await toolbox.goProgram('exactly-once/go'));
-  if (kind === 'confluent-kafka') return program(await toolbox.python(), join(toolbox.sources, 'exactly-once/mover.py'));
+  if (kind === 'confluent-kafka')
+    return program(await toolbox.python(), join(toolbox.sources, 'exactly-once/mover.py'));
   const jars = await (kind === 'java-3' ? toolbox.apache() : toolbox.newKafka());
   const classPath = await toolbox.compileJava(`mover-${kind}`, jars, ['test/compat/java/Mover.java']);
   return (number) => toolbox.javaDaemon(classPath, 'Mover', { args: argsOf(number), logFile });
@@ -68,7 +71,11 @@ export class Movers {
       const { committed = [], all = [] } = found.get(`${kind}-out`) ?? {};
       const left = new Set(Array.from({ length: stage.fed }, (_, index) => `${index}`));
       const wrong = committed.filter(({ value }) => !left.delete(value));
-      assert.deepEqual(wrong.slice(0, 10), [], `${kind}: ${wrong.length} records are aborted ones, or there twice`);
+      assert.deepEqual(
+        wrong.slice(0, 10),
+        [],
+        `${kind}: ${wrong.length} records are aborted ones, or there twice`,
+      );
       assert.deepEqual([...left].slice(0, 10), [], `${kind}: ${left.size} records are missing`);
       const meant = all.filter(({ value }) => value === 'aborted').length;
       assert.ok(meant > 0, `${kind} has aborted nothing`);

@@ -24,7 +24,9 @@ async function live(): Promise<never> {
     if (records.length === 0) continue;
     const membership = consumer.groupMetadata();
     const write = (instead?: string) =>
-      producer.sendMany(records.map(({ value }) => ({ topic: `${name}-out`, key: value, value: instead ?? value })));
+      producer.sendMany(
+        records.map(({ value }) => ({ topic: `${name}-out`, key: value, value: instead ?? value })),
+      );
     if (round++ % 5 === 0) {
       producer.beginTransaction();
       await write('aborted');

@@ -70,7 +70,10 @@ export class Stage {
     this.names = names;
     await this.createTopics(names.flatMap((name) => [`${name}-in`, `${name}-out`]));
     this.feeding = setInterval(() => {
-      const records = Array.from({ length: PARTITIONS }, (_, partition) => ({ partition, value: valueAt(this.fed++) }));
+      const records = Array.from({ length: PARTITIONS }, (_, partition) => ({
+        partition,
+        value: valueAt(this.fed++),
+      }));
       const sent = names.flatMap((name) => records.map((record) => ({ topic: `${name}-in`, ...record })));
       this.feeder.sendMany(sent).catch((error: unknown) => {
         this.failure ??= error;
@@ -87,6 +90,10 @@ export class Stage {
   async kill(daemon: Daemon): Promise<void> {
     this.daemons.delete(daemon);
     await daemon.stop('SIGKILL');
+  }
+
+  async killPrograms(): Promise<void> {
+    await Promise.all([...this.daemons].map((daemon) => this.kill(daemon)));
   }
 
   logFile(name: string): string {
@@ -120,7 +127,10 @@ export class Stage {
   async caughtUp(): Promise<void> {
     const wanted = Math.max(this.fed, PARTITIONS);
     for (const name of this.names)
-      await this.until(`${name} has done ${wanted} records`, async () => (await this.committed(name, `${name}-in`)) >= wanted);
+      await this.until(
+        `${name} has done ${wanted} records`,
+        async () => (await this.committed(name, `${name}-in`)) >= wanted,
+      );
   }
 
   /** Ends the input, and waits until all of it is done. */
@@ -141,8 +151,12 @@ export class Stage {
   /** By topic. Fails where a transaction hangs. */
   async read(topics: readonly string[]): Promise<ReadonlyMap<string, Found>> {
     const { toolbox } = this.context;
-    const classPath = await toolbox.compileJava('read-committed', await toolbox.apache(), ['test/compat/java/ReadCommitted.java']);
-    const { stdout } = await toolbox.java(classPath, 'ReadCommitted', [this.cluster.bootstrap, ...topics], { timeoutMs: 300_000 });
+    const classPath = await toolbox.compileJava('read-committed', await toolbox.apache(), [
+      'test/compat/java/ReadCommitted.java',
+    ]);
+    const { stdout } = await toolbox.java(classPath, 'ReadCommitted', [this.cluster.bootstrap, ...topics], {
+      timeoutMs: 300_000,
+    });
     const found = new Map<string, Found>();
     for (const line of stdout.split('\n')) {
       const [isolation, topic, key = '', value = ''] = line.split('\t');
@@ -155,14 +169,21 @@ export class Stage {
   }
 
   /** The lines that Apache's `kafka-dump-log` has for the records of an internal topic on a broker. */
-  async dump({ logDirs: [dir = ''] }: Broker, topic: '__transaction_state' | '__consumer_offsets'): Promise<string[]> {
+  async dump(
+    { logDirs: [dir = ''] }: Broker,
+    topic: '__transaction_state' | '__consumer_offsets',
+  ): Promise<string[]> {
     const { toolbox } = this.context;
     const files = readdirSync(dir, { recursive: true, encoding: 'utf8' })
       .filter((path) => new RegExp(`^${topic}-\\d+/\\d+\\.log$`).test(path))
       .map((path) => join(dir, path));
     const decoder = topic === '__transaction_state' ? '--transaction-log-decoder' : '--offsets-decoder';
     const args = [decoder, '--files', files.join(',')];
-    const { stdout, stderr } = await toolbox.java(await toolbox.apache(), 'kafka.tools.DumpLogSegments', args);
+    const { stdout, stderr } = await toolbox.java(
+      await toolbox.apache(),
+      'kafka.tools.DumpLogSegments',
+      args,
+    );
     assert.doesNotMatch(stdout + stderr, /Exception|Error at offset|isvalid: false|unknown::version/i);
     return stdout.split('\n').filter((line) => line.startsWith('| offset'));
   }
@@ -175,7 +196,7 @@ export class Stage {
   /** The cluster too. */
   async stop(): Promise<void> {
     clearInterval(this.feeding);
-    await Promise.all([...this.daemons].map((daemon) => this.kill(daemon)));
+    await this.killPrograms();
     await Promise.allSettled([this.feeder.close({ timeoutMs: 0 }), this.admin.close()]);
     await this.cluster.stop();
   }

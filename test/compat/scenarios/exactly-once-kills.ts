@@ -28,10 +28,16 @@ async function killServer(stage: Stage, random: SimRandom, round: number): Promi
 }
 
 /** Fails unless just these have had an epoch for each transaction: far more than deaths and errors bring. */
-async function assertProtocol2(stage: Stage, kinds: readonly MoverKind[], expected: readonly MoverKind[]): Promise<void> {
+async function assertProtocol2(
+  stage: Stage,
+  kinds: readonly MoverKind[],
+  expected: readonly MoverKind[],
+): Promise<void> {
   const lines = await stage.dump(stage.cluster.broker(0), '__transaction_state');
   const bumping = kinds.filter((kind) => {
-    const commits = lines.filter((line) => line.includes(`transactionalId=${kind}-`) && line.includes('state=PrepareCommit'));
+    const commits = lines.filter(
+      (line) => line.includes(`transactionalId=${kind}-`) && line.includes('state=PrepareCommit'),
+    );
     assert.ok(commits.length > 0, `kafka-dump-log finds no commit of ${kind}`);
     const epochs = new Set(commits.map((line) => /producerId:\d+,producerEpoch:\d+/.exec(line)?.[0]));
     return epochs.size === commits.length;
@@ -79,7 +85,8 @@ async function story(context: Context, protocol: 1 | 2): Promise<string> {
 
 export const exactlyOnceKillsScenarios: readonly Scenario[] = ([1, 2] as const).map((protocol) => ({
   name: `exactly once, 50 kills, protocol ${protocol}`,
-  shows: 'four kinds of clients move records in transactions while workers, brokers and ZooKeeper servers are killed',
+  shows:
+    'four kinds of clients move records in transactions while workers, brokers and ZooKeeper servers are killed',
   fullOnly: true,
   plan: { minutes: 10, isHeavy: true },
   run: (context) => story(context, protocol),

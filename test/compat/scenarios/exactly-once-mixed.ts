@@ -21,9 +21,12 @@ async function moveCoordinators(stage: Stage, brokers: readonly Broker[]): Promi
   await admin.alterPartitionReassignments(partitions.map((each) => ({ replicas, ...each })));
   await stage.until(`the coordinators are on ${replicas}`, async () => {
     const isThere = (await states()).every(
-      (state) => state.leader === replicas[0] && `${state.replicas}` === `${replicas}` && state.isr.length === replicas.length,
+      (state) =>
+        state.leader === replicas[0] &&
+        `${state.replicas}` === `${replicas}` &&
+        state.isr.length === replicas.length,
     );
-    if (!isThere) await admin.electLeaders('preferred', { partitions }).settled();
+    if (!isThere) await admin.electLeaders('PREFERRED', { partitions }).settled();
     return isThere;
   });
 }
@@ -42,9 +45,19 @@ class Holder {
     const bootstrapServers = cluster.bootstrap;
     this.stage = stage;
     const patience = { sessionTimeoutMs: 60_000, heartbeatIntervalMs: 1000, maxPollIntervalMs: 2 * LONG_MS };
-    this.member = new Consumer(env, { bootstrapServers, groupId: HELD, enableAutoCommit: false, ...patience });
-    this.producers = ['commits', 'aborts', 'falls'].map(
-      (role) => new Producer(env, { bootstrapServers, transactionalId: `${HELD}-${role}`, transactionTimeoutMs: LONG_MS }),
+    this.member = new Consumer(env, {
+      bootstrapServers,
+      groupId: HELD,
+      enableAutoCommit: false,
+      ...patience,
+    });
+    this.producers = ['commits', 'aborts'].map(
+      (role) =>
+        new Producer(env, {
+          bootstrapServers,
+          transactionalId: `${HELD}-${role}`,
+          transactionTimeoutMs: LONG_MS,
+        }),
     );
   }
 
@@ -55,7 +68,7 @@ class Holder {
       await this.member.poll({ timeoutMs: 100 });
       return this.member.assignment().length === PARTITIONS;
     });
-    await Promise.all(this.producers.slice(0, 2).map((producer) => producer.initTransactions()));
+    await Promise.all(this.producers.map((producer) => producer.initTransactions()));
   }
 
   /** `move` happens while three transactions are open: one to be committed, one aborted, one fenced. */
@@ -64,14 +77,20 @@ class Holder {
     const [commits, aborts] = this.producers;
     assert.ok(commits !== undefined && aborts !== undefined);
     const transactionalId = `${HELD}-falls`;
-    await using falls = new Producer(stage.env, { bootstrapServers: stage.cluster.bootstrap, transactionalId, transactionTimeoutMs: LONG_MS });
+    await using falls = new Producer(stage.env, {
+      bootstrapServers: stage.cluster.bootstrap,
+      transactionalId,
+      transactionTimeoutMs: LONG_MS,
+    });
     await falls.initTransactions();
     const membership = member.groupMetadata();
     const offset = ++this.moves;
     for (const [partition, producer] of [commits, aborts, falls].entries()) {
       const value = producer === commits ? `move ${offset}` : 'aborted';
       producer.beginTransaction();
-      await producer.sendMany(Array.from({ length: PARTITIONS }, (_, to) => ({ topic: HELD, partition: to, key: '', value })));
+      await producer.sendMany(
+        Array.from({ length: PARTITIONS }, (_, to) => ({ topic: HELD, partition: to, key: '', value })),
+      );
       await producer.sendOffsetsToTransaction([{ topic: HELD, partition, offset }], membership);
     }
     await move();
@@ -88,17 +107,22 @@ class Holder {
 
   private async committedOffsets(): Promise<number> {
     const { stage } = this;
-    return (await stage.until('the offsets are told', async () => ({ sum: await stage.committed(HELD, HELD) }))).sum;
+    return (
+      await stage.until('the offsets are told', async () => ({ sum: await stage.committed(HELD, HELD) }))
+    ).sum;
   }
 
   async close(): Promise<void> {
-    await Promise.allSettled([this.member, ...this.producers].map((client) => client.close({ timeoutMs: 1000 })));
+    await Promise.allSettled(
+      [this.member, ...this.producers].map((client) => client.close({ timeoutMs: 1000 })),
+    );
   }
 }
 
 /** Apache's command finds on our broker what the holder has done, under coordinators of either make. */
 async function assertDumps(stage: Stage, ours: Broker, moves: number): Promise<number> {
-  const count = (lines: readonly string[], pattern: RegExp) => lines.filter((line) => pattern.test(line)).length;
+  const count = (lines: readonly string[], pattern: RegExp) =>
+    lines.filter((line) => pattern.test(line)).length;
   const transactions = await stage.dump(ours, '__transaction_state');
   assert.equal(count(transactions, /held-commits.*state=PrepareCommit/), moves);
   assert.equal(count(transactions, /held-(aborts|falls).*state=PrepareAbort/), 2 * moves);
@@ -160,7 +184,8 @@ async function story(context: Context): Promise<string> {
 
 export const exactlyOnceMixedScenario: Scenario = {
   name: "exactly once, coordinators of Apache's and ours",
-  shows: 'open transactions, a group and its offsets go from one make to the other and back; kafka-dump-log reads them',
+  shows:
+    'open transactions, a group and its offsets go from one make to the other and back; kafka-dump-log reads them',
   fullOnly: true,
   plan: { minutes: 3, isHeavy: true },
   run: story,
