@@ -7,6 +7,7 @@ import { documentationScenarios } from './scenarios/documentation.ts';
 import { exactlyOnceKillsScenarios } from './scenarios/exactly-once-kills.ts';
 import { exactlyOnceMixedScenario } from './scenarios/exactly-once-mixed.ts';
 import { exactlyOnceProgramsScenarios } from './scenarios/exactly-once-programs.ts';
+import { foreignMembersScenario } from './scenarios/foreign-members.ts';
 import { hangingTransactionsScenario } from './scenarios/hanging-transactions.ts';
 import { javaToolsScenarios } from './scenarios/java-tools.ts';
 import { kafkaAdminScenarios } from './scenarios/kafka-admin.ts';
@@ -73,6 +74,7 @@ export const allScenarios: readonly Scenario[] = [
   ...newGroupsScenarios,
   ...shareConsoleScenarios,
   shareFailoverScenario,
+  foreignMembersScenario,
   shareGroupsToolScenario,
   mainJobScenario,
   ...documentationScenarios,

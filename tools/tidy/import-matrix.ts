@@ -78,6 +78,8 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   pino: ['env/node'],
   commander: ['cli'],
+  // Clients' patterns are RE2's, and JavaScript's own engine takes exponential time for some.
+  re2js: ['kafka/coordinator'],
   '@node-rs/crc32': ['base', 'wire', 'kafka/log'],
   snappy: ['wire/kafka/records', 'zookeeper/persistence'],
   'lz4-napi': ['wire/kafka/records'],

@@ -8,6 +8,7 @@ import { BATCH_OVERHEAD, type CompressionName } from '../../wire/kafka/records/b
 import { buildBatch } from '../../wire/kafka/records/builder.ts';
 import { buildEndTransactionMarker } from '../../wire/kafka/records/control.ts';
 import type { RecordDraft } from '../../wire/kafka/records/record.ts';
+import { UnencodableError } from '../../wire/kafka/schema/index.ts';
 import { replayBatches } from './loader.ts';
 import type { CoordinatorLog } from './ports.ts';
 import type {
@@ -376,7 +377,15 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
 
   private append(partition: Partition<R, T, S>, result: CoordinatorResult<R>): void {
     const { clock, partitionLog, writeTimeoutMs } = this.options;
-    const batches = result.end === undefined ? this.batches(partition, result) : [this.marker(result.end)];
+    let batches: { records: R[]; batch: Buffer }[];
+    try {
+      batches = result.end === undefined ? this.batches(partition, result) : [this.marker(result.end)];
+    } catch (error) {
+      // A name that has grown by being read: bytes that are no UTF-8 become longer.
+      if (!(error instanceof UnencodableError)) throw error;
+      this.conclude(partition, result, ErrorCode.MESSAGE_TOO_LARGE);
+      return;
+    }
     for (const [i, { records, batch }] of batches.entries()) {
       const outcome = partitionLog.append(partition.index, batch, result.transaction?.verification);
       if ('error' in outcome) {

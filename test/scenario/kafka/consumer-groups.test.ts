@@ -272,6 +272,17 @@ describe('between the protocols', () => {
     assert.deepEqual([listed(), await h.heartbeat(old, 1)], [['classic Stable'], 0]);
   });
 
+  it('nor does one whose records cannot be made, and nobody waits for it', async () => {
+    const { h, member } = await started();
+    const { memberId } = await h.enter({
+      ...joining(),
+      protocols: [{ name: '\ufffd'.repeat(11_000), metadata: subscription() }],
+    });
+    await h.pass(0);
+    assert.equal((await member('a').beat()).error, ErrorCode.UNKNOWN_SERVER_ERROR);
+    assert.equal(await h.heartbeat(memberId, 1), ErrorCode.REBALANCE_IN_PROGRESS);
+  });
+
   it('a classic member that is called and does not join is removed', async () => {
     const { h, member, members } = await started();
     const old = await classicLeader(h);

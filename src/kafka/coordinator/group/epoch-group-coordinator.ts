@@ -51,7 +51,10 @@ export class EpochGroupCoordinator {
     this.shareOffsets = new ShareOffsets({
       states: parts.states,
       log: parts.log,
-      run: (groupId, step) => this.run(groupId, (shard, respond) => step(shard.shares, respond)),
+      run: async (groupId, step) =>
+        groupId === ''
+          ? new Refusal(ErrorCode.INVALID_GROUP_ID, 'The group id is empty.')
+          : this.run(groupId, (shard, respond) => step(shard.shares, respond)),
     });
   }
 

@@ -64,6 +64,9 @@ export interface HeartbeatAnswer {
 /** What a string of a record holds. Bytes that are no UTF-8 grow when they are read. */
 const MOST_TEXT_BYTES = 0x7fff;
 
+/** A UUID in its long form. */
+const MOST_SHARE_MEMBER_ID = 36;
+
 function firstMistake(
   rules: readonly (readonly [isBroken: boolean, mistake: string])[],
 ): Refusal | undefined {
@@ -91,7 +94,10 @@ function commonRules(request: ShareHeartbeat, needsMemberId: boolean) {
 }
 
 export function mistakeInShareHeartbeat(request: ShareHeartbeat): Refusal | undefined {
-  const { memberEpoch, subscribedTopicNames } = request;
+  const { memberId, memberEpoch, subscribedTopicNames } = request;
+  // Without a word, as Apache's.
+  if (memberId === '' || memberId.length > MOST_SHARE_MEMBER_ID)
+    return new Refusal(ErrorCode.INVALID_REQUEST);
   return firstMistake([
     ...commonRules(request, true),
     [
