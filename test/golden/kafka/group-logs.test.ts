@@ -36,8 +36,9 @@ for (const { name } of conversations.filter(({ groupLog }) => groupLog)) {
         const ours = groupCodec.encode(record);
         assert.deepEqual(ours.key, key);
         assert.deepEqual(groupCodec.decode(ours.key, ours.value), record);
-        // The version of KRaft's image is not kept.
-        if (record.type !== 'pattern') assert.deepEqual(ours.value, value, record.type);
+        // Not kept: the version of KRaft's image, and a topic of which a member is to get nothing.
+        const isEmptyTarget = record.type === 'target' && record.value?.size === 0;
+        if (record.type !== 'pattern' && !isEmptyTarget) assert.deepEqual(ours.value, value, record.type);
         count++;
       }
       assert(count > 20);
