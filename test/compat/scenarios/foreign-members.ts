@@ -97,7 +97,7 @@ async function story(context: Context): Promise<string> {
     await cluster.unregistered(coordinator);
     assert.equal(await atWork(members, 2), epoch, 'the next coordinator goes on without a rebalance');
     await cluster.boot(coordinator);
-    await admin.createPartitions([{ topic: TOPIC, count: 12 }]);
+    await admin.createPartitions([{ topic: TOPIC, totalCount: 12 }]);
     await atWork(members, 4);
     await inGo.stop();
     await atWork([java, inPython], 6);
