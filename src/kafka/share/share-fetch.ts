@@ -67,8 +67,8 @@ export class ShareFetch {
       partition: undefined,
       result: undefined,
     }));
-    // Each is the first in its turn.
-    const first = (session.epoch - 1) % Math.max(1, all.length);
+    // Each is the first in its turn. By the epoch, as in 4.3, every other one never is where each fetch is acknowledged apart.
+    const first = session.fetches++ % Math.max(1, all.length);
     this.targets = [...all.slice(first), ...all.slice(0, first)];
   }
 

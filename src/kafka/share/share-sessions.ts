@@ -23,6 +23,8 @@ export interface ShareSession extends ShareMember {
   readonly partitions: Map<string, SessionPartition>;
   /** Of the next request. */
   epoch: number;
+  /** How many have asked for records. */
+  fetches: number;
   isOpen: boolean;
   /** Of a fetch that waits: called when the session ends. */
   onEnd: (() => void) | undefined;
@@ -61,6 +63,7 @@ export class ShareSessions {
       memberId,
       partitions: new Map(),
       epoch: OPENING_EPOCH + 1,
+      fetches: 0,
       isOpen: true,
       onEnd: undefined,
       forgetConnection: () => closeListeners.delete(close),

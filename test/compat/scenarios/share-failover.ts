@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createAdmin, createProducer } from '../../../src/clients/kafka/index.ts';
 import { KafkaCluster } from '../../../tools/peers/kafka-cluster.ts';
@@ -61,6 +61,19 @@ async function failOverALeadersDeath({ toolbox }: Context): Promise<string> {
     assert.deepEqual(accepted(), jobs(0, 30));
     const [offsets] = (await admin.listShareGroupOffsets([GROUP])).get(GROUP)?.values() ?? [];
     assert.deepEqual([offsets?.startOffset, offsets?.lag], [31, 0]);
+    const segments = cluster.running.flatMap(({ logDirs: [dir = ''] }) =>
+      readdirSync(dir)
+        .filter((name) => name.startsWith('__share_group_state'))
+        .map((name) => join(dir, name, `${'0'.repeat(20)}.log`)),
+    );
+    const dumping = ['--share-group-state-decoder', '--files', segments.join(',')];
+    const dump = await toolbox.java(classPath, 'org.apache.kafka.tools.DumpLogSegments', dumping);
+    assert.match(dump.stdout, /"groupId":"workers".*"stateEpoch":\d+/, "Apache's decoder reads a snapshot");
+    assert.match(
+      dump.stdout,
+      /"startOffset":10,"deliveryCompleteCount":10,.*"deliveryCount":4/,
+      'and updates',
+    );
     return `released 5 times and then given up, broker ${leader.id} killed during the third delivery; 30 others accepted once`;
   } finally {
     await member?.stop('SIGKILL');

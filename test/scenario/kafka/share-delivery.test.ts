@@ -198,6 +198,24 @@ story('read_committed waits for open transactions and delivers nothing aborted',
   await producer.close();
 });
 
+story('the partitions of a session take turns', async (bed, ann) => {
+  const { cluster } = bed;
+  await cluster.createTopic('mails', [[1]]);
+  const mails = await ShareBed.of(cluster, 'mails');
+  await mails.initialize();
+  for (const each of [bed, mails]) await each.produce(1, 1, 1, 1);
+  const partitions = [{ partitionIndex: 0, acknowledgementBatches: [] }];
+  await ann.fetch({ maxRecords: 0, topics: [bed, mails].map(({ topicId }) => ({ topicId, partitions })) });
+  const served = new Set<string>();
+  for (let turn = 0; turn < 3; turn++) {
+    for (const { topicId, partitions } of (await ann.ask({ maxRecords: 1 })).responses) {
+      if (turn > 0 && partitions[0]?.acquiredRecords.length === 1) served.add(topicId);
+    }
+    await ann.say();
+  }
+  assert.equal(served.size, 2);
+});
+
 test('a group without state gets an error that says so', () =>
   ShareBed.tell({}, async (bed) => {
     const { responses } = await (await bed.member('ann')).ask({ maxWaitMs: 10_000 });

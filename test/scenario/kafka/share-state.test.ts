@@ -188,3 +188,20 @@ test('the state of a topic goes with it', () =>
     const read = await bed.cluster.ask(1, ReadShareGroupState, 0, bed.about({ leaderEpoch: 0 }));
     assert.match(read.results[0]?.partitions[0]?.errorMessage ?? '', /no state/);
   }));
+
+test('the state of a topic that went while no coordinator was there goes later', () =>
+  ShareBed.tell({ brokers: 2, settings: OFTEN_PRUNED }, async ({ cluster }) => {
+    await cluster.createTopic(STATE_TOPIC, [[2]]);
+    await cluster.createTopic('mails', [[1]]);
+    const [gone, kept] = [await ShareBed.of(cluster, 'mails'), await ShareBed.of(cluster, TOPIC)];
+    for (const bed of [gone, kept]) await bed.initialize(1, 7);
+    await cluster.stop(2);
+    await cluster.askController(DeleteTopics, 5, { topicNames: ['mails'], timeoutMs: 10_000 });
+    await cluster.startBroker(2);
+    await cluster.sim.advance(2000);
+    assert.equal(
+      nameOf(await cluster.ask(2, ReadShareGroupState, 0, gone.about({ leaderEpoch: 0 }))),
+      'INVALID_REQUEST',
+    );
+    assert.deepEqual(await kept.progress(), [7, 0]);
+  }));

@@ -4,6 +4,7 @@ import { Simulation } from '../../../src/env/sim/simulation.ts';
 import type { ReplicationGuards } from '../../../src/kafka/replica/guards.ts';
 import { type Broker, startBroker } from '../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
+import type { RequestInterceptor } from '../../../src/kafka/server/request-dispatcher.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import type { MetadataResponse } from '../../../src/wire/kafka/messages/03-metadata.ts';
 import type { Draft, Infer, Message } from '../../../src/wire/kafka/schema/index.ts';
@@ -25,6 +26,8 @@ export interface SimulatedPartition {
 export class ClusterSimulation {
   readonly sim: Simulation;
   readonly brokers = new Map<number, Broker>();
+  /** Stand before the requests of the brokers that start from now on. */
+  readonly interceptors: RequestInterceptor[] = [];
   private readonly settings: Readonly<Record<string, string>>;
   private readonly guards: Partial<ReplicationGuards>;
   private readonly hosts = new Map<number, SimHost>();
@@ -72,7 +75,7 @@ export class ClusterSimulation {
       ...settings,
     };
     const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the test' }));
-    const options = { replicationGuards: this.guards };
+    const options = { replicationGuards: this.guards, interceptors: this.interceptors };
     const broker = await startBroker(host.env, loadBrokerConfig(given).config, options);
     this.brokers.set(id, broker);
     return broker;

@@ -19,8 +19,6 @@ const MAX_FRAME_BYTES = 64 * 1024 * 1024;
 /** One request, as a handler of the model sees it. */
 export interface ModelCall {
   readonly version: number;
-  /** Of the connection that it came by; none is used twice. */
-  readonly connectionId: number;
 }
 
 /** `before` the request was carried out, `after` it: the connection goes away without an answer. */
@@ -46,10 +44,7 @@ export class ModelBroker {
   readonly topics: ModelTopic[] = [];
   /** Asked for every request but those of metadata, coordinators and versions. */
   fault: (api: string) => ModelFault = () => 'none';
-  /** Told when a connection has gone. */
-  onGone: (connectionId: number) => void = () => undefined;
   private readonly served = new Map<number, Served>();
-  private connections = 0;
 
   constructor() {
     this.serve({ request: ApiVersionsRequest, response: ApiVersionsResponse }, () => this.versions(), {
@@ -91,21 +86,18 @@ export class ModelBroker {
   }
 
   private accept(connection: Connection): void {
-    const connectionId = ++this.connections;
     const frames = new FrameSplitter(MAX_FRAME_BYTES);
     let last: Promise<void> = Promise.resolve();
     let isOpen = true;
     const gone = (): void => {
-      if (!isOpen) return;
       isOpen = false;
-      this.onGone(connectionId);
     };
     connection.start({
       data: (bytes) => {
         for (const request of frames.push(bytes)) {
           last = last.then(async () => {
             if (!isOpen) return;
-            const answer = await this.carryOut(request, connectionId);
+            const answer = await this.carryOut(request);
             if (!isOpen) return;
             if (answer !== undefined) connection.write(answer);
             else {
@@ -120,7 +112,7 @@ export class ModelBroker {
   }
 
   /** Undefined when the connection is to go away. */
-  private async carryOut(bytes: Buffer, connectionId: number): Promise<Buffer[] | undefined> {
+  private async carryOut(bytes: Buffer): Promise<Buffer[] | undefined> {
     const reader = new ByteReader(bytes);
     const { header, api } = readRequestHeader(reader);
     const served = this.served.get(header.requestApiKey);
@@ -129,7 +121,7 @@ export class ModelBroker {
     const isPlain = [3, 10, 18].includes(api.key);
     const fault = isPlain ? 'none' : this.fault(api.name);
     if (fault === 'before') return undefined;
-    const answer = await served.answer(api.request.at(version).read(reader), { version, connectionId });
+    const answer = await served.answer(api.request.at(version).read(reader), { version });
     if (fault === 'after') return undefined;
     const writer = new ByteWriter();
     ResponseHeader.at(api.responseHeaderVersion(version)).write(writer, {

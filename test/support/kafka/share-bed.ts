@@ -24,10 +24,19 @@ export type Verdict = readonly [first: number, last: number, ...types: (keyof ty
 /** A cluster with one topic of one partition and one share group, whose members are driven request by request. */
 export class ShareBed {
   readonly cluster: ClusterSimulation;
-  topicId = '';
+  readonly topic: string;
+  readonly topicId: string;
 
-  private constructor(cluster: ClusterSimulation) {
+  private constructor(cluster: ClusterSimulation, topic: string, topicId: string) {
     this.cluster = cluster;
+    this.topic = topic;
+    this.topicId = topicId;
+  }
+
+  /** For a topic that is there. */
+  static async of(cluster: ClusterSimulation, topic: string): Promise<ShareBed> {
+    const { topics } = await cluster.ask(1, Metadata, 12, { topics: [{ name: topic }] });
+    return new ShareBed(cluster, topic, topics[0]?.topicId ?? '');
   }
 
   /** The topic is led by the last of the brokers, and the group has not begun. */
@@ -47,11 +56,8 @@ export class ShareBed {
     });
     const run = async () => {
       await cluster.start(brokers);
-      const bed = new ShareBed(cluster);
       await cluster.createTopic(TOPIC, [[...cluster.brokers.keys()].reverse()]);
-      const { topics } = await cluster.ask(1, Metadata, 12, { topics: [{ name: TOPIC }] });
-      bed.topicId = topics[0]?.topicId ?? '';
-      await story(bed);
+      await story(await ShareBed.of(cluster, TOPIC));
       cluster.end();
     };
     await cluster.sim.run(run, { withinMs: 600_000 });
@@ -60,7 +66,7 @@ export class ShareBed {
   async leader(): Promise<number> {
     let leader = -1;
     await this.cluster.until('the topic has a leader', async () => {
-      leader = (await this.cluster.partitions(TOPIC))[0]?.leader ?? -1;
+      leader = (await this.cluster.partitions(this.topic))[0]?.leader ?? -1;
       return this.cluster.brokers.has(leader);
     });
     return leader;
@@ -113,7 +119,7 @@ export class ShareBed {
       const records = buildBatch(
         Array.from({ length: count }, () => ({ timestamp, key: null, value: Buffer.from('job') })),
       );
-      const topicData = [{ name: TOPIC, partitionData: [{ index: 0, records }] }];
+      const topicData = [{ name: this.topic, partitionData: [{ index: 0, records }] }];
       const { responses } = await this.cluster.ask(await this.leader(), Produce, 9, {
         acks: -1,
         timeoutMs: 30_000,

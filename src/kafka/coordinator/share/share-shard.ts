@@ -303,7 +303,7 @@ function negativePartition({ partition }: ShareKey): StateAnswer | undefined {
 
 function uninitialized(): StateAnswer {
   return invalid(
-    'The share partition has no state: it gets one when a member of the group subscribes to the topic.',
+    'The share partition has no state: it gets one when the group subscribes to the topic, or its offsets are reset.',
   );
 }
 

@@ -1,5 +1,4 @@
 import type { Env } from '../../../env/env.ts';
-import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import type { ShareDeliveryApi } from '../../api/share-request.ts';
 import { ShareCoordinator } from '../../coordinator/share/share-coordinator.ts';
 import type { ShareStates } from '../../coordinator/share/share-states.ts';
@@ -22,6 +21,7 @@ import { BrokerLinks } from '../transactions/broker-links.ts';
 import { clusterShareStates } from './cluster-share-states.ts';
 import { forgetDeletedTopics } from './deleted-topics.ts';
 import { partitionEnds } from './partition-ends.ts';
+import { pruneState } from './prune-state.ts';
 import { StateRouter } from './state-router.ts';
 import { servesShareGroups } from './state-topic.ts';
 
@@ -113,16 +113,6 @@ function createCoordinator(parts: SharesParts): ShareCoordinator {
   const { env, metadata, topicConfigs, replicas, stateTopic } = parts;
   const config = parts.config();
   const maxBytes = () => topicConfigs.logConfigOf(shareGroupStateTopic).maxMessageBytes;
-  const prune = async (partition: number, offset: number): Promise<void> => {
-    const topicPartition = { topic: shareGroupStateTopic, partition };
-    // Followers do the same with their next fetch, and nobody waits for that.
-    const [{ error = ErrorCode.NONE } = {}] = await replicas.deleteRecords(0, [{ topicPartition, offset }]);
-    if (error === ErrorCode.NONE || error === ErrorCode.REQUEST_TIMED_OUT) return;
-    env.log.warn('redundant share state cannot be deleted', {
-      ...topicPartition,
-      reason: errorOf(error).text,
-    });
-  };
   const coordinator = new ShareCoordinator({
     env,
     pace: replicas.pace,
@@ -134,7 +124,7 @@ function createCoordinator(parts: SharesParts): ShareCoordinator {
     pruneIntervalMs: config.shareCoordinatorStateTopicPruneIntervalMs,
     hasPartition: (topicId, partition) =>
       metadata.image.topicById(topicId)?.partitions.has(partition) === true,
-    prune: (partition, offset) => void prune(partition, offset),
+    prune: (partition, offset) => void pruneState({ replicas, log: env.log }, partition, offset),
   });
   bindCoordinator(coordinator.runtime, { env, topic: stateTopic, replicas, metadata });
   return coordinator;

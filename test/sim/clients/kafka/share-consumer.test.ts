@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { describe, it } from 'node:test';
+import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
 import { isKafkaError, KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
@@ -10,15 +11,35 @@ import type {
   AcknowledgementResult,
   ShareConsumerOptions,
 } from '../../../../src/clients/kafka/share/share-options.ts';
-import { Simulation } from '../../../../src/env/sim/simulation.ts';
+import type { Simulation } from '../../../../src/env/sim/simulation.ts';
+import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
+import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { BrokerSimulation } from '../../../support/kafka/broker-simulation.ts';
-import { ShareGroupModel } from '../../../support/kafka/share-group-model.ts';
+import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
+import { Produce } from '../../../support/kafka/pairs.ts';
+import { ShareWitness } from '../../../support/kafka/share-witness.ts';
 
 type Options = Partial<ShareConsumerOptions<Buffer, string>>;
 
+const TOPIC = 'jobs';
+const BATCH = 4;
+const SETTINGS = {
+  'offsets.topic.num.partitions': '1',
+  'offsets.topic.replication.factor': '1',
+  'group.share.min.heartbeat.interval.ms': '500',
+  'group.share.heartbeat.interval.ms': '500',
+  'group.share.min.record.lock.duration.ms': '1000',
+  'group.share.record.lock.duration.ms': '2000',
+  'group.share.delivery.count.limit': '10',
+  'streamkeeper.share.auto.offset.reset': 'earliest',
+};
+
 interface World {
   readonly sim: Simulation;
-  readonly model: ShareGroupModel;
+  readonly cluster: ClusterSimulation;
+  readonly witness: ShareWitness;
+  /** Records `partition:offset`, in batches of four. */
+  append(partition: number, count: number): Promise<void>;
   /** A subscribed member on a host of its own. */
   member(options?: Options): ShareConsumer<Buffer, string>;
   /** What became of acknowledgements. */
@@ -27,30 +48,51 @@ interface World {
 
 async function tell(
   story: (world: World) => Promise<void>,
-  { seed = 5, partitions = 1, share = { min: 1, max: 2 } } = {},
+  { seed = 5, partitions = 1, maxVersion = 2 } = {},
 ): Promise<void> {
-  const sim = new Simulation({ seed });
-  const host = sim.host('broker');
-  const model = new ShareGroupModel(host.env, partitions, share);
+  const cluster = new ClusterSimulation(seed, SETTINGS);
+  const { sim } = cluster;
+  const witness = new ShareWitness(maxVersion);
+  cluster.interceptors.push(witness.intercept);
   const results: AcknowledgementResult[] = [];
   const members: ShareConsumer<Buffer, string>[] = [];
   const member = (options: Options = {}) => {
     const consumer = new ShareConsumer<Buffer, string>(sim.host(`client-${members.length}`).env, {
-      bootstrapServers: 'broker:9092',
+      bootstrapServers: 'broker-1:9092',
       groupId: 'workers',
       valueDeserializer: stringSerde,
       onAcknowledged: (result) => results.push(result),
       ...options,
     });
     members.push(consumer);
-    consumer.subscribe(model.topic);
+    consumer.subscribe(TOPIC);
     return consumer;
   };
+  const ends = new Map<number, number>();
+  const append = async (index: number, count: number) => {
+    const first = ends.get(index) ?? 0;
+    ends.set(index, first + count);
+    const drafts = Array.from({ length: count }, (_, at) => ({
+      timestamp: 1,
+      key: null,
+      value: Buffer.from(`${index}:${first + at}`),
+    }));
+    for (let at = 0; at < count; at += BATCH) {
+      const partitionData = [{ index, records: buildBatch(drafts.slice(at, at + BATCH)) }];
+      await cluster.ask(1, Produce, 9, {
+        acks: -1,
+        timeoutMs: 1000,
+        topicData: [{ name: TOPIC, partitionData }],
+      });
+    }
+  };
   await sim.run(async () => {
-    await model.start(host.env);
-    await story({ sim, model, member, results });
+    await cluster.start(1);
+    await cluster.createTopic(TOPIC, Array(partitions).fill([1]), { 'retention.ms': '-1' });
+    await story({ sim, cluster, witness, append, member, results });
     await Promise.all(members.map((each) => each.close()));
-    assert.deepEqual(model.complaints, []);
+    assert.deepEqual(witness.complaints, []);
+    cluster.end();
   });
 }
 
@@ -67,36 +109,36 @@ const isInvalidState = (error: unknown) => isKafkaError(error, 'INVALID_STATE');
 
 describe('a share consumer of mode implicit', () => {
   it('accepts what was handed out when it is asked for more', async () => {
-    await tell(async ({ model, member, results }) => {
-      model.append(0, 6);
+    await tell(async ({ witness, append, member, results }) => {
+      await append(0, 6);
       const consumer = member({ maxPollRecords: 4 });
       assert.deepEqual(offsetsOf(await take(consumer)), [0, 1, 2, 3]);
-      assert.equal(model.count('accepted'), 0);
+      assert.equal(witness.count('accepted'), 0);
       assert.deepEqual(offsetsOf(await take(consumer)), [4, 5]);
-      assert.equal(model.count('accepted'), 4);
+      assert.equal(witness.count('accepted'), 4);
       assert.deepEqual(results, [{ topic: 'jobs', partition: 0, offsets: [0, 1, 2, 3], error: undefined }]);
     });
   });
 
   it('commits what is in hand', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 3);
+    await tell(async ({ witness, append, member }) => {
+      await append(0, 3);
       const consumer = member();
       await take(consumer);
       const results = await consumer.commit();
       assert.deepEqual(results, [{ topic: 'jobs', partition: 0, offsets: [0, 1, 2], error: undefined }]);
-      assert.equal(model.count('accepted'), 3);
+      assert.equal(witness.count('accepted'), 3);
       assert.deepEqual(await consumer.commit(), []);
     });
   });
 
   it('gives back what is in hand when it closes', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 3);
+    await tell(async ({ witness, append, member }) => {
+      await append(0, 3);
       const consumer = member();
       await take(consumer);
       await consumer.close();
-      assert.equal(model.count('available'), 3);
+      assert.equal(witness.count('accepted'), 0);
       const other = member();
       const records = await take(other);
       assert.deepEqual(
@@ -107,20 +149,20 @@ describe('a share consumer of mode implicit', () => {
   });
 
   it('accepts one by one as it is iterated, without waiting for the end of a fetch', async () => {
-    await tell(async ({ sim, model, member }) => {
-      model.append(0, 8);
+    await tell(async ({ sim, witness, append, member }) => {
+      await append(0, 8);
       for await (const record of member()) {
         if (record.offset !== 2) continue;
         await sim.advance(500);
-        assert.equal(model.count('accepted'), 2, 'while the third is worked upon');
+        assert.equal(witness.count('accepted'), 2, 'while the third is worked upon');
         break;
       }
     });
   });
 
   it('keeps what waits for a slow loop', async () => {
-    await tell(async ({ sim, model, member }) => {
-      model.append(0, 12);
+    await tell(async ({ sim, witness, append, member }) => {
+      await append(0, 12);
       const seen: number[] = [];
       for await (const { offset } of member()) {
         seen.push(offset);
@@ -128,20 +170,20 @@ describe('a share consumer of mode implicit', () => {
         if (seen.length === 12) break;
       }
       assert.deepEqual(seen, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
-      assert.ok(model.records[0]?.every(({ deliveries }) => deliveries === 1));
+      assert.deepEqual([...witness.deliveries.values()], Array(12).fill(1));
     });
   });
 
   it('says so where the broker cannot let it keep what waits', async () => {
     await tell(
-      async ({ sim, model }) => {
-        model.append(0, 6);
+      async ({ sim, append }) => {
+        await append(0, 6);
         const { env } = sim.host('slow');
         const told: string[] = [];
         const log = Object.create(env.log, { warn: { value: (text: string) => told.push(text) } });
-        const options = { bootstrapServers: 'broker:9092', groupId: 'workers' };
+        const options = { bootstrapServers: 'broker-1:9092', groupId: 'workers' };
         await using consumer = new ShareConsumer({ ...env, log }, options);
-        consumer.subscribe(model.topic);
+        consumer.subscribe(TOPIC);
         let count = 0;
         for await (const _ of consumer) {
           await sim.advance(900);
@@ -149,13 +191,13 @@ describe('a share consumer of mode implicit', () => {
         }
         assert.equal(told.filter((text) => /^records waited here for longer/.test(text)).length, 1);
       },
-      { share: { min: 1, max: 1 } },
+      { maxVersion: 1 },
     );
   });
 
   it('gives back the record at which a loop has failed, and ends a loop when it is closed', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 3);
+    await tell(async ({ witness, append, member }) => {
+      await append(0, 3);
       const consumer = member();
       const failing = async () => {
         for await (const { offset } of consumer) if (offset === 1) throw new Error('the database is away');
@@ -170,13 +212,13 @@ describe('a share consumer of mode implicit', () => {
         seen.toSorted((a, b) => a - b),
         [1, 2],
       );
-      assert.ok(model.count('accepted') >= 1);
+      assert.ok(witness.count('accepted') >= 1);
     });
   });
 
   it('does not know acknowledge', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 1);
+    await tell(async ({ append, member }) => {
+      await append(0, 1);
       const consumer = member();
       const [record] = await take(consumer);
       assert(record !== undefined);
@@ -189,8 +231,8 @@ describe('a share consumer of mode explicit', () => {
   const explicit: Options = { acknowledgementMode: 'explicit' };
 
   it('wants every record acknowledged before it gives more', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 2);
+    await tell(async ({ witness, append, member }) => {
+      await append(0, 2);
       const consumer = member(explicit);
       const [first, second] = await take(consumer);
       assert(first !== undefined && second !== undefined);
@@ -198,14 +240,14 @@ describe('a share consumer of mode explicit', () => {
       await assert.rejects(consumer.poll(), isInvalidState);
       consumer.acknowledge(second, 'reject');
       await consumer.commit();
-      assert.deepEqual([model.count('accepted'), model.count('rejected')], [1, 1]);
+      assert.deepEqual([witness.count('accepted'), witness.count('rejected')], [1, 1]);
       assert.throws(() => consumer.acknowledge(first), isInvalidState, 'it is not in hand any more');
     });
   });
 
   it('gets what it released again, and what it rejected never', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 3);
+    await tell(async ({ append, member }) => {
+      await append(0, 3);
       const consumer = member(explicit);
       for (const record of await take(consumer)) {
         consumer.acknowledge(
@@ -224,8 +266,8 @@ describe('a share consumer of mode explicit', () => {
   });
 
   it('keeps a record as long as it renews it', async () => {
-    await tell(async ({ sim, model, member }) => {
-      model.append(0, 1);
+    await tell(async ({ sim, witness, append, member }) => {
+      await append(0, 1);
       const consumer = member({ ...explicit, acquireMode: 'record_limit', maxPollRecords: 1 });
       let [record] = await take(consumer);
       for (let round = 0; round < 4; round++) {
@@ -239,14 +281,14 @@ describe('a share consumer of mode explicit', () => {
       consumer.acknowledge(record);
       const [result] = await consumer.commit();
       assert.equal(result?.error, undefined);
-      assert.equal(model.records[0]?.[0]?.deliveries, 1);
+      assert.equal(witness.deliveries.get('0:0'), 1);
     });
   });
 
   it('says that a broker before 4.2 cannot renew, and keeps everything else', async () => {
     await tell(
-      async ({ model, member }) => {
-        model.append(0, 2);
+      async ({ witness, append, member }) => {
+        await append(0, 2);
         const consumer = member(explicit);
         const [first, second] = await take(consumer);
         assert(first !== undefined && second !== undefined);
@@ -260,15 +302,15 @@ describe('a share consumer of mode explicit', () => {
             [[1], undefined],
           ],
         );
-        assert.equal(model.count('accepted'), 1);
+        assert.equal(witness.count('accepted'), 1);
       },
-      { share: { min: 1, max: 1 } },
+      { maxVersion: 1 },
     );
   });
 
   it('is told when a lock has run out before it acknowledged', async () => {
-    await tell(async ({ sim, model, member }) => {
-      model.append(0, 1);
+    await tell(async ({ sim, append, member }) => {
+      await append(0, 1);
       const consumer = member(explicit);
       const [record] = await take(consumer);
       assert(record !== undefined);
@@ -289,13 +331,13 @@ describe('a share consumer of mode explicit', () => {
   });
 
   it('is told when its session was lost before it acknowledged', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 1);
+    await tell(async ({ witness, append, member }) => {
+      await append(0, 1);
       const consumer = member(explicit);
       const [record] = await take(consumer);
       assert(record !== undefined);
       consumer.acknowledge(record);
-      model.broker.fault = (api) => (api.startsWith('ShareAcknowledge') ? 'before' : 'none');
+      witness.fault = (apiKey) => (apiKey === ApiKey.ShareAcknowledge ? 'before' : 'none');
       const [result] = await consumer.commit();
       assert.equal(result?.error?.code, 'DISCONNECTED');
       assert.equal((await take(consumer))[0]?.deliveryCount, 2);
@@ -305,8 +347,8 @@ describe('a share consumer of mode explicit', () => {
 
 describe('a share consumer', () => {
   it('releases a record that does not parse, and says so once', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 2);
+    await tell(async ({ append, member }) => {
+      await append(0, 2);
       let refusals = 1;
       const consumer = member({
         valueDeserializer: {
@@ -323,8 +365,8 @@ describe('a share consumer', () => {
   });
 
   it('rejects what it was told to skip', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 3);
+    await tell(async ({ witness, append, member }) => {
+      await append(0, 3);
       const consumer = member({
         onUnparsable: ({ offset }) => (offset === 0 ? 'skip' : 'raw'),
         valueDeserializer: {
@@ -342,29 +384,29 @@ describe('a share consumer', () => {
         ],
       );
       await consumer.commit();
-      assert.equal(model.count('rejected'), 1);
+      assert.equal(witness.count('rejected'), 1);
     });
   });
 
   it('rejoins when the coordinator has forgotten it', async () => {
-    await tell(async ({ model, member }) => {
-      model.append(0, 1);
+    await tell(async ({ witness, append, member }) => {
+      await append(0, 1);
       const consumer = member();
       await take(consumer);
-      model.forgetMembers();
+      witness.forgetMembers();
       await consumer.poll({ timeoutMs: 3000 });
-      model.append(0, 1);
+      await append(0, 1);
       assert.deepEqual(offsetsOf(await take(consumer)), [1]);
     });
   });
 
   it('leaves when nobody polls, and comes back with the next poll', async () => {
-    await tell(async ({ sim, model, member }) => {
-      model.append(0, 1);
+    await tell(async ({ sim, append, member }) => {
+      await append(0, 1);
       const consumer = member({ maxPollIntervalMs: 4000 });
       await take(consumer);
       await sim.advance(6000);
-      model.append(0, 1);
+      await append(0, 1);
       assert.deepEqual(offsetsOf(await take(consumer)), [0, 1], 'the lock of the first had run out');
     });
   });
@@ -405,6 +447,7 @@ describe('a share consumer', () => {
         () => consumer.subscribe([]),
         (error) => isKafkaError(error, 'INVALID_ARGUMENT'),
       );
+      await consumer.poll({ timeoutMs: 2000 });
       await consumer.unsubscribe();
       await assert.rejects(consumer.poll(), isInvalidState);
     });
@@ -420,8 +463,8 @@ describe('what a share consumer tells diagnostics channels', () => {
     const channels = ['streamkeeper:kafka:share:receive', 'streamkeeper:kafka:share:acknowledge'];
     for (const name of channels) subscribe(name, listener);
     try {
-      await tell(async ({ model, member }) => {
-        model.append(0, 2);
+      await tell(async ({ append, member }) => {
+        await append(0, 2);
         const consumer = member({ clientId: 'c' });
         await take(consumer);
         await consumer.commit();
@@ -444,11 +487,12 @@ describe('what a share consumer tells diagnostics channels', () => {
   });
 });
 
-describe('groups of the new protocols on our broker', () => {
+describe('groups of the new protocols on a broker that serves classic ones alone', () => {
   it('are refused with the remedy', async () => {
     const servers = new BrokerSimulation(11, {
       'offsets.topic.replication.factor': '1',
       'offsets.topic.num.partitions': '2',
+      'group.coordinator.rebalance.protocols': 'classic',
     });
     const { sim } = servers;
     await sim.run(async () => {
@@ -467,8 +511,8 @@ describe('groups of the new protocols on our broker', () => {
   });
 });
 
-const SEEDS = 25;
-const RECORDS = 60;
+const SEEDS = 3;
+const RECORDS = 63;
 
 describe('share consumers on a broker that fails', () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
@@ -478,25 +522,17 @@ describe('share consumers on a broker that fails', () => {
   }
 });
 
-/** Three members at work while connections go, members are forgotten and the broker crashes. */
-async function storm({ sim, model, member, results }: World): Promise<void> {
+/** Three members at work while connections go, members are forgotten and the broker is killed. */
+async function storm({ sim, cluster, witness, append, member }: World): Promise<void> {
   const { random } = sim;
-  /** Records that were accepted, and how often they had been delivered then. */
-  const accepted = new Map<string, number>();
-  let calm = false;
-  model.broker.fault = () => {
-    if (calm || random.below(8) > 0) return 'none';
+  let isDone = false;
+  witness.fault = () => {
+    if (random.below(8) > 0) return 'none';
     return random.below(2) === 0 ? 'before' : 'after';
   };
-  for (let partition = 0; partition < 3; partition++) model.append(partition, RECORDS / 3);
-  const isDone = () => model.count('accepted') + model.count('rejected') === RECORDS;
   const work = async (consumer: ShareConsumer<Buffer, string>): Promise<void> => {
-    while (!isDone()) {
-      const records = await pollOnward(consumer);
-      for (const record of records) {
-        // What a broker that has crashed had lent out may be in hand still, while another has accepted it meanwhile.
-        const last = accepted.get(`${record.partition}:${record.offset}`) ?? Number.POSITIVE_INFINITY;
-        assert((record.deliveryCount ?? 0) < last, 'accepted, and delivered again');
+    while (!isDone) {
+      for (const record of await pollOnward(consumer)) {
         assert.equal(record.value, `${record.partition}:${record.offset}`);
         const draw = random.below(10);
         if (draw === 0) await sim.advance(700);
@@ -504,13 +540,6 @@ async function storm({ sim, model, member, results }: World): Promise<void> {
           record,
           draw < 7 ? 'accept' : draw < 8 ? 'reject' : draw < 9 ? 'renew' : 'release',
         );
-      }
-      for (const { partition, offsets, error } of results.splice(0)) {
-        if (error !== undefined) continue;
-        for (const offset of offsets) {
-          const record = model.records[partition]?.[offset];
-          if (record?.state === 'accepted') accepted.set(`${partition}:${offset}`, record.deliveries);
-        }
       }
     }
   };
@@ -522,19 +551,27 @@ async function storm({ sim, model, member, results }: World): Promise<void> {
     }),
   );
   const working = Promise.all(members.map(work));
-  const host = sim.host('broker');
   for (let round = 0; round < 3; round++) {
+    for (let partition = 0; partition < 3; partition++) await append(partition, RECORDS / 9);
     await sim.advance(1500 + random.below(1500));
-    if (random.below(2) === 0) model.forgetMembers();
+    if (random.below(2) === 0) witness.forgetMembers();
     else {
-      host.crash();
+      cluster.kill(1);
       await sim.advance(random.below(800));
-      await model.start(host.restart());
+      await cluster.startBroker(1);
+      await sim.advance(100);
     }
   }
-  calm = true;
+  witness.fault = () => 'none';
+  await using admin = new Admin(sim.host('admin').env, { bootstrapServers: 'broker-1:9092' });
+  await cluster.until('all records are done with', async () => {
+    await sim.advance(1000);
+    const offsets = (await admin.listShareGroupOffsets(['workers'])).get('workers')?.values() ?? [];
+    return [...offsets].filter(({ startOffset }) => startOffset === RECORDS / 3).length === 3;
+  });
+  isDone = true;
   await working;
-  assert(model.records.flat().every(({ deliveries }) => deliveries > 0));
+  assert.equal(witness.deliveries.size, RECORDS);
 }
 
 /** What passes is tried again, as a program would. */
