@@ -429,11 +429,16 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     await this.leave();
   }
 
-  private ask(body: ReturnType<ShareMember['expire']>): Promise<HeartbeatAnswerOf> {
-    const { groupId } = this.settings;
-    return this.cluster.request({ coordinator: 'group', key: groupId }, HEARTBEAT, body, {
-      versions: HEARTBEAT_VERSIONS,
-    });
+  private async ask(body: ReturnType<ShareMember['expire']>): Promise<HeartbeatAnswerOf> {
+    const coordinator = { coordinator: 'group', key: this.settings.groupId } as const;
+    try {
+      return await this.cluster.request(coordinator, HEARTBEAT, body, { versions: HEARTBEAT_VERSIONS });
+    } catch (error) {
+      if (!isKafkaError(error, 'UNSUPPORTED')) throw error;
+      const remedy =
+        "add share to the brokers' group.coordinator.rebalance.protocols; Apache's serve it from 4.2 on";
+      throw new KafkaError('UNSUPPORTED', `${error.message}: ${remedy}`, { cause: error });
+    }
   }
 
   private async within<T>(work: Promise<T>, timeoutMs: number, what: string): Promise<T> {
