@@ -62,10 +62,10 @@ export const kafkaBrokerQuotas: GoldenCheck = {
 const laterKeys = ['alter.config.policy.kraft.compatibility.enable'];
 
 /** Keys of the groups that 3.9 does not serve in ZooKeeper mode, which have their defaults from 4.3. */
-const defaultsOf43: Readonly<Record<string, unknown>> = {
+export const defaultsOf43: Readonly<Record<string, string>> = {
   'group.consumer.migration.policy': 'bidirectional',
-  'group.coordinator.rebalance.protocols': ['classic', 'consumer', 'share'],
-  'group.share.partition.max.record.locks': 2000,
+  'group.coordinator.rebalance.protocols': 'classic,consumer,share',
+  'group.share.partition.max.record.locks': '2000',
 };
 
 function sameNames(defs: ConfigDefs, facts: readonly ConfigFact[]): GoldenCase {

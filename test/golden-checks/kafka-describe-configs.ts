@@ -14,8 +14,9 @@ import {
 } from '../../src/kafka/server/config/describe-configs.ts';
 import { ErrorCode } from '../../src/wire/kafka/errors.ts';
 import type { GoldenCase, GoldenCheck } from './check.ts';
+import { defaultsOf43 } from './kafka-configs.ts';
 
-type Entries = readonly { readonly name: string }[];
+type Entries = readonly { readonly name: string; readonly source: string }[];
 
 interface Moment {
   readonly plain: Entries;
@@ -89,6 +90,14 @@ const errorCodes: Readonly<Record<string, ErrorCode>> = {
   InvalidRequestException: ErrorCode.INVALID_REQUEST,
 };
 
+function withOurDefault(entry: Entries[number]): Entries[number] {
+  const { name } = entry;
+  const value = defaultsOf43[name];
+  if (value === undefined || entry.source !== 'DEFAULT_CONFIG') return entry;
+  const changed = { value, synonyms: [{ name, value, source: entry.source }] };
+  return { ...entry, ...changed };
+}
+
 /** Goes through the session; its cases must run in their order. */
 class Replay {
   private readonly initial: BrokerConfig;
@@ -113,7 +122,9 @@ class Replay {
     yield* entryCases(`${moment} topic`, expected.over, () =>
       describeTopic(this.config, this.topic, options),
     );
-    yield* entryCases(`${moment} broker`, expected.broker, () => describeBroker(this.config, options));
+    yield* entryCases(`${moment} broker`, expected.broker.map(withOurDefault), () =>
+      describeBroker(this.config, options),
+    );
     yield* entryCases(`${moment} defaults`, expected.default, () =>
       describeBrokerDefaults(this.config, options),
     );
