@@ -1,4 +1,5 @@
 import { NO_PARTITIONS, type Partitions } from './partitions.ts';
+import { areSameNames } from './profile.ts';
 import type {
   EpochGroupChange,
   EpochGroupKind,
@@ -138,8 +139,9 @@ export class EpochGroup {
 
   subscribedTopics(): Set<string> {
     const topics = new Set<string>();
-    for (const { topicNames } of [...this.profileTable.values(), ...this.patternTable.values()]) {
-      for (const name of topicNames) topics.add(name);
+    const all = [...this.profileTable.values(), ...this.patternTable.values()];
+    for (const names of new Set(all.map(({ topicNames }) => topicNames))) {
+      for (const name of names) topics.add(name);
     }
     return topics;
   }
@@ -159,10 +161,19 @@ export class EpochGroup {
     if (change.type === 'epoch') this.groupEpoch = change.value;
     else if (change.type === 'target-epoch') this.targetEpoch = change.value;
     else if (change.type === 'kept-states') this.states = change.value;
-    else if (change.type === 'profile') setOrDelete(this.profileTable, change.memberId, change.value);
+    else if (change.type === 'profile')
+      setOrDelete(this.profileTable, change.memberId, this.sharingNames(change.value));
     else if (change.type === 'target') setOrDelete(this.targetTable, change.memberId, change.value);
     else if (change.type === 'progress') setOrDelete(this.progressTable, change.memberId, change.value);
     else setOrDelete(this.patternTable, change.pattern, change.value);
+  }
+
+  /** Most members want what the first one does: with one list for them, what follows from it is found once. */
+  private sharingNames(profile: MemberProfile | null): MemberProfile | null {
+    const [first] = this.profileTable.values();
+    if (profile === null || first === undefined || !areSameNames(first.topicNames, profile.topicNames))
+      return profile;
+    return { ...profile, topicNames: first.topicNames };
   }
 
   copy(): EpochGroup {

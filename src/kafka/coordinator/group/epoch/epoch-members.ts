@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../../env/clock.ts';
 import type { Log } from '../../../../env/log.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
@@ -17,7 +18,7 @@ import {
   listPartitions,
   type Partitions,
 } from './partitions.ts';
-import { updateProfile } from './profile.ts';
+import { areSameNames, NO_PROFILE } from './profile.ts';
 import { reconcile } from './reconcile.ts';
 import type { MemberProfile } from './records.ts';
 import { type HeartbeatAnswer, JOIN_EPOCH, Refusal, type Respond } from './requests.ts';
@@ -67,6 +68,15 @@ export function checkEpoch(
     return undefined;
   const message = `The member's epoch is ${epoch}, not ${received}: it has to give up its partitions and join again.`;
   return new Refusal(ErrorCode.FENCED_MEMBER_EPOCH, message);
+}
+
+/** Writes what a member says of itself, if that is news. True when it wants other topics than before. */
+function updateProfile(draft: Draft, memberId: string, profile: MemberProfile): boolean {
+  const known = draft.group.members.get(memberId);
+  if (isDeepStrictEqual(known, profile)) return false;
+  draft.write({ type: 'profile', memberId, value: profile });
+  const { topicNames, pattern } = known ?? NO_PROFILE;
+  return pattern !== profile.pattern || !areSameNames(topicNames, profile.topicNames);
 }
 
 /** What consumer groups and share groups do alike with their members: the steps of a heartbeat, leaving, the time for each duty. */

@@ -20,8 +20,9 @@ const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
 
 const SHARE_ASSIGNOR = 'simple';
 
-/** While members keep coming, targets are made no more often. */
+/** While members keep coming, and in groups of more than so many, targets are made no more often. */
 const ASSIGNMENT_INTERVAL_MS = 1000;
+const FEW_MEMBERS = 32;
 
 /** The names, as members ask for them, of those in `group.consumer.assignors` that there are. */
 export function assignorNames(configured: readonly string[]): string[] {
@@ -83,14 +84,20 @@ export class Targets {
     const { group } = draft;
     const timestampMs = this.clock.nowMs();
     if (group.assignmentEpoch >= group.epoch) return;
-    if (isBusy && Math.abs(timestampMs - group.assignedAtMs) < ASSIGNMENT_INTERVAL_MS) return;
+    const mayWait = isBusy || group.members.size > FEW_MEMBERS;
+    if (mayWait && Math.abs(timestampMs - group.assignedAtMs) < ASSIGNMENT_INTERVAL_MS) return;
     const image = this.image();
     const assignable = assignableOf(group, image);
     const subscriptions = new Map<string, ReadonlySet<string>>();
+    const byNames = new Map<readonly string[], ReadonlySet<string>>();
     const members = Array.from(group.members, ([memberId, profile]) => {
-      const ids = group.topicsOf(profile).map((name) => image.topic(name)?.id ?? zeroUuid);
-      const wanted = ids.filter((id) => assignable.has(id));
-      const topics = getOrPut(subscriptions, wanted.join(), () => new Set(wanted));
+      const names = group.topicsOf(profile);
+      const topics = getOrPut(byNames, names, () => {
+        const wanted = names
+          .map((name) => image.topic(name)?.id ?? zeroUuid)
+          .filter((id) => assignable.has(id));
+        return getOrPut(subscriptions, wanted.join(), () => new Set(wanted));
+      });
       return { memberId, instanceId: profile.instanceId, topics, previous: group.targetOf(memberId) };
     });
     const assignor = ASSIGNORS.get(this.assignorOf(group)) ?? simpleAssignor;
