@@ -3,7 +3,7 @@
 //   node tools/golden/make-release-data.mjs CHECKOUT DIR
 //
 // CHECKOUT has that release, built. DIR gets `clean.tar.gz` (stopped in good order), `killed.tar.gz` (kill -9) and what
-// stands in each, `.json.gz`. Plain JavaScript upon the public entry points alone, so that every release runs it.
+// stands in each, `.json.gz`. Plain JavaScript upon the public entry points alone, so that releases to come run it.
 import { execFileSync, fork } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,6 +18,8 @@ const CONFIG = {
   // Files of the size that they are used at.
   'log.index.size.max.bytes': '4096',
   'offsets.topic.segment.bytes': '65536',
+  'transaction.state.log.num.partitions': '2',
+  'share.coordinator.state.topic.num.partitions': '2',
   // So that nobody waits long for the session of the one that was killed.
   'zookeeper.session.timeout.ms': '3000',
   'log.cleaner.dedupe.buffer.size': '4000000',
@@ -77,6 +79,47 @@ async function fillKafka(bootstrapServers) {
   return { orders, latest: ['1', '2', '3'], committed, configs };
 }
 
+/** From format 2 on: a transaction, a group of KIP-848, and a share group with a configuration and unfinished work. */
+async function fillCoordinators(bootstrapServers) {
+  const { createAdmin, createConsumer, createProducer, createShareConsumer } = await entry('clients');
+  const admin = createAdmin({ bootstrapServers });
+  await admin.createTopics([{ name: 'jobs', partitions: 1, configs: { 'retention.ms': '-1' } }]);
+  const setting = { name: 'share.auto.offset.reset', value: 'earliest' };
+  await admin.incrementalAlterConfigs([
+    { type: 'GROUP', name: 'workers', changes: [{ ...setting, operation: 'SET' }] },
+  ]);
+  const verdicts = ['accept', 'release', 'reject', 'accept', 'release'];
+  const producer = createProducer({ bootstrapServers, transactionalId: 'feeder' });
+  await producer.initTransactions();
+  await producer.transaction(() => producer.sendMany(verdicts.map((value) => ({ topic: 'jobs', value }))));
+  await producer.close();
+  const follower = createConsumer({
+    bootstrapServers,
+    groupId: 'followers',
+    groupProtocol: 'consumer',
+    autoOffsetReset: 'earliest',
+    enableAutoCommit: false,
+  });
+  follower.subscribe('jobs');
+  while ((await follower.poll()).length === 0);
+  const followed = { topic: 'jobs', partition: 0, offset: 3 };
+  await follower.commit([followed]);
+  await follower.close();
+  const worker = createShareConsumer({
+    bootstrapServers,
+    groupId: 'workers',
+    acknowledgementMode: 'explicit',
+  });
+  worker.subscribe('jobs');
+  let records = [];
+  while (records.length === 0) records = await worker.poll();
+  if (records.length !== verdicts.length) throw new Error('the jobs were to come in one batch');
+  for (const record of records) worker.acknowledge(record, String(record.value));
+  await worker.close();
+  await admin.close();
+  return { setting, followed, released: [1, 4] };
+}
+
 async function fillZooKeeper(connectString) {
   const { connectZooKeeper, Counter, Queue, PriorityQueue, setQuota } = await entry('zookeeper-client');
   const client = await connectZooKeeper({ connectString });
@@ -123,6 +166,7 @@ async function serve(directory, ending) {
   });
   const stored = {
     kafka: await fillKafka(servers.bootstrapServers),
+    coordinators: await fillCoordinators(servers.bootstrapServers),
     zookeeper: await fillZooKeeper(servers.zookeeperConnect),
   };
   if (ending === 'clean') await servers.close();

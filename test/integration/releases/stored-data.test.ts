@@ -10,6 +10,7 @@ import {
   createAdmin,
   createConsumer,
   createProducer,
+  createShareConsumer,
   getQuota,
   PriorityQueue,
   Queue,
@@ -34,6 +35,13 @@ interface Stored {
     readonly latest: readonly string[];
     readonly committed: readonly { topic: string; partition: number; offset: number; metadata?: string }[];
     readonly configs: Readonly<Record<string, string>>;
+  };
+  /** From format 2 on. */
+  readonly coordinators?: {
+    readonly setting: { name: string; value: string };
+    readonly followed: { topic: string; partition: number; offset: number };
+    /** Offsets that the share group has had once, and given back. */
+    readonly released: readonly number[];
   };
   readonly zookeeper: {
     readonly nodes: Readonly<
@@ -112,7 +120,34 @@ async function assertZooKeeper(connectString: string, stored: Stored['zookeeper'
   assert.equal((await getQuota(client, '/app'))?.limits.count, 100);
 }
 
-/** The releases had none, and have stored nothing for them. */
+async function assertCoordinators(
+  bootstrapServers: string,
+  stored: NonNullable<Stored['coordinators']>,
+): Promise<void> {
+  await using admin = createAdmin({ bootstrapServers });
+  const entries = (await admin.describeConfigs([{ type: 'GROUP', name: 'workers' }])).get(
+    'GROUP:workers',
+  )?.entries;
+  assert.equal(entries?.find(({ name }) => name === stored.setting.name)?.value, stored.setting.value);
+  assert.equal((await admin.describeTransactions(['feeder'])).get('feeder')?.state, 'CompleteCommit');
+  assert.equal((await admin.describeConsumerGroups(['followers'])).get('followers')?.type, 'Consumer');
+  await using follower = createConsumer({
+    bootstrapServers,
+    groupId: 'followers',
+    groupProtocol: 'consumer',
+  });
+  assert.equal((await follower.committed([stored.followed]))[0]?.offset, stored.followed.offset);
+  await using worker = createShareConsumer({ bootstrapServers, groupId: 'workers' });
+  worker.subscribe('jobs');
+  const again = [];
+  while (again.length < stored.released.length) again.push(...(await worker.poll()));
+  assert.deepEqual(
+    again.map(({ offset, deliveryCount }) => [offset, deliveryCount]),
+    stored.released.map((offset) => [offset, 2]),
+  );
+}
+
+/** Format 1 has stored nothing for them. */
 async function assertTransactions(bootstrapServers: string): Promise<void> {
   const orders = { topic: 'orders', partition: 0 };
   await using producer = createProducer({ bootstrapServers, transactionalId: 'first' });
@@ -128,6 +163,8 @@ async function assertTransactions(bootstrapServers: string): Promise<void> {
 async function assertWhole(servers: Servers, stored: Stored): Promise<void> {
   await assertKafka(servers.bootstrapServers, stored.kafka);
   await assertZooKeeper(servers.zookeeperConnect, stored.zookeeper);
+  if (stored.coordinators !== undefined)
+    await assertCoordinators(servers.bootstrapServers, stored.coordinators);
   await assertTransactions(servers.bootstrapServers);
 }
 
