@@ -2,7 +2,7 @@ import type { Env } from '../../env/env.ts';
 import type { CompressionName } from '../../wire/kafka/records/batch.ts';
 import { COMPRESSION_NAMES } from '../../wire/kafka/records/batch.ts';
 import { assignorNames } from '../coordinator/group/epoch/targets.ts';
-import { DEFAULT_GROUP_CONFIG, type GroupConfig } from '../coordinator/group/group-config.ts';
+import type { GroupConfig } from '../coordinator/group/group-config.ts';
 import { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
 import type { TopicPartitions } from '../coordinator/group/results.ts';
 import type { ShareStates } from '../coordinator/share/share-states.ts';
@@ -11,17 +11,16 @@ import { groupMetadataTopic } from '../metadata/topic-name.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
+import { heartbeatKinds } from './config/group-rules.ts';
 import { ReplicaCoordinatorLog } from './coordinator-log.ts';
 import type { CoordinatorTopic } from './coordinator-topic.ts';
 import type { GroupConfigs } from './group-configs.ts';
 import type { TopicConfigs } from './topic-configs.ts';
 
 const MINUTE_MS = 60_000;
-const EPOCH_KINDS = ['consumer', 'share'] as const;
 
 function groupConfig(config: BrokerConfig): GroupConfig {
   const policy = config.groupConsumerMigrationPolicy.toLowerCase();
-  const assignors = assignorNames(config.groupConsumerAssignors);
   return {
     minSessionTimeoutMs: config.groupMinSessionTimeoutMs,
     maxSessionTimeoutMs: config.groupMaxSessionTimeoutMs,
@@ -33,8 +32,8 @@ function groupConfig(config: BrokerConfig): GroupConfig {
     offsetsTopicPartitions: config.offsetsTopicNumPartitions,
     offsetsCommitTimeoutMs: config.offsetsCommitTimeoutMs,
     offsetsLoadBufferBytes: config.offsetsLoadBufferSize,
-    epochKinds: EPOCH_KINDS.filter((kind) => config.groupCoordinatorRebalanceProtocols.includes(kind)),
-    assignors: assignors.length > 0 ? assignors : DEFAULT_GROUP_CONFIG.assignors,
+    epochKinds: heartbeatKinds.filter((kind) => config.groupCoordinatorRebalanceProtocols.includes(kind)),
+    assignors: assignorNames(config.groupConsumerAssignors),
     consumerMaxSize: config.groupConsumerMaxSize,
     shareMaxSize: config.groupShareMaxSize,
     mayUpgrade: policy === 'upgrade' || policy === 'bidirectional',

@@ -10,7 +10,7 @@ import {
   ConsumerProtocolSubscription,
 } from '../../../src/wire/kafka/stored/consumer-protocol.ts';
 import { EpochMember, settle } from '../../support/epoch-members.ts';
-import { flush, GROUP, GroupHarness, watch } from '../../support/group-harness.ts';
+import { flush, GROUP, GroupHarness, Surroundings, watch } from '../../support/group-harness.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const ALL = ['orders-0', 'orders-1', 'orders-2', 'orders-3'];
@@ -52,6 +52,71 @@ describe('a consumer group of KIP-848', () => {
     await h.pass(1000);
     assert.deepEqual(members(), ['b']);
     assert.deepEqual((await b.beat()).partitions, ALL);
+  });
+
+  it('gives a member its whole time for each time that it gives partitions up', async () => {
+    const { h, member, members } = await started();
+    h.around.setTopic('orders', 6);
+    const a = member('a');
+    await settle(a);
+    for (const next of ['b', 'c']) {
+      await member(next).beat();
+      await a.beat();
+      await h.pass(12_000);
+    }
+    assert.deepEqual([a.partitions.length, members()], [2, ['a', 'b', 'c']]);
+  });
+
+  it('tries a removal that cannot be written once a second, whatever time the member has asked for', async () => {
+    const { h, member, members } = await started();
+    const a = member('a', { rebalanceTimeoutMs: 0 });
+    await settle(a);
+    await member('b').beat();
+    h.log.commitAtOnce = false;
+    a.send();
+    h.log.appendError = ErrorCode.NOT_ENOUGH_REPLICAS;
+    h.log.commit();
+    await h.pass(1500);
+    Object.assign(h.log, { appendError: undefined, commitAtOnce: true });
+    await h.pass(400);
+    assert.deepEqual(members(), ['a', 'b']);
+    await h.pass(100);
+    assert.deepEqual(members(), ['b']);
+  });
+
+  it('shares with a member whose pattern is found late to mean what others read', async () => {
+    const { h, member } = await started(
+      { offsetsRetentionMs: 1, offsetsRetentionCheckIntervalMs: 1000 },
+      3000,
+    );
+    for (let i = 0; i < 1000; i++) h.around.setTopic(`other-${i}`, 1);
+    await h.commit({ 'orders-0': 5 }).promise;
+    const b = await member('b', { subscribedTopicNames: [], subscribedTopicRegex: 'orders.*' }).beat();
+    await h.pass(1000);
+    assert.deepEqual([b.partitions, h.committed()], [[], { 'orders-0': 5 }]);
+    const c = member('c', { subscribedTopicNames: [], subscribedTopicRegex: 'order.*' });
+    await settle(b, c);
+    assert.deepEqual([b.partitions.length, c.partitions.length], [2, 2]);
+  });
+
+  for (const pattern of [
+    '.{1000}'.repeat(300),
+    `(${'ab'.repeat(100)}){1000}`,
+    `(?i)${'[b-\\x{1E000}]'.repeat(100)}`,
+  ]) {
+    it(`refuses a pattern that is costly to compile: ${pattern.slice(0, 20)}`, async () => {
+      const { member } = await started();
+      const { error } = await member('a').beat({ subscribedTopicRegex: pattern });
+      assert.equal(error, ErrorCode.INVALID_REGULAR_EXPRESSION);
+    });
+  }
+
+  it('takes a pattern that lists a thousand topics', async () => {
+    const { member } = await started();
+    const names = Array.from({ length: 1000 }, (_, i) => `[a-z]{2}\\.events-${i}`);
+    const a = member('a', { subscribedTopicNames: [], subscribedTopicRegex: `(${names.join('|')}|orders)` });
+    await settle(a);
+    assert.deepEqual(a.partitions, ALL);
   });
 
   it('goes on at another coordinator without a rebalance', async () => {
@@ -169,6 +234,28 @@ describe('while a write of a consumer group waits for replicas', () => {
     assert.deepEqual(members(), ['a']);
     await h.pass(45_000);
     assert.deepEqual(members(), []);
+  });
+
+  it('members that were turned away all that time stay', async () => {
+    const { h, member, members } = await started();
+    await settle(member('a'));
+    h.log.commitAtOnce = false;
+    member('b').send();
+    await h.pass(50_000);
+    h.log.commitAtOnce = true;
+    h.log.commit();
+    await h.pass(44_000);
+    assert.deepEqual(members(), ['a', 'b']);
+  });
+
+  it('the classic group that it replaces is not buried behind it', async () => {
+    const { h, member } = await started({ offsetsRetentionCheckIntervalMs: 1000 });
+    await h.leave(...(await h.stableGroup(1)));
+    h.log.commitAtOnce = false;
+    member('a').send();
+    const { endOffset } = h.log;
+    await h.pass(1000);
+    assert.equal(h.log.endOffset, endOffset);
   });
 
   it('all are answered when the coordinator resigns', async () => {
@@ -321,6 +408,25 @@ describe('between the protocols', () => {
     assert.deepEqual(h.log.replay().epochGroups.consumer.size, 0);
   });
 
+  it('a JoinGroup that comes to nothing does not shorten the life of offsets', async () => {
+    const { h, member } = await started({
+      offsetsRetentionMs: 30_000,
+      offsetsRetentionCheckIntervalMs: 1000,
+    });
+    await h.commit({ 'orders-0': 5 }).promise;
+    const a = await member('a').beat();
+    await h.pass(40_000);
+    await a.beat({ memberEpoch: -1 });
+    assert.equal(
+      (await h.join({ memberId: 'stale', ...joining() }).promise).error,
+      ErrorCode.UNKNOWN_MEMBER_ID,
+    );
+    await h.pass(29_000);
+    assert.deepEqual(h.committed(), { 'orders-0': 5 });
+    await h.pass(2000);
+    assert.deepEqual(h.committed(), {});
+  });
+
   it('group.consumer.migration.policy can forbid either way', async () => {
     const closed = await started({ mayUpgrade: false });
     await classicLeader(closed.h);
@@ -377,6 +483,13 @@ describe('a share group', () => {
       `initialize in epoch 3 ${ALL.join(' ')}`,
       'initialize in epoch 4 orders-4',
     ]);
+  });
+
+  it('sets its offsets in a new epoch each time', async () => {
+    const { h } = await sharing();
+    const start = { topicId: Surroundings.idOf('orders'), partition: 0, startOffset: 5 };
+    for (let i = 0; i < 2; i++) await h.coordinator.epochs.shareOffsets.alter(GROUP, [start]);
+    assert.deepEqual(h.around.asked, ['initialize in epoch 1 orders-0', 'initialize in epoch 2 orders-0']);
   });
 
   it('has more members than partitions read them together, and loses the silent ones', async () => {

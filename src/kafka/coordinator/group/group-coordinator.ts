@@ -73,7 +73,7 @@ export class GroupCoordinator {
     const log = env.log.child({ part: 'group-coordinator' });
     const { image, settingsOf } = options;
     const { clock, random } = env;
-    const patterns = new Patterns(pace);
+    const patterns = new Patterns(clock, pace);
     const targets = new Targets({ clock, image, patterns, assignors: config.assignors });
     const ids = { newMemberId: memberIds(random), newUuid: () => randomUuid(random) };
     const shard = { config, clock, log, image, settingsOf, patterns, targets, ...ids };

@@ -80,6 +80,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   /** Whatever may change who is in a group goes through it. */
   readonly gate: WriteGate;
   private readonly members: EpochMembers;
+  private readonly conversions: Conversions;
   private readonly classicMembers: ClassicMembers;
   private readonly log: Log;
   private readonly groups: GroupTable;
@@ -110,7 +111,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     this.removal = new OffsetRemoval(parts);
     this.offsets = new Offsets({ ...parts, membership: this.membership, removal: this.removal });
     this.members = new EpochMembers(parts);
-    const epochParts = { ...parts, members: this.members, conversions: new Conversions(parts) };
+    this.conversions = new Conversions(parts);
+    const epochParts = { ...parts, members: this.members, conversions: this.conversions };
     this.consumers = new ConsumerGroups(epochParts);
     this.shares = new ShareGroups(epochParts);
     this.classicMembers = new ClassicMembers({ ...epochParts, consumers: this.consumers });
@@ -275,7 +277,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       return answer(respond, joinError(UNKNOWN_MEMBER_ID, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
     if (!group.isEmpty) return this.classicMembers.join(group, request, respond);
     return this.gate.hold(group.groupId, {
-      records: group.tombstones(),
+      ...this.conversions.makeWay(group),
       committed: (error) =>
         error === ErrorCode.NONE
           ? this.join(request, respond)

@@ -250,7 +250,9 @@ export class OffsetRemoval {
 
   /** Tells whether members of the group read a topic. */
   private readTopicsOf(group: ClassicGroup): (topic: string) => boolean {
-    const topics = this.groups.findEpochGroup(group.groupId)?.subscribedTopics();
+    const consumers = this.groups.findEpochGroup(group.groupId);
+    if (consumers?.knowsSubscriptions === false) return () => true;
+    const topics = consumers?.subscribedTopics();
     return (topic) => topics?.has(topic) ?? (!group.is('Empty') && group.isSubscribedTo(topic));
   }
 
@@ -354,13 +356,14 @@ export class OffsetRemoval {
       for (const { topic, partition } of doomed.values()) {
         records.push({ type: 'offset', group: group.groupId, topic, partition, value: null });
       }
-      if (!bury || !this.isBareWithout(group, doomed)) continue;
+      // Its tombstone would stand behind the records of a group that is taking its place.
+      if (!bury || this.gate.isWriting(group.groupId) || !this.isBareWithout(group, doomed)) continue;
       buried.push({ group, before: group.stateTimestampMs });
       group.transitionTo('Dead', this.clock.nowMs());
-      if (this.store.groups.has(group.groupId)) records.push(...this.store.leftovers(group.groupId));
       // A group that never had a generation has no record of its own, unless another coordinator wrote one.
       if (group.generation > 0 || this.store.groups.has(group.groupId))
         records.push({ type: 'group', group: group.groupId, value: null });
+      if (this.store.groups.has(group.groupId)) records.push(...this.store.leftovers(group.groupId));
     }
     if (records.length === 0 && buried.length === 0) return undefined;
     this.pace.spend(records.length * REMOVED_US);

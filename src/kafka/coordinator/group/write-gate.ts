@@ -35,6 +35,10 @@ export class WriteGate {
     return !this.lines.has(groupId);
   }
 
+  isWriting(groupId: string): boolean {
+    return (this.lines.get(groupId)?.state ?? 'free') !== 'free';
+  }
+
   hasWaiting(groupId: string): boolean {
     return (this.lines.get(groupId)?.waiting.length ?? 0) > 0;
   }

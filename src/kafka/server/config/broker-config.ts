@@ -23,7 +23,7 @@ import {
   isPerBroker,
   needsListenerPrefix,
 } from './dynamic-keys.ts';
-import { checkGroupRules, groupWarnings, servedAssignors } from './group-rules.ts';
+import { groupWarnings, servedAssignors } from './group-rules.ts';
 import { type Listeners, resolveListeners } from './listeners.ts';
 import { topicDefaults } from './topic-config.ts';
 
@@ -87,7 +87,7 @@ export function loadBrokerConfig(given: readonly GivenProperty[]): LoadedBrokerC
       dynamicDefault: NO_LAYER,
       dynamicBroker: NO_LAYER,
     });
-    return { config, warnings: [...warningsOf(config, places), ...groupWarnings(config.checked)] };
+    return { config, warnings: [...warningsOf(config, places), ...groupWarnings(config, config.checked)] };
   } catch (error) {
     if (error instanceof ConfigError) throw located(error, given);
     throw error;
@@ -158,7 +158,6 @@ export function buildBrokerConfig(layers: ConfigLayers): BrokerConfig {
   const logDirectories = logDirectoriesOf(values);
   const topics = topicDefaults(checked);
   checkBrokerConfig(values, logDirectories, topics);
-  checkGroupRules(values, checked);
   const resolvedListeners = resolveListeners({
     ...values,
     securityInterBrokerProtocolGiven: given.has('security.inter.broker.protocol'),

@@ -1,7 +1,8 @@
 /** Rules between the broker's keys of groups. */
 
 import type { CheckedValue } from '../../../base/config-keys/config-def.ts';
-import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { assignorNames } from '../../coordinator/group/epoch/targets.ts';
+import { DEFAULT_GROUP_CONFIG } from '../../coordinator/group/group-config.ts';
 import type { BrokerValues } from './broker-defs/index.ts';
 
 type Checked = ReadonlyMap<string, CheckedValue>;
@@ -22,42 +23,31 @@ function bounds(kind: 'consumer' | 'share', rest: string): GroupBounds {
   };
 }
 
-const boundsOf39 = [
+export const groupBounds: readonly GroupBounds[] = [
   bounds('consumer', 'heartbeat.interval.ms'),
   bounds('consumer', 'session.timeout.ms'),
   bounds('share', 'heartbeat.interval.ms'),
   bounds('share', 'session.timeout.ms'),
   bounds('share', 'record.lock.duration.ms'),
+  bounds('share', 'delivery.count.limit'),
+  bounds('share', 'partition.max.record.locks'),
 ];
-const laterBounds = [bounds('share', 'delivery.count.limit'), bounds('share', 'partition.max.record.locks')];
-
-export const groupBounds: readonly GroupBounds[] = [...boundsOf39, ...laterBounds];
 
 /** The kinds of groups whose members live by heartbeats alone. */
 export const heartbeatKinds = ['consumer', 'share'] as const;
 
-const ASSIGNORS = ['uniform', 'range'];
+const ASSIGNORS = DEFAULT_GROUP_CONFIG.assignors;
 
 /** Whether groups have a configuration: those of the classic protocol have none. */
 export function hasGroupConfigs({ groupCoordinatorRebalanceProtocols: served }: BrokerValues): boolean {
   return heartbeatKinds.some((kind) => served.includes(kind));
 }
 
-/** The rules that 3.9 has too (`GroupCoordinatorConfig`, `ShareGroupConfig`). Throws ConfigError. */
-export function checkGroupRules(config: BrokerValues, checked: Checked): void {
-  if (!config.groupCoordinatorRebalanceProtocols.includes('classic')) {
-    const message = "Disabling the 'classic' protocol is not supported: add it to the list";
-    throw new ConfigError(message, 'group.coordinator.rebalance.protocols');
-  }
-  for (const bounded of boundsOf39) {
-    const problem = outOfBounds(bounded, checked);
-    if (problem !== undefined) throw new ConfigError(problem, `group.${bounded.name}`);
-  }
-}
-
-/** What 4.3 refuses and 3.9 starts with. */
-export function groupWarnings(checked: Checked): string[] {
-  const warnings = laterBounds.flatMap((bounded) => outOfBounds(bounded, checked) ?? []);
+/** What Apache's `GroupCoordinatorConfig` and `ShareGroupConfig` refuse. Brokers of ours have started with it, and go on to. */
+export function groupWarnings(config: BrokerValues, checked: Checked): string[] {
+  const warnings = groupBounds.flatMap((bounded) => outOfBounds(bounded, checked) ?? []);
+  if (!config.groupCoordinatorRebalanceProtocols.includes('classic'))
+    warnings.push('group.coordinator.rebalance.protocols should have classic: such groups are always served');
   for (const kind of heartbeatKinds) {
     const [session, heartbeat] = [`group.${kind}.session.timeout.ms`, `group.${kind}.heartbeat.interval.ms`];
     if (numberAt(checked, session) > numberAt(checked, heartbeat)) continue;
@@ -83,8 +73,7 @@ export function servedAssignors(named: readonly string[]): readonly string[] {
 
 /** By its short name, or that of Apache's class. */
 function isAssignor(name: string): boolean {
-  const last = name.slice(name.lastIndexOf('.') + 1).toLowerCase();
-  return ASSIGNORS.includes(last.replace(/assignor$/, ''));
+  return assignorNames([name]).length > 0;
 }
 
 export function numberAt(checked: Checked, key: string): number {

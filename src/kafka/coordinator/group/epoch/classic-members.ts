@@ -178,9 +178,7 @@ export class ClassicMembers {
 /** Classic members need a protocol in common, for the day when they are alone again. */
 function fitsIn(group: EpochGroup, { protocolType, protocols }: JoinRequest): boolean {
   const common = commonProtocols(group);
-  return (
-    protocolType === CONSUMER_PROTOCOL_TYPE && protocols.some(({ name }) => common?.includes(name) ?? true)
-  );
+  return protocolType === CONSUMER_PROTOCOL_TYPE && protocols.some(({ name }) => common?.has(name) ?? true);
 }
 
 function checkClassic(

@@ -141,7 +141,7 @@ export class ConsumerGroups {
   private checkPattern(pattern: string | null): Refusal | undefined {
     const mistake = pattern === null || pattern === '' ? undefined : this.parts.patterns.mistakeIn(pattern);
     if (mistake === undefined) return undefined;
-    const message = `The subscription is no regular expression of RE2: ${mistake.slice(0, 500)}.`;
+    const message = `The subscription cannot be used as a regular expression of RE2: ${mistake.slice(0, 500)}.`;
     return new Refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, message);
   }
 

@@ -2,13 +2,14 @@ import type { Clock } from '../../../../env/clock.ts';
 import type { Log } from '../../../../env/log.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import type { CoordinatorResult } from '../../shard.ts';
 import { type ClassicGroup, CONSUMER_PROTOCOL_TYPE } from '../classic-group.ts';
 import type { GroupConfig } from '../group-config.ts';
 import { NO_BYTES } from '../group-member.ts';
 import type { GroupStore } from '../group-store.ts';
 import type { GroupTable } from '../group-table.ts';
 import type { Rebalancer } from '../rebalancer.ts';
-import type { StoredGroup, StoredMember } from '../records.ts';
+import type { GroupRecord, StoredGroup, StoredMember } from '../records.ts';
 import { Draft } from './draft.ts';
 import { readAssignment, readSubscription, writeAssignment, writeSubscription } from './embedded-protocol.ts';
 import { EpochGroup } from './epoch-group.ts';
@@ -43,11 +44,12 @@ interface Convert {
 }
 
 /** The protocols that all classic members can do, in the order of the first. Undefined when there is no such member. */
-export function commonProtocols(group: EpochGroup): string[] | undefined {
-  let common: string[] | undefined;
+export function commonProtocols(group: EpochGroup): ReadonlySet<string> | undefined {
+  let common: ReadonlySet<string> | undefined;
   for (const { classic } of group.members.values()) {
-    const names = classic?.protocols.map(({ name }) => name);
-    if (names !== undefined) common = (common ?? names).filter((name) => names.includes(name));
+    if (classic === null) continue;
+    const names = new Set(classic.protocols.map(({ name }) => name));
+    common = common === undefined ? names : new Set([...common].filter((name) => names.has(name)));
   }
   return common;
 }
@@ -87,6 +89,22 @@ export class Conversions {
     const classic = this.parts.groups.find(draft.group.groupId);
     if (classic?.is('CompletingRebalance') === true)
       this.parts.rebalancer.prepare(classic, 'a member of the consumer protocol joins');
+  }
+
+  /** Puts an empty classic group in the place of an empty consumer group. It keeps the time from which retention counts. */
+  makeWay(group: EpochGroup): CoordinatorResult<GroupRecord> {
+    const { groups, store, clock } = this.parts;
+    const { groupId } = group;
+    const currentStateTimestampMs = group.assignedAtMs > 0 ? group.assignedAtMs : clock.nowMs();
+    const nobody = { generation: 0, protocol: null, leader: null, members: [] };
+    const value = { protocolType: CONSUMER_PROTOCOL_TYPE, currentStateTimestampMs, ...nobody };
+    return {
+      records: [...group.tombstones(), { type: 'group', group: groupId, value }],
+      settled: () => {
+        if (store.groups.get(groupId) === value)
+          groups.obtain(groupId, currentStateTimestampMs).become(value);
+      },
+    };
   }
 
   private succeed(draft: Draft, classic: ClassicGroup): Draft {
@@ -142,10 +160,14 @@ export class Conversions {
 
   /** Or why not. */
   private convertsOf(classic: ClassicGroup): Convert[] | string {
-    const { config, image } = this.parts;
+    const { config, store, image } = this.parts;
     if (!config.mayUpgrade) return 'group.consumer.migration.policy forbids it';
     if (classic.protocolType !== CONSUMER_PROTOCOL_TYPE) return 'they are no consumers';
     if (classic.size > config.consumerMaxSize) return 'they are more than group.consumer.max.size';
+    // The log has the last assignments also while a rebalance has taken them away.
+    const last = store.groups.get(classic.groupId)?.members ?? [];
+    if (last.some(({ assignment }) => readAssignment(assignment, image())?.hasUserData))
+      return 'their assignor tells them more than their partitions';
     const converts: Convert[] = [];
     for (const member of classic.members) {
       const { memberId, protocols, sessionTimeoutMs, clientId, clientHost, rebalanceTimeoutMs } = member;
@@ -154,7 +176,6 @@ export class Conversions {
       const assignment = readAssignment(member.assignment, image());
       if (subscription === undefined || assignment === undefined)
         return 'what they tell each other cannot be read';
-      if (assignment.hasUserData) return 'their assignor tells them more than their partitions';
       const { topicNames, rackId, owned } = subscription;
       const own = {
         clientId,

@@ -137,6 +137,13 @@ export class EpochGroup {
     return topicNames.length === 0 ? matches : [...new Set([...topicNames, ...matches])].sort();
   }
 
+  /** No member has a pattern whose topics are still being looked for. */
+  get knowsSubscriptions(): boolean {
+    return [...this.profileTable.values()].every(
+      ({ pattern }) => pattern === '' || this.patternTable.has(pattern),
+    );
+  }
+
   subscribedTopics(): Set<string> {
     const topics = new Set<string>();
     const all = [...this.profileTable.values(), ...this.patternTable.values()];

@@ -26,6 +26,9 @@ import type { Targets } from './targets.ts';
 
 const DUTIES: readonly Duty[] = ['heartbeat', 'revoke', 'rejoin', 'resync'];
 
+/** Clients choose their timeouts: one of 0 must not make a removal spin that cannot be written. */
+const LEAST_TIME_MS = 1000;
+
 export interface EpochMembersParts {
   readonly clock: Clock;
   readonly log: Log;
@@ -139,13 +142,24 @@ export class EpochMembers {
     const named = draft.records.flatMap((each) =>
       each.type === 'profile' || each.type === 'progress' ? [each.memberId] : [],
     );
+    let isLate = false;
     return this.parts.gate.hold(groupId, {
       records: draft.records,
       settled: () => {
         draft.whenSettled?.();
-        for (const memberId of new Set([...named, ...concerned])) this.watch(groupId, memberId);
+        const group = this.parts.groups.findEpochGroup(groupId);
+        for (const each of draft.records) {
+          // A new step has its own time.
+          if (each.type === 'progress' && group?.progressOf(each.memberId) === each.value)
+            this.release(groupId, each.memberId, 'revoke');
+        }
+        // Meanwhile all were turned away, and none could do what it had to.
+        const all = isLate ? [...(group?.members.keys() ?? [])] : [];
+        for (const memberId of all) for (const duty of DUTIES) this.release(groupId, memberId, duty);
+        for (const memberId of new Set([...named, ...concerned, ...all])) this.watch(groupId, memberId);
       },
       committed: (error) => {
+        isLate = error === ErrorCode.REQUEST_TIMED_OUT;
         respond(error === ErrorCode.NONE ? result : new Refusal(epochWriteError(error)));
         return undefined;
       },
@@ -184,7 +198,11 @@ export class EpochMembers {
   expect(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
     const { timers, clock } = this.parts;
     const event = { type: 'duty', groupId, memberId, duty } as const;
-    timers.set(memberTimerKey(duty, groupId, memberId), clock.monotonicMs() + withinMs, event);
+    timers.set(
+      memberTimerKey(duty, groupId, memberId),
+      clock.monotonicMs() + Math.max(withinMs, LEAST_TIME_MS),
+      event,
+    );
   }
 
   /** Unless the time for that runs already. */

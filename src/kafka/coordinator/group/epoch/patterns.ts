@@ -1,11 +1,14 @@
 import { RE2JS, RE2JSException } from 're2js';
 import type { Pace } from '../../../../base/pace.ts';
+import type { Clock } from '../../../../env/clock.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import { excessOf } from './pattern-cost.ts';
+import type { PatternMatches } from './records.ts';
 
-/** Instructions of a compiled pattern: a list of a thousand topics has fewer. Each may cost a step for each letter of a name. */
-const MOST_INSTRUCTIONS = 50_000;
-/** Patterns whose matches are remembered; the one that was used longest ago is tried anew. */
-const MOST_REMEMBERED = 1024;
+/** Instructions of the patterns that are remembered, some 70 bytes each; the one that was used longest ago is tried anew. */
+const MOST_REMEMBERED = 500_000;
+/** What a pattern counts besides its own. */
+const SEARCH_INSTRUCTIONS = 500;
 
 /** What looking at a name takes, and trying a pattern on it, at worst. */
 const LOOK_US = 0.2;
@@ -14,22 +17,28 @@ const STEP_US = 0.02;
 /** As much is done within a heartbeat. */
 const AT_ONCE_US = 3000;
 
+/** The topics of an image that match as a whole, and when the search began. */
+export interface Found extends PatternMatches {
+  readonly image: ClusterImage;
+}
+
 interface Search {
   readonly compiled: RE2JS;
-  /** By name, of the topics of the last image that was gone through. */
-  verdicts: ReadonlyMap<string, boolean>;
-  found: { readonly image: WeakRef<ClusterImage>; readonly topicNames: readonly string[] } | undefined;
+  found: Found | undefined;
   isRunning: boolean;
 }
 
 function compile(pattern: string): RE2JS | string {
   try {
-    const compiled = RE2JS.compile(pattern);
-    return compiled.programSize() > MOST_INSTRUCTIONS ? 'it is too large' : compiled;
+    return excessOf(pattern) ?? RE2JS.compile(pattern);
   } catch (error) {
     if (error instanceof RE2JSException) return error.message;
     throw error;
   }
+}
+
+function weightOf({ compiled }: Search): number {
+  return compiled.programSize() + SEARCH_INSTRUCTIONS;
 }
 
 /**
@@ -37,10 +46,13 @@ function compile(pattern: string): RE2JS | string {
  * many topics the search goes on in steps, and a later heartbeat finds its result.
  */
 export class Patterns {
+  private readonly clock: Clock;
   private readonly pace: Pace;
   private readonly searches = new Map<string, Search>();
+  private weight = 0;
 
-  constructor(pace: Pace) {
+  constructor(clock: Clock, pace: Pace) {
+    this.clock = clock;
     this.pace = pace;
   }
 
@@ -50,37 +62,32 @@ export class Patterns {
     return typeof search === 'string' ? search : undefined;
   }
 
-  /** The names that match as a whole, in ascending order; undefined while they are not known. */
-  matches(pattern: string, image: ClusterImage): readonly string[] | undefined {
+  /** In this image; while that is being searched, in an earlier one, if any. */
+  matches(pattern: string, image: ClusterImage): Found | undefined {
     const search = this.searchOf(pattern);
-    if (typeof search === 'string') return [];
-    if (search.found?.image.deref() !== image && !search.isRunning) this.begin(search, image);
-    return search.found?.topicNames;
-  }
-
-  /** Whether {@link Patterns.matches} has told of this image, and not of an earlier one. */
-  isCurrent(pattern: string, image: ClusterImage): boolean {
-    const search = this.searches.get(pattern);
-    return search === undefined || search.found?.image.deref() === image;
+    if (typeof search === 'string') return { image, topicNames: [], timestampMs: this.clock.nowMs() };
+    if (search.found?.image !== image && !search.isRunning) this.begin(search, image);
+    return search.found;
   }
 
   private searchOf(pattern: string): Search | string {
     const known = this.searches.get(pattern);
     const compiled = known?.compiled ?? compile(pattern);
     if (typeof compiled === 'string') return compiled;
-    const search = known ?? { compiled, verdicts: new Map(), found: undefined, isRunning: false };
-    this.searches.delete(pattern);
+    const search = known ?? { compiled, found: undefined, isRunning: false };
+    if (!this.searches.delete(pattern)) this.weight += weightOf(search);
     this.searches.set(pattern, search);
-    for (const oldest of this.searches.keys()) {
-      if (this.searches.size <= MOST_REMEMBERED) break;
+    for (const [oldest, forgotten] of this.searches) {
+      if (this.weight <= MOST_REMEMBERED || forgotten === search) break;
       this.searches.delete(oldest);
+      this.weight -= weightOf(forgotten);
     }
     return search;
   }
 
   private begin(search: Search, image: ClusterImage): void {
     search.isRunning = true;
-    const steps = goThrough(search, image);
+    const steps = goThrough(search, image, this.clock.nowMs());
     let spentUs = 0;
     for (let step = steps.next(); step.done !== true; step = steps.next()) {
       spentUs += step.value;
@@ -92,18 +99,16 @@ export class Patterns {
   }
 }
 
-function* goThrough(search: Search, image: ClusterImage): Generator<number, void> {
-  const verdicts = new Map<string, boolean>();
+/** Tries only the names that the last search has not seen. */
+function* goThrough(search: Search, image: ClusterImage, timestampMs: number): Generator<number, void> {
+  const { compiled, found } = search;
+  const matched = new Set(found?.topicNames);
   const topicNames: string[] = [];
-  const size = search.compiled.programSize();
   for (const { name } of image.topics()) {
-    const known = search.verdicts.get(name);
-    const matches = known ?? search.compiled.testExact(name);
-    verdicts.set(name, matches);
-    if (matches) topicNames.push(name);
-    yield known === undefined ? TRY_US + name.length * size * STEP_US : LOOK_US;
+    const isSeen = found?.image.topic(name) !== undefined;
+    if (isSeen ? matched.has(name) : compiled.testExact(name)) topicNames.push(name);
+    yield isSeen ? LOOK_US : TRY_US + name.length * compiled.programSize() * STEP_US;
   }
-  search.verdicts = verdicts;
-  search.found = { image: new WeakRef(image), topicNames: topicNames.sort() };
+  search.found = { image, topicNames: topicNames.sort(), timestampMs };
   search.isRunning = false;
 }

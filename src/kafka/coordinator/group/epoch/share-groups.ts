@@ -116,9 +116,6 @@ export class ShareGroups {
     if (draft instanceof Refusal) return answer(respond, draft);
     const { group } = draft;
     const partitions = lackingStates(group, group.subscribedTopics(), this.parts.image());
-    // An earlier attempt may still arrive, when members have begun: it must be refused then.
-    if ([...eachPartition(partitions)].some((each) => hasPartition(group.keptStates.initializing, ...each)))
-      draft.write({ type: 'epoch', value: { epoch: group.epoch + 1, metadataHash: group.metadataHash } });
     return this.order(draft, partitions, respond);
   }
 
@@ -195,7 +192,13 @@ export class ShareGroups {
   }
 
   private order(draft: Draft, partitions: Partitions, respond: Respond<StateOrder>): GroupResult {
-    const { initializing, deleting } = draft.group.keptStates;
+    const { epoch, metadataHash, keptStates } = draft.group;
+    const { initializing, initialized, deleting } = keptStates;
+    // An earlier order may still arrive, when members have begun: it must be refused then. Apache 4.3 uses one epoch for both.
+    const wasOrdered = (each: readonly [string, number]) =>
+      hasPartition(initializing, ...each) || hasPartition(initialized, ...each);
+    if ([...eachPartition(partitions)].some(wasOrdered))
+      draft.write({ type: 'epoch', value: { epoch: epoch + 1, metadataHash } });
     if (partitions.size > 0) {
       const stillDeleting = new Set([...deleting].filter((topicId) => !partitions.has(topicId)));
       this.keep(draft, { initializing: union(initializing, partitions), deleting: stillDeleting });

@@ -71,10 +71,12 @@ export class Targets {
     // A share group has more to assign when more states are kept.
     if (!hasChanged && checked.get(draft.base) === draft.base.keptStates) return;
     checked.delete(draft.base);
+    const written = draft.records.length;
     const isResolved = this.resolvePatterns(draft, image);
     const { group } = draft;
     const metadataHash = hashOf(assignableOf(group, image));
-    if (hasChanged || metadataHash !== group.metadataHash) {
+    // A pattern's new topics may be such as others read already.
+    if (hasChanged || draft.records.length > written || metadataHash !== group.metadataHash) {
       draft.write({ type: 'epoch', value: { epoch: group.epoch + 1, metadataHash } });
     } else if (isResolved && group === draft.base) checked.set(group, group.keptStates);
   }
@@ -117,13 +119,19 @@ export class Targets {
     for (const pattern of [...draft.group.patterns.keys()]) {
       if (!wanted.has(pattern)) draft.write({ type: 'pattern', pattern, value: null });
     }
+    let isResolved = true;
     for (const pattern of wanted) {
-      const topicNames = this.patterns.matches(pattern, image);
-      const known = draft.group.patterns.get(pattern)?.topicNames;
-      if (topicNames === undefined || (known !== undefined && areSameNames(known, topicNames))) continue;
-      draft.write({ type: 'pattern', pattern, value: { topicNames, timestampMs: this.clock.nowMs() } });
+      const found = this.patterns.matches(pattern, image);
+      const known = draft.group.patterns.get(pattern);
+      isResolved &&= found?.image === image;
+      if (found === undefined) continue;
+      const { topicNames, timestampMs } = found;
+      // What this broker found when it was the coordinator before is older than what the log has.
+      const isNewer = found.image === image || timestampMs > (known?.timestampMs ?? -1);
+      if (isNewer && (known === undefined || !areSameNames(known.topicNames, topicNames)))
+        draft.write({ type: 'pattern', pattern, value: { topicNames, timestampMs } });
     }
-    return [...wanted].every((pattern) => this.patterns.isCurrent(pattern, image));
+    return isResolved;
   }
 }
 

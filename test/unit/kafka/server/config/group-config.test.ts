@@ -101,7 +101,7 @@ describe('the configuration of a group', () => {
 
 describe("the broker's keys of groups", () => {
   for (const [key, value, complaint] of [
-    ['group.coordinator.rebalance.protocols', 'share', /Disabling the 'classic' protocol is not supported/],
+    ['group.coordinator.rebalance.protocols', 'share', /should have classic/],
     [
       'group.consumer.heartbeat.interval.ms',
       '1000',
@@ -109,8 +109,8 @@ describe("the broker's keys of groups", () => {
     ],
     ['group.share.max.session.timeout.ms', '40000', /group.share.session.timeout.ms \(45000\) must be less/],
   ] as const) {
-    test(`stop the start with ${key}=${value}, as in 3.9`, () => {
-      assert.throws(() => load({ [key]: value }), complaint);
+    test(`warn of ${key}=${value}, with which Apache's broker does not start`, () => {
+      assert.match(load({ [key]: value }).warnings.join(), complaint);
     });
   }
 
