@@ -20,13 +20,18 @@ export async function searchGuards(options: Options, guards: readonly string[]):
 }
 
 async function firstToTell(
-  { chosen, firstSeed, seeds, steps, jobs }: Options,
+  { chosen, firstSeed, seeds, stepsOf, jobs }: Options,
   guard: string,
 ): Promise<{ task: SeedTask; broken: string } | undefined> {
   const systems = makeSystems([guard]).filter(({ name }) => chosen.some((each) => each.name === name));
   // Seed by seed through all systems: nobody knows which one meets the case first.
   const tasks = Array.from({ length: seeds }, (_, index) =>
-    systems.map(({ name: system }) => ({ system, seed: firstSeed + index, steps, without: [guard] })),
+    systems.map((each) => ({
+      system: each.name,
+      seed: firstSeed + index,
+      steps: stepsOf(each),
+      without: [guard],
+    })),
   ).flat();
   let found: { task: SeedTask; broken: string } | undefined;
   await runSeeds(tasks, jobs, async (task, outcome) => {

@@ -91,15 +91,20 @@ class Tally {
 }
 
 async function runAll(options: Options): Promise<number> {
-  const { chosen, firstSeed, seeds, steps, verbose, jobs, without } = options;
-  const tasks = chosen.flatMap(({ name: system }) =>
-    Array.from({ length: seeds }, (_, index) => ({ system, seed: firstSeed + index, steps, without })),
+  const { chosen, firstSeed, seeds, stepsOf, verbose, jobs, without } = options;
+  const tasks = chosen.flatMap((each) =>
+    Array.from({ length: seeds }, (_, index) => ({
+      system: each.name,
+      seed: firstSeed + index,
+      steps: stepsOf(each),
+      without,
+    })),
   );
   const tally = new Tally(options, tasks.length);
   const [system] = chosen;
   const [task] = tasks;
   if (verbose && system !== undefined && task !== undefined) {
-    await tally.take(task, await runSeed(system, { seed: firstSeed, steps, keepTrace: true }));
+    await tally.take(task, await runSeed(system, { seed: firstSeed, steps: task.steps, keepTrace: true }));
   } else {
     await runSeeds(tasks, jobs, (...done) => tally.take(...done));
   }

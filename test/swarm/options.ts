@@ -15,6 +15,9 @@ export const usage = `usage: npm run sim -- [--system ${[...new Set(names.map((n
   --seed     the first seed; alone, the only one
   --seeds    how many seeds, from --seed (or 1) on; default ${DEFAULT_SEEDS}, with --guards ${DEFAULT_SEEDS_OF_GUARDS}
   --steps    events for which load and faults go on, before the faults stop and all has to settle; default ${DEFAULT_STEPS}
+             (${makeSystems()
+               .flatMap(({ name, steps }) => (steps === undefined ? [] : `${name}: ${steps}`))
+               .join(', ')})
   --without  runs servers that lack a rule which keeps data (a name, or several with commas): what is it for?
              ${guardNames.join(', ')}
   --guards   takes out each of these rules in turn, and says which seed finds out
@@ -28,7 +31,7 @@ export interface Options {
   readonly chosen: readonly SimulatedSystem[];
   readonly firstSeed: number;
   readonly seeds: number;
-  readonly steps: number;
+  readonly stepsOf: (system: SimulatedSystem) => number;
   readonly without: readonly string[];
   /** The guards that are to be tried one by one. */
   readonly guards: readonly string[] | undefined;
@@ -100,11 +103,12 @@ export function readOptions(args: readonly string[]): Options | undefined {
   if (verbose && (seeds > 1 || chosen.length > 1)) {
     throw new UsageError('--verbose is for one seed of one system: add --seed N and --system NAME');
   }
+  const steps = values.steps === undefined ? undefined : integer('steps', values.steps, DEFAULT_STEPS, 1);
   return {
     chosen,
     firstSeed: integer('seed', values.seed, 1, 0),
     seeds,
-    steps: integer('steps', values.steps, DEFAULT_STEPS, 1),
+    stepsOf: (each) => steps ?? each.steps ?? DEFAULT_STEPS,
     without,
     guards: guards ? guardNames.filter((name) => choose(system, [name]).length > 0) : undefined,
     jobs: integer('jobs', values.jobs, availableParallelism(), 1),

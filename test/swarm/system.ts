@@ -4,6 +4,8 @@ import type { Fault } from './faults.ts';
 /** A system under simulation: servers, load and rules, drawn from the simulation's seed. */
 export interface SimulatedSystem {
   readonly name: string;
+  /** How long its runs are unless the command says, where that is not the usual. */
+  readonly steps?: number;
   build(sim: Simulation): SystemRun;
 }
 

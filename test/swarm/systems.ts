@@ -1,6 +1,9 @@
+import { COORDINATOR_GUARDS } from '../../src/kafka/coordinator/guards.ts';
 import { REPLICATION_GUARDS } from '../../src/kafka/replica/guards.ts';
+import { SHARE_GUARDS } from '../../src/kafka/share/guards.ts';
 import { ZAB_GUARDS } from '../../src/zookeeper/zab/guards.ts';
 import { kafkaCluster } from './kafka/cluster/cluster-run.ts';
+import { coordinators } from './kafka/coordinators/coordinators-run.ts';
 import { movers } from './kafka/movers/movers-run.ts';
 import { singleBroker } from './kafka/single-broker.ts';
 import { recipes, standaloneRecipes } from './recipes/recipes-run.ts';
@@ -8,7 +11,12 @@ import type { SimulatedSystem } from './system.ts';
 import { changingZooKeeper, standaloneZooKeeper, zooKeeperEnsemble } from './zookeeper/zookeeper-run.ts';
 
 /** Rules of the servers that a run can go without. */
-export const guardNames: readonly string[] = [...Object.keys(ZAB_GUARDS), ...Object.keys(REPLICATION_GUARDS)];
+export const guardNames: readonly string[] = [
+  ZAB_GUARDS,
+  REPLICATION_GUARDS,
+  COORDINATOR_GUARDS,
+  SHARE_GUARDS,
+].flatMap((guards) => Object.keys(guards));
 
 /** Those of `names` that are rules of one kind, taken out. */
 function without(rules: object, names: readonly string[]): Record<string, false> {
@@ -19,12 +27,16 @@ function without(rules: object, names: readonly string[]): Record<string, false>
 export function makeSystems(missingGuards: readonly string[] = []): readonly SimulatedSystem[] {
   const zab = without(ZAB_GUARDS, missingGuards);
   const replication = without(REPLICATION_GUARDS, missingGuards);
+  const coordinatorGuards = without(COORDINATOR_GUARDS, missingGuards);
+  const shareGuards = without(SHARE_GUARDS, missingGuards);
+  const lacksOfCoordinators = Object.keys({ ...coordinatorGuards, ...shareGuards }).length > 0;
   const isWhole = missingGuards.length === 0;
   const ofZooKeeper = [standaloneZooKeeper({}, zab), zooKeeperEnsemble(zab), changingZooKeeper(zab)];
   // Those that stand upon ZooKeeper first, for they show its faults too: a long run that is going to fail had better do so early.
   return [
     ...(isWhole ? [recipes(), standaloneRecipes()] : []),
     ...(isWhole || Object.keys(replication).length > 0 ? [kafkaCluster({ guards: replication })] : []),
+    ...(isWhole || lacksOfCoordinators ? [coordinators({ coordinatorGuards, shareGuards })] : []),
     ...(isWhole ? [movers()] : []),
     ...(isWhole ? [singleBroker()] : []),
     ...(isWhole || Object.keys(zab).length > 0 ? ofZooKeeper : []),

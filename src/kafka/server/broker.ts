@@ -4,6 +4,7 @@ import type { Timer } from '../../env/timers.ts';
 import { HandlerTable } from '../api/table.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller } from '../controller/controller.ts';
+import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../coordinator/guards.ts';
 import { LogManager } from '../log/log-manager.ts';
 import type { TopicPartition } from '../log/topic-partition.ts';
 import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/alter-partition.ts';
@@ -73,6 +74,8 @@ export interface BrokerOptions {
   readonly replicationGuards?: Partial<ReplicationGuards>;
   /** Likewise, of delivery to share groups. */
   readonly shareGuards?: Partial<ShareGuards>;
+  /** Likewise, of groups and transactions. */
+  readonly coordinatorGuards?: Partial<CoordinatorGuards>;
 }
 
 /** A Kafka broker that serves. */
@@ -235,6 +238,7 @@ class BrokerServer implements Broker {
       replicas,
       stores,
       shareGuards: this.options.shareGuards,
+      guards: { ...COORDINATOR_GUARDS, ...this.options.coordinatorGuards },
     });
     this.coordination = coordination;
     const commands = new BrokerCommands({

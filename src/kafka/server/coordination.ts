@@ -1,5 +1,6 @@
 import type { Env } from '../../env/env.ts';
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
+import type { CoordinatorGuards } from '../coordinator/guards.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { groupMetadataTopic, shareGroupStateTopic, transactionStateTopic } from '../metadata/topic-name.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
@@ -33,6 +34,7 @@ export interface CoordinationParts {
   readonly groupConfigs: GroupConfigs;
   readonly replicas: ReplicaManager;
   readonly stores: ZkStores;
+  readonly guards: CoordinatorGuards;
   readonly shareGuards: Partial<ShareGuards> | undefined;
 }
 

@@ -5,6 +5,7 @@ import { assignorNames } from '../coordinator/group/epoch/targets.ts';
 import type { GroupConfig } from '../coordinator/group/group-config.ts';
 import { GroupCoordinator } from '../coordinator/group/group-coordinator.ts';
 import type { TopicPartitions } from '../coordinator/group/results.ts';
+import type { CoordinatorGuards } from '../coordinator/guards.ts';
 import type { ShareStates } from '../coordinator/share/share-states.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { groupMetadataTopic } from '../metadata/topic-name.ts';
@@ -115,6 +116,7 @@ export function createGroupCoordinator(parts: {
   offsetsTopic: CoordinatorTopic;
   shareStates: ShareStates;
   groupConfigs: GroupConfigs;
+  guards: CoordinatorGuards;
 }): GroupCoordinator {
   const { env, config, topicConfigs, replicas, metadata, offsetsTopic } = parts;
   const maxBytes = () => topicConfigs.logConfigOf(groupMetadataTopic).maxMessageBytes;
@@ -128,6 +130,7 @@ export function createGroupCoordinator(parts: {
     image: () => metadata.image,
     settingsOf: (groupId) => parts.groupConfigs.settingsOf(groupId),
     shareStates: parts.shareStates,
+    guards: parts.guards,
   });
   bindCoordinator(coordinator, { env, topic: offsetsTopic, replicas, metadata });
   metadata.listen((image, before) => {

@@ -109,7 +109,10 @@ export class InFlight {
       while (at < batches.length && batches[at]?.isAborted === isAborted) at++;
       const stretch = batches.slice(begin, at);
       const next = (stretch.at(-1)?.last ?? from) + 1;
-      const first = isAborted === true ? next : Math.max(from, stretch[0]?.first ?? from);
+      const first =
+        isAborted === true && this.guards.passesOverAborted
+          ? next
+          : Math.max(from, stretch[0]?.first ?? from);
       this.passOver(from, first - 1);
       if (first < next) acquisition.take(first, stretch);
       from = next;
@@ -233,10 +236,8 @@ export class InFlight {
   }
 
   private release(span: Span, { shareDeliveryCountLimit }: DeliverySettings): void {
-    this.set(
-      span,
-      span.deliveryCount < shareDeliveryCountLimit ? DeliveryState.available : DeliveryState.archived,
-    );
+    const isSpent = span.deliveryCount >= shareDeliveryCountLimit && this.guards.limitsDeliveries;
+    this.set(span, isSpent ? DeliveryState.archived : DeliveryState.available);
   }
 
   private set(span: Span, state: number): void {

@@ -93,6 +93,7 @@ export class StateSync {
     const { inFlight } = this;
     if (inFlight === undefined || inFlight.isDurable) return NO_PROBLEM;
     this.work();
+    if (!this.parts.guards.answersWhenDurable) return NO_PROBLEM;
     return new Promise((answer) => this.waiting.push({ change: inFlight.change, answer }));
   }
 

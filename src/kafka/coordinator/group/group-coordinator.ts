@@ -6,6 +6,7 @@ import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
 import { randomUuid } from '../../metadata/uuid.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
+import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../guards.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
 import type { InTransaction, TransactionEnd } from '../shard.ts';
@@ -53,6 +54,7 @@ export interface GroupCoordinatorOptions {
   readonly image: () => ClusterImage;
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly shareStates: ShareStates;
+  readonly guards?: CoordinatorGuards;
 }
 
 /**
@@ -71,12 +73,12 @@ export class GroupCoordinator {
   constructor(options: GroupCoordinatorOptions) {
     const { env, pace, config, partitionLog, offsetsTopicPartitions, compression } = options;
     const log = env.log.child({ part: 'group-coordinator' });
-    const { image, settingsOf } = options;
+    const { image, settingsOf, guards = COORDINATOR_GUARDS } = options;
     const { clock, random } = env;
     const patterns = new Patterns(clock, pace);
     const targets = new Targets({ clock, image, patterns, assignors: config.assignors });
     const ids = { newMemberId: memberIds(random), newUuid: () => randomUuid(random) };
-    const shard = { config, clock, log, image, settingsOf, patterns, targets, ...ids };
+    const shard = { config, clock, log, image, settingsOf, patterns, targets, guards, ...ids };
     this.epochs = new EpochGroupCoordinator({
       ...shard,
       states: options.shareStates,

@@ -4,6 +4,7 @@ import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
+import type { CoordinatorGuards } from '../guards.ts';
 import type { CoordinatorShard, RecordPosition, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
 import { epochWriteError } from './append-errors.ts';
@@ -68,6 +69,7 @@ export interface GroupShardOptions {
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly patterns: Patterns;
   readonly targets: Targets;
+  readonly guards: CoordinatorGuards;
 }
 
 /** The groups of one partition of `__consumer_offsets`: what the log says of them, and how they live. */

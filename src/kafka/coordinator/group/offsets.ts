@@ -2,6 +2,7 @@ import { addInt64, type Int64 } from '../../../base/int64.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
+import type { CoordinatorGuards } from '../guards.ts';
 import type { InTransaction } from '../shard.ts';
 import { offsetWriteError } from './append-errors.ts';
 import type { ClassicGroup } from './classic-group.ts';
@@ -51,6 +52,7 @@ export class Offsets {
   private readonly rebalancer: Rebalancer;
   private readonly removal: Pick<OffsetRemoval, 'isForgotten'>;
   private readonly image: () => ClusterImage;
+  private readonly guards: CoordinatorGuards;
 
   constructor(options: {
     config: GroupConfig;
@@ -61,7 +63,9 @@ export class Offsets {
     rebalancer: Rebalancer;
     removal: Pick<OffsetRemoval, 'isForgotten'>;
     image: () => ClusterImage;
+    guards: CoordinatorGuards;
   }) {
+    this.guards = options.guards;
     this.image = options.image;
     this.config = options.config;
     this.clock = options.clock;
@@ -225,7 +229,11 @@ export class Offsets {
     requireStable: boolean,
   ): FetchedOffset {
     if (group === undefined) return { partition, error: ErrorCode.NONE, ...NOT_COMMITTED };
-    if (requireStable && this.groups.isUnstable(group, topic, partition)) {
+    if (
+      requireStable &&
+      this.guards.waitsForPendingOffsets &&
+      this.groups.isUnstable(group, topic, partition)
+    ) {
       return { partition, error: ErrorCode.UNSTABLE_OFFSET_COMMIT, ...NOT_COMMITTED };
     }
     const { offset, leaderEpoch, metadata } = this.committed(group, topic, partition) ?? NOT_COMMITTED;

@@ -3,6 +3,7 @@ import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { TRANSACTION_STATES } from '../../../wire/kafka/transaction-states.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
+import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../guards.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
 import type { PartitionsByTopic, Transaction, TransactionRecord, TransactionState } from './transaction.ts';
@@ -49,6 +50,7 @@ export interface TransactionCoordinatorOptions {
   readonly statePartitions: () => number;
   readonly producerIds: { next(): Promise<bigint> };
   readonly markers: TransactionMarkers;
+  readonly guards?: CoordinatorGuards;
 }
 
 export interface DescribedTransaction {
@@ -83,11 +85,11 @@ export class TransactionCoordinator {
   private isRunning = true;
 
   constructor(options: TransactionCoordinatorOptions) {
-    const { env, pace, config, partitionLog } = options;
+    const { env, pace, config, partitionLog, guards = COORDINATOR_GUARDS } = options;
     const log = env.log.child({ part: 'transaction-coordinator' });
     const { expirationMs, expiryIntervalMs } = config;
     const tell = (ended: EndedTransaction): void => void this.tell(ended);
-    const shard = { clock: env.clock, log, expirationMs, expiryIntervalMs, tell };
+    const shard = { clock: env.clock, log, expirationMs, expiryIntervalMs, tell, guards };
     this.options = options;
     this.runtime = new CoordinatorRuntime({
       clock: env.clock,

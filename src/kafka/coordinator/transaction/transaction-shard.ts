@@ -3,6 +3,7 @@ import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { NO_PRODUCER_EPOCH } from '../../../wire/kafka/records/batch.ts';
+import type { CoordinatorGuards } from '../guards.ts';
 import type { CoordinatorResult, CoordinatorShard, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
 import { transactionWriteError } from './append-errors.ts';
@@ -60,6 +61,7 @@ export interface EndedTransaction extends ProducerIdentity {
 export interface TransactionShardOptions {
   readonly clock: Clock;
   readonly log: Log;
+  readonly guards: CoordinatorGuards;
   /** `transactional.id.expiration.ms` */
   readonly expirationMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms` */
@@ -153,7 +155,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     }
     this.setExpiry();
     // In the turn from which on the partition serves: that all have been told is heard by none that still loads.
-    for (const transactionalId of decided) this.endIfDecided(transactionalId);
+    for (const transactionalId of decided)
+      this.endIfDecided(transactionalId, this.options.guards.keepsDecisions);
   }
 
   unloaded(): void {
@@ -258,7 +261,10 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     };
     const transaction = this.find(transactionalId);
     if (transaction === undefined) return answer(initError(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
-    const verdict = endVerdict(transaction, request, this.changing.has(transactionalId));
+    const asked = this.options.guards.fencesProducers
+      ? request
+      : { ...request, producerEpoch: transaction.producerEpoch };
+    const verdict = endVerdict(transaction, asked, this.changing.has(transactionalId));
     if (verdict === 'repeated') return answer({ error: ErrorCode.NONE, ...producerAfter(transaction) });
     if (verdict !== 'end') return answer(initError(verdict));
     const needsId = protocol === 2 && isExhausted(transaction.producerEpoch);
@@ -313,13 +319,13 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
 
   // --- the end of transactions
 
-  private endIfDecided(transactionalId: string): void {
+  private endIfDecided(transactionalId: string, mayCommit = true): void {
     const transaction = this.transactions.get(transactionalId);
     if (!this.isActive || transaction === undefined || !isEnding(transaction)) return;
     if (this.endings.has(transactionalId)) return;
     this.endings.set(transactionalId, 'telling');
     const { producerId, producerEpoch, partitions, protocol, state } = transaction;
-    const committed = state === 'PrepareCommit';
+    const committed = state === 'PrepareCommit' ? mayCommit : !this.options.guards.marksAborts;
     const statePartition = this.partition;
     const producer = { transactionalId, producerId, producerEpoch };
     this.options.tell({ ...producer, statePartition, committed, protocol, partitions });

@@ -2,6 +2,7 @@ import type { Env } from '../../../env/env.ts';
 import { ProducerIdManager } from '../../api/producer-id-manager.ts';
 import { TransactionGate } from '../../api/transaction-gate.ts';
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
+import type { CoordinatorGuards } from '../../coordinator/guards.ts';
 import { TransactionCoordinator } from '../../coordinator/transaction/transaction-coordinator.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import { transactionStateTopic } from '../../metadata/topic-name.ts';
@@ -38,6 +39,7 @@ export interface TransactionsParts {
   readonly groups: GroupCoordinator;
   readonly stores: Pick<ZkStores, 'topics' | 'producerIds'>;
   readonly stateTopic: CoordinatorTopic;
+  readonly guards: CoordinatorGuards;
 }
 
 export function createTransactions(parts: TransactionsParts): Transactions {
@@ -85,6 +87,7 @@ export function createTransactions(parts: TransactionsParts): Transactions {
     statePartitions: () => stateTopic.partitions,
     producerIds,
     markers,
+    guards: parts.guards,
   });
   bindCoordinator(coordinator, { env, topic: stateTopic, replicas, metadata });
   const verifier = new TransactionVerifier(env, {

@@ -93,13 +93,13 @@ export class CommittedLogs {
       this.verify(log, role, role.highWatermark);
       return undefined;
     }
-    const { broker, partition, leaderEpoch, logEnd } = role;
+    const { broker, partition, leaderEpoch, logEnd, prunedBelow = 0 } = role;
     if (log.awaitsLeader) {
       this.startFrom(log, role);
       return undefined;
     }
     // What was committed in its own epoch it has committed itself, in an earlier life.
-    const due = log.batches.filter(({ committedEpoch }) => committedEpoch <= leaderEpoch);
+    const due = log.batches.filter(({ committedEpoch, lastOffset }) => committedEpoch <= leaderEpoch && lastOffset >= prunedBelow);
     const own = role.read(due[0]?.baseOffset ?? 0, endOf(due));
     if (own === undefined) return undefined;
     const missing = firstDifference(due, own, role.isCompacted);
@@ -122,7 +122,7 @@ export class CommittedLogs {
   }
 
   private takeHighWatermark(move: Extract<Observation, { kind: 'high watermark' }>): Verdict | undefined {
-    const { partition, leaderEpoch, isLeader, broker, to, batches, isCompacted } = move;
+    const { partition, leaderEpoch, isLeader, broker, to, batches, isCompacted, prunedBelow = 0 } = move;
     const log = this.logOf(partition);
     if (this.isOutdated(move) || log.awaitsLeader) return undefined;
     if (log.verified !== undefined && !log.verified.has(lifeOf(move))) {
@@ -140,7 +140,7 @@ export class CommittedLogs {
       return { rule, text };
     }
     const due = log.batches.filter(
-      ({ baseOffset, lastOffset }) => lastOffset >= move.from && baseOffset < to,
+      ({ baseOffset, lastOffset }) => lastOffset >= Math.max(move.from, prunedBelow) && baseOffset < to,
     );
     const at = firstDifference(due, batches, isCompacted);
     if (at === undefined) return undefined;

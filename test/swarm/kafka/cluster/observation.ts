@@ -20,6 +20,8 @@ export interface ReplicaSight extends BrokerLife {
   readonly leaderEpoch: number;
   readonly isLeader: boolean;
   readonly isCompacted: boolean;
+  /** Where the log begins, of a topic whose coordinator deletes what it needs no more. */
+  readonly prunedBelow?: number;
   /** Its batches from one offset up to another; undefined when it cannot be read. */
   read(from: number, to: number): SeenBatch[] | undefined;
 }

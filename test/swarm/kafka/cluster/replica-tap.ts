@@ -1,5 +1,6 @@
 import { LogError } from '../../../../src/kafka/log/log-error.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
+import { shareGroupStateTopic } from '../../../../src/kafka/metadata/topic-name.ts';
 import type { Partition } from '../../../../src/kafka/replica/partition.ts';
 import type { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
 import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
@@ -101,7 +102,8 @@ export class ReplicaTap {
     const isCompacted = log.config.compact || this.compacted.has(topic);
     const read = (start: number, end: number): SeenBatch[] | undefined =>
       readBatches(log, Math.max(start, log.logStartOffset), end);
-    const sight = { ...this.life, partition: name, leaderEpoch, isLeader, isCompacted, read };
+    const prunedBelow = topic === shareGroupStateTopic ? log.logStartOffset : 0;
+    const sight = { ...this.life, partition: name, leaderEpoch, isLeader, isCompacted, prunedBelow, read };
     if (!isSame || before.leaderEpoch !== leaderEpoch || before.isLeader !== isLeader) {
       this.tell({ kind: 'role', ...sight, logEnd: log.logEndOffset, highWatermark });
     }

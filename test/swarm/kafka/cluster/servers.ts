@@ -1,7 +1,10 @@
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
+import type { CoordinatorGuards } from '../../../../src/kafka/coordinator/guards.ts';
 import type { ReplicationGuards } from '../../../../src/kafka/replica/guards.ts';
 import { type Broker, startBroker } from '../../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../../src/kafka/server/config/broker-config.ts';
+import type { RequestInterceptor } from '../../../../src/kafka/server/request-dispatcher.ts';
+import type { ShareGuards } from '../../../../src/kafka/share/guards.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import type { LeaderAndIsrRequest } from '../../../../src/wire/kafka/messages/04-leader-and-isr.ts';
 import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
@@ -32,6 +35,10 @@ export interface BrokerChanges {
   readonly settings?: Readonly<Record<string, string>>;
   /** Rules of replication that they go without. */
   readonly guards?: Partial<ReplicationGuards>;
+  readonly coordinatorGuards?: Partial<CoordinatorGuards>;
+  readonly shareGuards?: Partial<ShareGuards>;
+  /** Stands before every request to a life of a broker. */
+  readonly listener?: (broker: number, life: number) => RequestInterceptor;
 }
 
 export interface ServerParts {
@@ -131,7 +138,7 @@ export class Brokers {
   private makeBroker(id: number): SupervisedServer<RunningBroker> {
     const { sim, names, tell, shape } = this.parts;
     const compacted = new Set(shape.topics.filter(({ keys }) => keys !== undefined).map(({ name }) => name));
-    const { guards } = this.changes;
+    const { guards = {}, coordinatorGuards = {}, shareGuards = {}, listener } = this.changes;
     return new SupervisedServer<RunningBroker>({
       sim,
       host: sim.host(`broker${id}`),
@@ -142,7 +149,9 @@ export class Brokers {
         });
         const broker = await startBroker(env, loadBrokerConfig(this.configOf(id)).config, {
           onFatal: (reason) => fail(reason),
-          ...(guards === undefined ? {} : { replicationGuards: guards }),
+          replicationGuards: guards,
+          coordinatorGuards,
+          shareGuards,
           onReplicas: (replicas) => {
             const tap = new ReplicaTap({ life: { broker: id, life }, replicas, names, compacted, tell });
             this.taps.set(id, { life, tap });
@@ -152,6 +161,7 @@ export class Brokers {
               this.sawRequest(id, apiKey, request);
               return next();
             },
+            ...(listener === undefined ? [] : [listener(id, life)]),
           ],
         });
         return { broker, failure };

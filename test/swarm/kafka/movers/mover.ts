@@ -99,25 +99,34 @@ export class Mover {
     }
     producer.beginTransaction();
     await this.write(records, producer, false);
-    const ends = new Map(records.map(({ partition, offset }) => [partition, offset + 1]));
-    const offsets = Array.from(ends, ([partition, offset]) => ({ topic: ENTRIES, partition, offset }));
-    await producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata());
+    await producer.sendOffsetsToTransaction(offsetsBehind(records), consumer.groupMetadata());
     await producer.commitTransaction();
     this.committed++;
   }
 
-  private async write(
-    records: readonly ConsumerRecord<Buffer, Buffer>[],
-    producer: Producer,
-    isAborted: boolean,
-  ): Promise<void> {
-    const transaction = `${this.options.name}/${this.transactions++}`;
-    const sent = records.flatMap(({ partition, offset }) => {
-      const value = writeLine({ partition, offset, transaction, isAborted });
-      return Array.from({ length: LEDGER_PARTITIONS }, (_, to) =>
-        producer.send({ topic: LEDGER, partition: to, value }),
-      );
-    });
-    await Promise.all(sent);
+  private write(records: readonly ConsumerRecord[], producer: Producer, isAborted: boolean): Promise<void> {
+    return copyEntries(producer, records, `${this.options.name}/${this.transactions++}`, isAborted);
   }
+}
+
+/** Into every partition of the ledger. */
+export async function copyEntries(
+  producer: Producer,
+  records: readonly ConsumerRecord[],
+  transaction: string,
+  isAborted: boolean,
+): Promise<void> {
+  const sent = records.flatMap(({ partition, offset }) => {
+    const value = writeLine({ partition, offset, transaction, isAborted });
+    return Array.from({ length: LEDGER_PARTITIONS }, (_, to) =>
+      producer.send({ topic: LEDGER, partition: to, value }),
+    );
+  });
+  await Promise.all(sent);
+}
+
+/** What is to be committed with these entries. */
+export function offsetsBehind(records: readonly ConsumerRecord[]) {
+  const ends = new Map(records.map(({ partition, offset }) => [partition, offset + 1]));
+  return Array.from(ends, ([partition, offset]) => ({ topic: ENTRIES, partition, offset }));
 }

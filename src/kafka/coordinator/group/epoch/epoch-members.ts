@@ -4,6 +4,7 @@ import type { Log } from '../../../../env/log.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../../metadata/group-settings.ts';
+import type { CoordinatorGuards } from '../../guards.ts';
 import type { TimerTable } from '../../timer-table.ts';
 import { epochWriteError } from '../append-errors.ts';
 import type { GroupTable } from '../group-table.ts';
@@ -36,6 +37,7 @@ export interface EpochMembersParts {
   readonly groups: GroupTable;
   readonly gate: WriteGate;
   readonly targets: Targets;
+  readonly guards: CoordinatorGuards;
   readonly image: () => ClusterImage;
   readonly settingsOf: (groupId: string) => GroupSettings;
 }
@@ -92,11 +94,11 @@ export class EpochMembers {
 
   /** From what a member says, by the group's epoch and the targets, to the member's next step. */
   takeUp(draft: Draft, memberId: string, profile: MemberProfile, owned: Partitions | null): void {
-    const { targets, gate, image } = this.parts;
+    const { targets, gate, image, guards } = this.parts;
     const hasSubscriptionChanged = updateProfile(draft, memberId, profile);
     targets.advance(draft, hasSubscriptionChanged);
     targets.assign(draft, gate.hasWaiting(draft.group.groupId));
-    reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged });
+    reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged, guards });
   }
 
   /** Writes what a heartbeat has changed, and answers it. `tellsAll`: the member wants its partitions told, changed or not. */

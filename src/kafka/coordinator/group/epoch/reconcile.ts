@@ -1,4 +1,5 @@
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import type { CoordinatorGuards } from '../../guards.ts';
 import type { Draft } from './draft.ts';
 import type { EpochGroup } from './epoch-group.ts';
 import {
@@ -19,6 +20,7 @@ export interface Reconciling {
   /** What the member says that it reads; null when that is what it said before. */
   readonly owned: Partitions | null;
   readonly hasSubscriptionChanged: boolean;
+  readonly guards: CoordinatorGuards;
 }
 
 /**
@@ -69,11 +71,11 @@ function next(group: EpochGroup, before: MemberProgress, step: Reconciling): Mem
   }
   if (ownsAnyOf(revoking, owned)) return { ...before, state: 'unrevoked', assigned, revoking };
   const epoch = group.assignmentEpoch;
+  const isExclusive = group.kind === 'consumer' && step.guards.waitsForRelease;
   let isWaiting = false;
   for (const [topicId, partitions] of target) {
     const missing = [...partitions].filter((partition) => !hasPartition(assigned, topicId, partition));
-    const taken =
-      missing.length > 0 && group.kind === 'consumer' ? group.heldByOthers(memberId, topicId) : undefined;
+    const taken = missing.length > 0 && isExclusive ? group.heldByOthers(memberId, topicId) : undefined;
     for (const partition of missing) {
       if (taken?.has(partition) === true) isWaiting = true;
       else hold(assigned, topicId, partition, epoch);
