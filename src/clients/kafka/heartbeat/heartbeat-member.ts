@@ -1,6 +1,12 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { KafkaError } from '../kafka-error.ts';
 
+/** What heartbeats of both protocols have in common. */
+export interface HeartbeatBody {
+  /** 0 of a member that joins. */
+  readonly memberEpoch: number;
+}
+
 /** What the answers to heartbeats of both protocols have in common (KIP-848, KIP-932). */
 export interface HeartbeatAnswer {
   readonly errorCode: number;
@@ -50,7 +56,11 @@ const VERDICTS: ReadonlyMap<number, HeartbeatVerdict> = new Map([
   [ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'troubled'],
 ]);
 
-/** `AbstractHeartbeatRequestManager.onErrorResponse` of 4.3. */
-export function heartbeatVerdict(errorCode: number): HeartbeatVerdict {
+/**
+ * As `AbstractHeartbeatRequestManager.onErrorResponse` of 4.3. That gives up when a member that was put out finds its group
+ * deleted or classic; here it joins again, and only a refusal of that is for good.
+ */
+export function heartbeatVerdict(errorCode: number, isJoining: boolean): HeartbeatVerdict {
+  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND && !isJoining) return 'fenced';
   return VERDICTS.get(errorCode) ?? 'failed';
 }

@@ -4,9 +4,14 @@ import { backoffMs } from '../cluster/backoff.ts';
 import { Bell } from '../cluster/bell.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../kafka-error.ts';
-import { type HeartbeatAnswer, type HeartbeatMember, heartbeatVerdict } from './heartbeat-member.ts';
+import {
+  type HeartbeatAnswer,
+  type HeartbeatBody,
+  type HeartbeatMember,
+  heartbeatVerdict,
+} from './heartbeat-member.ts';
 
-export interface HeartbeatsOptions<Body, Answer extends HeartbeatAnswer> {
+export interface HeartbeatsOptions<Body extends HeartbeatBody, Answer extends HeartbeatAnswer> {
   readonly groupId: string;
   readonly member: HeartbeatMember<Body, Answer>;
   /** Asks the group's coordinator. */
@@ -23,7 +28,7 @@ export interface HeartbeatsOptions<Body, Answer extends HeartbeatAnswer> {
 const NEVER_MS = 0x7fff_ffff;
 
 /** Sends the heartbeats of a member in time: each when it is due or urgent, one at a time, again after failures that pass. */
-export class Heartbeats<Body, Answer extends HeartbeatAnswer> {
+export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnswer> {
   private readonly cluster: Cluster;
   private readonly options: HeartbeatsOptions<Body, Answer>;
   private readonly bell: Bell;
@@ -108,7 +113,7 @@ export class Heartbeats<Body, Answer extends HeartbeatAnswer> {
         this.failures = 0;
         this.dueMs = this.nowMs + answer.heartbeatIntervalMs;
         member.accepted(answer);
-      } else this.refused(answer);
+      } else this.refused(answer, body.memberEpoch === 0);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       member.unheard();
@@ -117,10 +122,10 @@ export class Heartbeats<Body, Answer extends HeartbeatAnswer> {
     }
   }
 
-  private refused({ errorCode, errorMessage }: HeartbeatAnswer): void {
+  private refused({ errorCode, errorMessage }: HeartbeatAnswer, isJoining: boolean): void {
     const { member, groupId } = this.options;
     const error = new BrokerError(errorCode, `the group ${groupId}`, errorMessage);
-    const verdict = heartbeatVerdict(errorCode);
+    const verdict = heartbeatVerdict(errorCode, isJoining);
     member.unheard();
     if (verdict === 'fenced') {
       this.failures = 0;

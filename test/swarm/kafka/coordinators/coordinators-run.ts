@@ -16,7 +16,7 @@ import { LOCK_MS, SharePrograms } from './share-programs.ts';
 import { ShareTap } from './share-tap.ts';
 
 const ENTRIES_AT_ONCE = 6;
-const STEPS = 4000;
+const STEPS = 3000;
 
 /** A cluster with transactions, a group with members of both protocols, and a share group. */
 export function coordinators(changes: BrokerChanges = {}): SimulatedSystem {

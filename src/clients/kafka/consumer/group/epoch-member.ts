@@ -64,6 +64,8 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
   /** Undefined before the first reconciliation since it joined. */
   private current: AssignedPartitions | undefined;
   private told: Told = {};
+  /** The coordinator may have one still, whichever heartbeats were lost. */
+  private hasSaidPattern = false;
 
   constructor(options: EpochMemberOptions, wanted: Wanted) {
     this.options = options;
@@ -120,7 +122,7 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
       instanceId: groupInstanceId,
       ...(isJoin ? { rackId: rack } : {}),
       ...(told.everything === true && !isJoin ? {} : { rebalanceTimeoutMs, serverAssignor }),
-      ...(told.wanted === wanted && !isJoin ? {} : this.wantedFields(told.wanted)),
+      ...(told.wanted === wanted && !isJoin ? {} : this.wantedFields()),
       ...(told.current !== undefined && same(told.current, owned) && !isJoin
         ? {}
         : {
@@ -130,6 +132,7 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
             })),
           }),
     };
+    this.hasSaidPattern ||= wanted.pattern !== null;
     this.told = { everything: true, wanted, current: owned };
     if (this.state === 'acknowledging') this.state = this.isReconciled ? 'stable' : 'reconciling';
     return body;
@@ -208,9 +211,9 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
   }
 
   /** An empty pattern takes back one that was said. */
-  private wantedFields(before: Wanted | undefined): Partial<EpochHeartbeat> {
+  private wantedFields(): Partial<EpochHeartbeat> {
     const { topics, pattern } = this.wanted;
-    const isGone = pattern === null && before !== undefined && before.pattern !== null;
+    const isGone = pattern === null && this.hasSaidPattern;
     return {
       subscribedTopicNames: [...topics],
       ...(pattern !== null ? { subscribedTopicRegex: pattern } : isGone ? { subscribedTopicRegex: '' } : {}),
