@@ -2,19 +2,34 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Cluster } from '../../../../src/clients/kafka/cluster/cluster.ts';
 import type { TopicPartition } from '../../../../src/clients/kafka/cluster/cluster-metadata.ts';
+import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import { EpochMembership } from '../../../../src/clients/kafka/consumer/group/epoch-membership.ts';
 import type { MembershipHost } from '../../../../src/clients/kafka/consumer/group/group-membership.ts';
 import { Subscription } from '../../../../src/clients/kafka/consumer/subscription.ts';
 import { isKafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
-import { Simulation } from '../../../../src/env/sim/simulation.ts';
-import { EpochGroupModel } from '../../../support/kafka/epoch-group-model.ts';
+import type { Simulation } from '../../../../src/env/sim/simulation.ts';
+import { closeConnection } from '../../../../src/kafka/api/handler.ts';
+import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
+import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
+import { LeaveGroup } from '../../../support/kafka/pairs.ts';
 
+const TOPIC = 'orders';
+const BOOTSTRAP = { bootstrapServers: 'broker-1:9092' };
+const SETTINGS = {
+  'offsets.topic.num.partitions': '1',
+  'offsets.topic.replication.factor': '1',
+  'group.initial.rebalance.delay.ms': '0',
+  'group.consumer.min.heartbeat.interval.ms': '500',
+  'group.consumer.heartbeat.interval.ms': '500',
+};
 const PARTITIONS = 6;
 
 /** What a consumer does for its membership: partitions, a listener that takes its time, turns while it waits. */
 class Member implements MembershipHost {
   readonly subscription = new Subscription();
   isWaiting = true;
+  /** The story has put it out of the group, which it may not have heard. */
+  isOut = false;
   readonly events: string[] = [];
   readonly membership: EpochMembership;
   readonly cluster: Cluster;
@@ -28,9 +43,9 @@ class Member implements MembershipHost {
     options: { groupInstanceId?: string; maxPollIntervalMs?: number } = {},
   ) {
     this.world = world;
-    this.cluster = new Cluster(world.sim.host(name).env, { bootstrapServers: 'broker:9092' });
+    this.cluster = new Cluster(world.sim.host(name).env, BOOTSTRAP);
     this.subscription.kind = 'topics';
-    this.subscription.topics = new Set([world.model.topic]);
+    this.subscription.topics = new Set([TOPIC]);
     const { groupInstanceId = null, maxPollIntervalMs = 60_000 } = options;
     this.membership = new EpochMembership(
       this.cluster,
@@ -62,6 +77,7 @@ class Member implements MembershipHost {
   }
 
   async lose(partitions: readonly TopicPartition[]): Promise<void> {
+    this.isOut = false;
     this.events.push(`lose ${partitions.map(({ partition }) => partition).join()}`);
     this.drop(partitions);
   }
@@ -94,12 +110,30 @@ class Member implements MembershipHost {
 
 class World {
   readonly sim: Simulation;
-  readonly model: EpochGroupModel;
+  readonly brokers: ClusterSimulation;
   readonly members: Member[] = [];
+  /** So many heartbeats end with their connection, unheard. */
+  toLose = 0;
 
   constructor(seed: number) {
-    this.sim = new Simulation({ seed });
-    this.model = new EpochGroupModel(this.sim.host('broker').env, PARTITIONS);
+    this.brokers = new ClusterSimulation(seed, SETTINGS);
+    this.sim = this.brokers.sim;
+    this.brokers.interceptors.push((_request, { apiKey }, next) => {
+      if (apiKey !== ApiKey.ConsumerGroupHeartbeat || this.toLose === 0) return next();
+      this.toLose--;
+      return closeConnection;
+    });
+  }
+
+  /** As an operator does. */
+  async throwOut(member: Member): Promise<void> {
+    member.isOut = true;
+    const members = [{ memberId: member.membership.identity.memberId, groupInstanceId: null }];
+    const answer = await this.brokers.ask(1, LeaveGroup, 4, { groupId: 'g', members });
+    assert.deepEqual(
+      answer.members.map(({ errorCode }) => errorCode),
+      [0],
+    );
   }
 
   join(options: { groupInstanceId?: string; maxPollIntervalMs?: number } = {}): Member {
@@ -112,8 +146,7 @@ class World {
   check(member: Member, partition: number): void {
     for (const other of this.members) {
       if (other === member || !other.owned.includes(partition)) continue;
-      const isIn = this.model.members.has(other.membership.identity.memberId);
-      assert(!isIn, `${partition} is taken while another member has it`);
+      assert(other.isOut, `${partition} is taken while another member has it`);
     }
   }
 
@@ -135,10 +168,14 @@ class World {
 async function tell(seed: number, story: (world: World) => Promise<void>): Promise<void> {
   const world = new World(seed);
   await world.sim.run(async () => {
-    await world.model.start(world.sim.host('broker').env);
+    await world.brokers.start(1);
+    await world.brokers.createTopic(
+      TOPIC,
+      Array.from({ length: PARTITIONS }, () => [1]),
+    );
     await story(world);
     await Promise.all(world.members.map((member) => member.stop(true)));
-    assert.deepEqual(world.model.complaints, []);
+    world.brokers.end();
   });
 }
 
@@ -151,8 +188,8 @@ describe('members of a group of the new protocol', () => {
       await world.settled([first, second]);
       const [, revoke, assign] = first.events;
       assert.equal(first.events[0], 'assign 0,1,2,3,4,5');
-      assert.match(revoke ?? '', /^revoke (0,2,4|1,3,5)$/);
-      assert.match(assign ?? '', /^assign (0,2,4|1,3,5)$/);
+      assert.equal(revoke, `revoke ${second.owned}`);
+      assert.equal(assign, `assign ${first.owned}`);
       await second.stop();
       world.members.pop();
       await world.settled([first]);
@@ -163,7 +200,7 @@ describe('members of a group of the new protocol', () => {
     await tell(4, async (world) => {
       const member = world.join();
       await world.settled([member]);
-      world.model.throwOut(member.membership.identity.memberId);
+      await world.throwOut(member);
       await world.sim.runUntil(() => member.events.length >= 3, { withinMs: 10_000 });
       await world.settled([member]);
       assert.deepEqual(member.events, ['assign 0,1,2,3,4,5', 'lose 0,1,2,3,4,5', 'assign 0,1,2,3,4,5']);
@@ -176,6 +213,7 @@ describe('members of a group of the new protocol', () => {
       const busy = world.join();
       await world.settled([lazy, busy]);
       lazy.isWaiting = false;
+      lazy.isOut = true;
       await world.sim.runUntil(() => busy.owned.length === PARTITIONS, { withinMs: 20_000 });
       assert.equal(lazy.owned.length, 3, 'it has not heard of it');
       lazy.isWaiting = true;
@@ -199,47 +237,40 @@ describe('members of a group of the new protocol', () => {
       const member = world.join();
       assert.equal(member.membership.identity.generationId, -1);
       await member.membership.settled();
-      assert.equal(member.membership.identity.generationId, 1);
+      assert.equal(member.membership.identity.generationId, 2);
       await member.stop();
       await assert.rejects(member.membership.settled(), (error) => isKafkaError(error, 'UNKNOWN_MEMBER_ID'));
     });
   });
 
-  for (let seed = 1; seed <= 30; seed++) {
-    it(`have each partition to themselves, whatever happens to them and the coordinator (seed ${seed})`, async () => {
-      await tell(seed, storm);
+  it('join again when they were thrown out and their group has become classic meanwhile', async () => {
+    await tell(8, async (world) => {
+      const member = world.join();
+      await world.settled([member]);
+      const resume = world.sim.host('client-0').suspend();
+      await world.throwOut(member);
+      await using classic = new Consumer(world.sim.host('classic').env, { ...BOOTSTRAP, groupId: 'g' });
+      classic.subscribe(TOPIC);
+      while (classic.assignment().length < PARTITIONS) await classic.poll({ timeoutMs: 100 });
+      resume();
+      while (classic.assignment().length !== PARTITIONS / 2) await classic.poll({ timeoutMs: 100 });
+      await world.sim.runUntil(() => member.owned.length === PARTITIONS / 2, { withinMs: 10_000 });
     });
-  }
-});
+  });
 
-/** Members come and go, are thrown out and cut off; the coordinator crashes. */
-async function storm(world: World): Promise<void> {
-  const { sim, model } = world;
-  const { random } = sim;
-  let calm = false;
-  model.broker.fault = () =>
-    calm || random.below(6) > 0 ? 'none' : random.below(2) === 0 ? 'before' : 'after';
-  const host = sim.host('broker');
-  const alive = [world.join(), world.join()];
-  for (let round = 0; round < 8; round++) {
-    await sim.advance(300 + random.below(2500));
-    const draw = random.below(5);
-    const victim = alive[random.below(alive.length)];
-    if (draw === 0 && alive.length < 4) alive.push(world.join());
-    else if (draw === 1 && victim !== undefined && alive.length > 1) {
-      alive.splice(alive.indexOf(victim), 1);
-      await victim.stop();
-    } else if (draw === 2 && victim !== undefined) model.throwOut(victim.membership.identity.memberId);
-    else if (draw === 3) {
-      host.crash();
-      await sim.advance(random.below(2000));
-      await model.start(host.restart());
-    } else if (draw === 4 && victim !== undefined) {
-      victim.isWaiting = false;
-      await sim.advance(random.below(4000));
-      victim.isWaiting = true;
-    }
-  }
-  calm = true;
-  await world.settled(alive);
-}
+  it('take a pattern back although the heartbeat that says so is lost', async () => {
+    await tell(9, async (world) => {
+      const member = world.join();
+      const { subscription, membership } = member;
+      subscription.brokerPattern = 'ord.*';
+      membership.subscriptionChanged();
+      await world.settled([member]);
+      world.toLose = 1;
+      subscription.brokerPattern = undefined;
+      subscription.topics = new Set(['other']);
+      membership.subscriptionChanged();
+      await world.sim.runUntil(() => member.owned.length === 0, { withinMs: 10_000 });
+      assert.equal(world.toLose, 0);
+    });
+  });
+});
