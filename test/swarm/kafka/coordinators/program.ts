@@ -6,6 +6,7 @@ import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { Tell } from './observation.ts';
 
 const RESTART_MS = 200;
+const BROKERS = ['broker0', 'broker1', 'broker2'];
 
 /** Errors with which a program may end, besides those that pass: it has been shut out, or has taken too long. */
 const ENDINGS: ReadonlySet<string> = new Set([
@@ -98,6 +99,7 @@ export class Program {
   private readonly hosts: readonly [SimHost, SimHost];
   private readonly running = new Map<SimHost, Running>();
   private readonly meanLifeMs: number;
+  private readonly meanPeaceMs: number;
   /** Counts starts and stops: what was planned before the last one is void. */
   private plan = 0;
 
@@ -107,7 +109,8 @@ export class Program {
     this.random = stage.sim.random.branch(name);
     this.live = live;
     this.hosts = [stage.sim.host(`${name}a`), stage.sim.host(`${name}b`)];
-    this.meanLifeMs = 200 + this.random.below(2000);
+    this.meanLifeMs = 200 + this.random.below(3000);
+    this.meanPeaceMs = 200 + this.random.below(3000);
   }
 
   get isRunning(): boolean {
@@ -136,6 +139,7 @@ export class Program {
     const running = { life, host, hasEnded: false };
     this.running.set(host, running);
     this.present = life;
+    this.pester(running);
     this.live(life)
       .catch(expectEnding)
       .then(() => {
@@ -145,6 +149,42 @@ export class Program {
     this.later(random.between(0, 2 * this.meanLifeMs), () => {
       if (!stage.isCalm) this.strike(running);
     });
+  }
+
+  /** Faults of its own: those of the cluster seldom meet a member in the middle of a step. */
+  private pester(running: Running): void {
+    const { sim } = this.stage;
+    const { life, host } = running;
+    const { random } = life;
+    sim.schedule(random.between(0, 2 * this.meanPeaceMs), `trouble of ${life.name}`, () => {
+      if (this.stage.isCalm || !host.isUp || this.running.get(host) !== running) return;
+      const cure = this.trouble(host, random.below(3));
+      sim.schedule(
+        random.below(random.chance(0.5) ? 400 : 3000),
+        `end of the trouble of ${life.name}`,
+        () => {
+          cure();
+          this.pester(running);
+        },
+      );
+    });
+  }
+
+  /** It stands still; its requests come late; their answers are lost. */
+  private trouble(host: SimHost, kind: number): () => void {
+    const { network } = this.stage.sim;
+    if (kind === 0) return host.suspend();
+    const block = (blocked: boolean): void => {
+      for (const broker of BROKERS) {
+        if (kind === 1) network.setLink(host.name, broker, { blocked });
+        else network.setLink(broker, host.name, { blocked });
+      }
+    };
+    block(true);
+    return () => {
+      if (kind === 2) network.breakConnections(BROKERS, [host.name]);
+      block(false);
+    };
   }
 
   private strike({ life, host }: Running): void {
