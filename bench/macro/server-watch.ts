@@ -63,7 +63,7 @@ export class ServerWatch {
 const TICKS_PER_SECOND = Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
 
 /** User and system time of processes with all their threads. */
-function cpuSeconds(pids: readonly number[]): number {
+export function cpuSeconds(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => {
     // The program's name, in brackets, may have blanks.
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')

@@ -4,7 +4,7 @@ import { ApacheKraft } from '../../tools/peers/apache-kraft.ts';
 import { startOurs, type Target } from '../../tools/peers/targets.ts';
 import type { Workspace } from '../../tools/workspace.ts';
 import { type Figure, inTurn, type Sample } from './figures.ts';
-import { ServerWatch } from './server-watch.ts';
+import { cpuSeconds } from './server-watch.ts';
 import { type Bench, both, type Make } from './sides.ts';
 
 const NAME = 'share group, 10 consumers of one partition';
@@ -28,27 +28,23 @@ export async function measureShareGroups(bench: Bench, workspace: Workspace): Pr
     'bench/macro/ShareLoad.java',
   ]);
   const once = async ({ bootstrap, pids }: Server, round: number): Promise<Sample[]> => {
-    // The first group has the consumers' code compiled.
+    // The first group has the code of the consumers and of the server compiled.
     const groups = [`warm-${round}`, `measured-${round}`];
-    const watch = await ServerWatch.begin(bootstrap, pids);
+    const cpuBefore = cpuSeconds(pids);
     const args = [bootstrap, TOPIC, `${records}`, `${CONSUMERS}`, ...groups];
     const { stdout } = await toolbox.javaLoad(classPath, 'ShareLoad', args);
-    const { cpuSeconds } = watch.end();
     const [, perSecond, working] = [...stdout.matchAll(/^accepted (\d+) records\/s by (\d+)/gm)].at(-1) ?? [];
     assert(quick || Number(working) === CONSUMERS, `not all consumers have had records: ${stdout}`);
     return [
       { name: rate.name, value: Number(perSecond) },
-      { name: cpu.name, value: (cpuSeconds * 1e6) / (groups.length * records) },
+      { name: cpu.name, value: ((cpuSeconds(pids) - cpuBefore) * 1e6) / (groups.length * records) },
     ];
   };
   const servers = new Map<Make, Server>();
   try {
     servers.set('apache', await ApacheKraft.start(toolbox, workspace));
     servers.set('streamkeeper', await startOurs(toolbox, { data: workspace.dir('shares') }));
-    for (const server of servers.values()) {
-      await fill(server.bootstrap, records);
-      if (!quick) await once(server, 0);
-    }
+    for (const { bootstrap } of servers.values()) await fill(bootstrap, records);
     for (let round = 1; round <= rounds; round++) {
       for (const who of inTurn(both, round))
         bench.record(who, round, await once(servers.get(who) ?? assert.fail(), round));
