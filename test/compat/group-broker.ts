@@ -26,7 +26,11 @@ export const briskGroups: Readonly<Record<string, string>> = {
 /** A story on our broker, and on Apache's newest, which shows that the story is right and our clients are. */
 export function onBothBrokers(scenario: Omit<Scenario, 'run'>, story: Story): Scenario[] {
   return [
-    { ...scenario, name: `${scenario.name} on our broker`, run: (context) => (context.which === 'ours' ? onOurs : onApache)(context, story) },
+    {
+      ...scenario,
+      name: `${scenario.name} on our broker`,
+      run: (context) => (context.which === 'ours' ? onOurs : onApache)(context, story),
+    },
     {
       ...scenario,
       name: `${scenario.name} on Apache 4.3`,

@@ -3,13 +3,21 @@
 usage: mover.py BOOTSTRAP NAME NUMBER
 """
 import itertools
+import os
 import sys
+import threading
 import time
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 bootstrap, name, number = sys.argv[1:]
 common = {"bootstrap.servers": bootstrap, "reconnect.backoff.max.ms": 1000, "log_level": 2}
+
+
+def start_again():
+    """librdkafka waits for ever, whatever the timeout, for a group coordinator that has left the metadata (its issues 5456 and 5511)."""
+    print("begins anew after send_offsets_to_transaction did not return", flush=True)
+    os.execv(sys.executable, [sys.executable, *sys.argv])
 
 
 def live(consumer):
@@ -35,7 +43,12 @@ def live(consumer):
         write(False)
         ends = {message.partition(): message.offset() + 1 for message in batch}
         offsets = [TopicPartition(name + "-in", partition, end) for partition, end in ends.items()]
-        producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata(), 30)
+        watchdog = threading.Timer(12, start_again)
+        watchdog.start()
+        try:
+            producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata(), 10)
+        finally:
+            watchdog.cancel()
         time.sleep(0.2)
         producer.commit_transaction(30)
         batch.clear()

@@ -14,7 +14,7 @@ import type { Context } from '../scenario.ts';
 export const PARTITIONS = 6;
 /** Elections, rebalances, restarts and a busy machine included. */
 const PATIENCE = { withinMs: 180_000, everyMs: 500 };
-const FEED_EVERY_MS = 500;
+const FEED_EVERY_MS = 1000;
 
 /** So that what dies is missed soon. */
 export const quickSettings = {

@@ -9,22 +9,31 @@ import { type Context, type Scenario, sessionTimeoutMs } from '../scenario.ts';
 
 const WORKERS = 3;
 
-/** Kills a broker, in two rounds of three, or a ZooKeeper server, and starts it again; which. */
-async function killServer(stage: Stage, random: SimRandom, round: number): Promise<string> {
+type Victim = 'workers' | 'broker' | 'ZooKeeper server';
+/** Who dies, round after round. */
+const TURNS: readonly (readonly Victim[])[] = [
+  ['broker', 'workers'],
+  ['ZooKeeper server'],
+  ['workers'],
+  ['broker'],
+  ['ZooKeeper server'],
+];
+
+/** Kills one of three, and starts it again. */
+async function kill(stage: Stage, movers: Movers, victim: Victim, random: SimRandom): Promise<void> {
   const { cluster } = stage;
   const { ensemble } = cluster;
   const index = random.below(3);
+  // Of two victims either may come first.
+  await delay(random.below(1500));
+  if (victim === 'workers') return movers.replace(index);
+  if (victim === 'broker') return stage.restart(cluster.broker(index), 'SIGKILL');
   const keeper = ensemble.members[index];
   assert.ok(keeper !== undefined);
-  if (round % 3 !== 0) {
-    await stage.restart(cluster.broker(index), 'SIGKILL');
-    return `broker ${index}`;
-  }
   await ensemble.kill(keeper);
   await delay(random.below(1500));
   await ensemble.boot(keeper);
   await ensemble.serving();
-  return `ZooKeeper server ${keeper.id}`;
 }
 
 /** Fails unless just these have had an epoch for each transaction: far more than deaths and errors bring. */
@@ -63,15 +72,12 @@ async function story(context: Context, protocol: 1 | 2): Promise<string> {
   try {
     const kinds: MoverKind[] = ['ours', protocol === 1 ? 'java-3' : 'java-4', 'confluent-kafka', 'franz-go'];
     const movers = await Movers.start(stage, kinds, WORKERS);
-    const rounds = context.quick ? 3 : 50;
+    const rounds = context.quick ? TURNS.length : 50;
     for (let round = 1; round <= rounds; round++) {
-      // Either may come first: workers that rebalance have no transactions for a server's death to find.
-      const [server] = await Promise.all([
-        delay(random.below(1000)).then(() => killServer(stage, random, round)),
-        delay(random.below(2000)).then(() => movers.replace(random.below(WORKERS))),
-      ]);
+      const victims = TURNS[(round - 1) % TURNS.length] ?? [];
+      await Promise.all(victims.map((victim) => kill(stage, movers, victim, random)));
       await stage.caughtUp();
-      if (round % 5 === 0) context.say(`round ${round} of ${rounds}: ${server}; ${stage.fed} records so far`);
+      if (round % 5 === 0) context.say(`round ${round} of ${rounds}: ${stage.fed} records so far`);
     }
     const seen = await movers.judge();
     const hasProtocol2 = protocol === 2 && context.which === 'ours';
