@@ -382,6 +382,19 @@ describe('between the protocols', () => {
     assert.deepEqual(members(), ['a']);
   });
 
+  it('a classic member that was removed is told so before it goes on with its partitions', async () => {
+    const { h, member } = await started();
+    const old = await classicLeader(h);
+    const a = await member('a').beat();
+    await h.pass(10_000);
+    await settle(a);
+    assert.deepEqual(a.partitions, ALL);
+    const late = await h.join({ memberId: old, ...joining(0, 1, 2, 3) }).promise;
+    assert.equal(late.error, ErrorCode.UNKNOWN_MEMBER_ID);
+    const { joined } = await h.enter(joining(0, 1, 2, 3));
+    assert.equal((await joined.promise).error, ErrorCode.NONE);
+  });
+
   it('a failover right after the way back still ends in a rebalance', async () => {
     const { h, member, listed } = await started();
     const old = await classicLeader(h);

@@ -21,6 +21,7 @@ import { Draft } from './draft.ts';
 import { readSubscription, writeAssignment } from './embedded-protocol.ts';
 import type { EpochGroup } from './epoch-group.ts';
 import { checkRoom, type EpochMembers } from './epoch-members.ts';
+import { eachPartition } from './partitions.ts';
 import { NO_PROFILE } from './profile.ts';
 import { waitsForOthers } from './reconcile.ts';
 import { answer, isTooLong, Refusal } from './requests.ts';
@@ -79,8 +80,14 @@ export class ClassicMembers {
       (formerId === undefined ? checkRoom(group, memberId, this.parts.config.consumerMaxSize) : undefined) ??
       (isNew || groupInstanceId === null ? undefined : checkMember(group, memberId, groupInstanceId));
     if (refusal !== undefined) return refuse(refusal.error);
-    if (isNew && groupInstanceId === null && request.requireKnownMemberId)
+    if (isNew && groupInstanceId === null && request.requireKnownMemberId) {
+      members.expect(groupId, memberId, 'heartbeat', sessionTimeoutMs);
       return answer(respond, joinError(memberId, ErrorCode.MEMBER_ID_REQUIRED));
+    }
+    // It was removed, and others may have read its partitions since. Apache 4.3 lets it in, and it reads on where it was.
+    const isKnown =
+      isNew || group.members.has(memberId) || members.isExpected(groupId, memberId, 'heartbeat');
+    if (!isKnown && [...eachPartition(owned)].length > 0) return refuse(ErrorCode.UNKNOWN_MEMBER_ID);
     const draft = new Draft(group);
     if (formerId !== undefined) takeOver(draft, formerId, memberId);
     const instanceId = groupInstanceId ?? group.members.get(memberId)?.instanceId ?? null;

@@ -209,8 +209,11 @@ export class EpochMembers {
 
   /** Unless the time for that runs already. */
   expectOnce(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
-    const isRunning = this.parts.timers.deadlineOf(memberTimerKey(duty, groupId, memberId)) !== undefined;
-    if (!isRunning) this.expect(groupId, memberId, duty, withinMs);
+    if (!this.isExpected(groupId, memberId, duty)) this.expect(groupId, memberId, duty, withinMs);
+  }
+
+  isExpected(groupId: string, memberId: string, duty: Duty): boolean {
+    return this.parts.timers.deadlineOf(memberTimerKey(duty, groupId, memberId)) !== undefined;
   }
 
   release(groupId: string, memberId: string, duty: Duty): void {
