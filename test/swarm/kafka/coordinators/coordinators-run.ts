@@ -1,12 +1,14 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
+import type { RequestInterceptor } from '../../../../src/kafka/server/request-dispatcher.ts';
 import { History } from '../../invariant.ts';
 import type { SimulatedSystem, SystemRun } from '../../system.ts';
 import type { BrokerChanges } from '../cluster/servers.ts';
 import type { ClusterShape } from '../cluster/shape.ts';
 import { ENTRIES, LEDGER } from '../movers/ledger.ts';
 import { drawShape, LedgerCluster } from '../movers/ledger-cluster.ts';
+import { Ambush } from './ambush.ts';
 import { GroupPrograms } from './group-programs.ts';
 import { AtomicVisibility, fencing, oneOwner } from './group-rules.ts';
 import { SEAT_COUNT, SEATS } from './member.ts';
@@ -65,6 +67,7 @@ class CoordinatorsRun implements SystemRun {
   private readonly cluster: LedgerCluster;
   private readonly shape: ClusterShape;
   private readonly stage: Stage;
+  private readonly ambush: Ambush;
   private readonly history: History<Observation>;
   private readonly visibility = new AtomicVisibility();
   private readonly group: GroupPrograms | undefined;
@@ -92,7 +95,7 @@ class CoordinatorsRun implements SystemRun {
       topics: movers + sitters > 0 ? [...read, seats] : read,
     };
     const settings = { ...drawSettings(random), ...changes.settings };
-    const listener = (broker: number, life: number) => this.makeTap(broker, life).intercept;
+    const listener = (broker: number, life: number) => this.listenTo(broker, life);
     const cluster = new LedgerCluster(sim, random, this.shape, { ...changes, settings, listener });
     this.cluster = cluster;
     this.stage = {
@@ -102,6 +105,7 @@ class CoordinatorsRun implements SystemRun {
       fail: (error) => cluster.fail(error),
       isCalm: false,
     };
+    this.ambush = new Ambush(this.stage, cluster.brokers);
     this.hasMovers = movers > 0;
     this.group = movers + sitters > 0 ? new GroupPrograms(this.stage, movers, sitters) : undefined;
     this.shares = workers > 0 ? new SharePrograms(this.stage, workers, read) : undefined;
@@ -172,6 +176,7 @@ class CoordinatorsRun implements SystemRun {
       handed,
       resets,
       programs,
+      ambushes: this.ambush.struck,
     };
   }
 
@@ -184,10 +189,10 @@ class CoordinatorsRun implements SystemRun {
     for (const [name, { topicId }] of topics) this.topicNames.set(String(topicId), name);
   }
 
-  private makeTap(broker: number, life: number): ShareTap {
+  private listenTo(broker: number, life: number): RequestInterceptor {
     const { brokers } = this.cluster;
     const server = brokers.servers[broker];
-    return new ShareTap({
+    const tap = new ShareTap({
       sim: this.stage.sim,
       tell: this.stage.tell,
       broker: `broker${broker}.${life}`,
@@ -195,5 +200,9 @@ class CoordinatorsRun implements SystemRun {
       topicName: (topicId) => this.topicNames.get(topicId) ?? topicId,
       leaderEpochOf: (partition) => brokers.sightOf(broker, partition)?.leaderEpoch ?? -1,
     });
+    return (request, context, next) => {
+      this.ambush.sawRequest(broker, context.apiKey);
+      return tap.intercept(request, context, next);
+    };
   }
 }
