@@ -104,7 +104,7 @@ export class GroupPrograms {
           producer.sendOffsetsToTransaction(offsets, member.consumer.groupMetadata()),
         );
       }
-      await life.dawdle(0.15, 1500);
+      await (isAborted ? life.dawdle(0.1, 1000) : this.hesitate(life, member));
       if (isAborted) {
         await producer.abortTransaction();
         continue;
@@ -114,5 +114,15 @@ export class GroupPrograms {
       stage.tell({ kind: 'committed', producer: name, transaction });
       return;
     }
+  }
+
+  /** Before a commit is when it matters most that a program loses its transactional id, or its partitions. */
+  private async hesitate(life: Life, member: Member): Promise<void> {
+    if (life.stage.isCalm || !life.random.chance(0.2)) return;
+    const loses = life.random.below(3);
+    life.isEnding ||= loses < 2;
+    if (loses === 0) life.beReplaced();
+    if (loses === 1) await member.close();
+    await life.dawdle(1, 1200);
   }
 }

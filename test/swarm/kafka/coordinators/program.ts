@@ -48,6 +48,8 @@ export class Life {
   readonly stage: Stage;
   /** It is to close what it has and end. */
   isEnding = false;
+  /** Has the next life begin beside this one. */
+  beReplaced: () => void = () => {};
 
   constructor(name: string, env: Env, random: SimRandom, stage: Stage) {
     this.name = name;
@@ -139,6 +141,9 @@ export class Program {
     const running = { life, host, hasEnded: false };
     this.running.set(host, running);
     this.present = life;
+    life.beReplaced = () => {
+      if (this.present === life) this.replace(0);
+    };
     this.pester(running);
     this.live(life)
       .catch(expectEnding)
