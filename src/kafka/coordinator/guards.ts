@@ -4,7 +4,7 @@ export interface CoordinatorGuards {
   readonly waitsForRelease: boolean;
   /** Offsets are not told while a transaction is about to change them (KIP-447). */
   readonly waitsForPendingOffsets: boolean;
-  /** A producer whose transactional id has gone to another ends no transaction. */
+  /** A producer that takes a transactional id over ends its open transaction, and gets a later epoch. */
   readonly fencesProducers: boolean;
   /** A new coordinator ends a transaction as its predecessor has decided, and does not abort what is unfinished. */
   readonly keepsDecisions: boolean;

@@ -5,6 +5,7 @@ import { movers } from '../../swarm/kafka/movers/movers-run.ts';
 import { singleBroker } from '../../swarm/kafka/single-broker.ts';
 import { runSeed } from '../../swarm/run-seed.ts';
 import type { SimulatedSystem } from '../../swarm/system.ts';
+import { makeSystems } from '../../swarm/systems.ts';
 import { standaloneZooKeeper, zooKeeperEnsemble } from '../../swarm/zookeeper/zookeeper-run.ts';
 
 const SEEDS = 40;
@@ -103,6 +104,25 @@ describe('the simulation of programs that move records in transactions', () => {
     const rules = ['what is aborted is never seen', 'every entry is moved once and in order'];
     assert.ok(rules.includes(broken ?? ''), `broken: ${broken}`);
   });
+});
+
+describe('the simulation of groups, transactions and share groups', () => {
+  // Guards whose want shows early in many seeds; `npm run sim -- --guards` tries all.
+  for (const [guard, rule, from] of [
+    ['waitsForRelease', 'one owner per partition and epoch', 3],
+    ['marksAborts', 'atomic visibility', 3],
+    ['locksAcquiredRecords', 'no record is acquired by two', 8],
+  ] as const) {
+    it(`finds out by "${rule}" when ${guard} is missing`, async () => {
+      const [system] = makeSystems([guard]);
+      assert.ok(system !== undefined);
+      for (let seed = from; seed < from + SEEDS; seed++) {
+        const { failure } = await runSeed(system, { seed, steps: STEPS });
+        if (failure?.invariant === rule) return;
+      }
+      assert.fail('no seed found out');
+    });
+  }
 });
 
 describe('the simulation of a batch that many later ones overtake', () => {

@@ -183,6 +183,10 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     if (known !== undefined && expected !== undefined && !isSuccessor(known, expected))
       return refuse(ErrorCode.PRODUCER_FENCED);
     if (known !== undefined && isEnding(known)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS);
+    if (known?.state === 'Ongoing' && !this.options.guards.fencesProducers) {
+      respond({ error: ErrorCode.NONE, ...producerAfter(known) });
+      return undefined;
+    }
     if (known?.state === 'Ongoing') {
       // The epoch of the fence is told to nobody: asked again, the producer gets one behind it.
       const why = expected === undefined ? 'replaced' : 'given up';
@@ -261,10 +265,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     };
     const transaction = this.find(transactionalId);
     if (transaction === undefined) return answer(initError(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
-    const asked = this.options.guards.fencesProducers
-      ? request
-      : { ...request, producerEpoch: transaction.producerEpoch };
-    const verdict = endVerdict(transaction, asked, this.changing.has(transactionalId));
+    const verdict = endVerdict(transaction, request, this.changing.has(transactionalId));
     if (verdict === 'repeated') return answer({ error: ErrorCode.NONE, ...producerAfter(transaction) });
     if (verdict !== 'end') return answer(initError(verdict));
     const needsId = protocol === 2 && isExhausted(transaction.producerEpoch);
