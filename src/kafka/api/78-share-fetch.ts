@@ -52,6 +52,10 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
           await pause(api, request.maxWaitMs, connection);
         return refused(session.errorCode);
       }
+      if (namesTooManyUnknown(api, named)) {
+        sessions.close(session);
+        return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      }
       const acknowledging = acknowledges ? acknowledge(api, member, named, request.isRenewAck) : [];
       if (epoch === CLOSING_EPOCH) sessions.close(session);
       else sessions.update(session, named, epoch === OPENING_EPOCH ? [] : forgottenIn(request));
@@ -84,6 +88,11 @@ function isContradictory({
   return isRenewAck && (maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0);
 }
 
+function namesTooManyUnknown({ partitions }: ShareDeliveryApi, named: readonly SharePartitionId[]): boolean {
+  let unknown = 0;
+  return named.some((id) => partitions.absenceOf(id) !== undefined && ++unknown > MOST_UNKNOWN_PARTITIONS);
+}
+
 function forgottenIn({ forgottenTopicsData }: Request): SharePartitionId[] {
   return forgottenTopicsData.flatMap(({ topicId, partitions }) =>
     partitions.map((partition) => ({ topicId, partition })),
@@ -94,7 +103,7 @@ async function fetchIn(
   { env, partitions, sessions, maxBytes: brokerMaxBytes }: ShareDeliveryApi,
   session: ShareSession,
   { maxRecords, batchSize, ...request }: Request,
-  { receivedMs, room }: RequestContext,
+  { receivedMs, room, connection }: RequestContext,
 ): Promise<Fetched[]> {
   if (!session.isOpen) return [];
   const unknown: Fetched[] = [];
@@ -115,6 +124,7 @@ async function fetchIn(
     minBytes: Math.min(request.minBytes, maxBytes),
     maxBytes,
     room,
+    closeListeners: connection.closeListeners,
   }).run();
 }
 

@@ -43,9 +43,7 @@ export class Verifications {
   /** What a producer needs for its first records in a transaction; undefined when it has begun one here. */
   begin(write: TransactionalWrite): symbol | undefined {
     const { producerId, producerEpoch, hasOwnEpoch } = write;
-    // What is open in an earlier epoch is the transaction before, whose end is on its way.
-    const isNext = hasOwnEpoch && producerEpoch > (this.producers.entry(producerId)?.producerEpoch ?? -1);
-    if (!isNext && this.producers.hasOpenTransaction(producerId)) return undefined;
+    if (this.hasBegun(producerId, producerEpoch)) return undefined;
     const firstSequence = hasOwnEpoch ? 0 : write.firstSequence;
     const known = this.begun.get(producerId);
     const isBehind =
@@ -68,8 +66,8 @@ export class Verifications {
   require(batches: readonly RecordBatch[], { verification }: Verified): void {
     for (const batch of batches) {
       if (!batch.isTransactional || batch.isControl) continue;
-      const { producerId, baseSequence } = batch;
-      if (this.producers.hasOpenTransaction(producerId)) continue;
+      const { producerId, producerEpoch, baseSequence } = batch;
+      if (this.hasBegun(producerId, producerEpoch)) continue;
       const begun = this.begun.get(producerId);
       if (begun === undefined || begun.verification !== verification)
         throw new LogError('INVALID_TXN_STATE', 'Record was not part of an ongoing transaction');
@@ -79,6 +77,15 @@ export class Verifications {
         `producer ${producerId}: sequence ${baseSequence} before ${begun.lowestSequence}, which comes first`,
       );
     }
+  }
+
+  /** What is open in an earlier epoch is another transaction, whose end would be refused behind records of this one. */
+  private hasBegun(producerId: bigint, producerEpoch: number): boolean {
+    const { producers } = this;
+    return (
+      producers.hasOpenTransaction(producerId) &&
+      producerEpoch <= (producers.entry(producerId)?.producerEpoch ?? -1)
+    );
   }
 
   /** Transactions have been begun or ended here. */

@@ -14,6 +14,8 @@ export interface ShareFetchParams extends Wish {
   readonly minBytes: number;
   readonly maxBytes: number;
   readonly room: ReadRoom | undefined;
+  /** Of its connection. */
+  readonly closeListeners: Set<() => void>;
 }
 
 export interface Fetched {
@@ -27,6 +29,7 @@ interface Target {
   partition: SharePartition | undefined;
   /** Undefined while there is nothing to say of it. */
   result: Fetched | undefined;
+  readonly watcher: () => void;
 }
 
 /** Answers are in memory as a whole; a first batch that is larger comes all the same. */
@@ -34,7 +37,7 @@ const MAX_ANSWER_BYTES = 1024 * 1024;
 /** How long beyond its time a fetch waits for a partition that is busy: one that wants no waiting might never get records otherwise. */
 const BUSY_PATIENCE_MS = 500;
 
-/** One ShareFetch: looks at the partitions of its session whenever there is news, until it has records, an error or no more time. */
+/** One ShareFetch: looks at each partition of its session whenever there is news of it, until it has records, an error or no more time. */
 export class ShareFetch {
   private readonly env: Pick<Env, 'clock' | 'timers'>;
   private readonly partitions: SharePartitions;
@@ -44,12 +47,20 @@ export class ShareFetch {
   private records = 0;
   private bytes = 0;
   private hasProblem = false;
-  private isBusy = false;
+  private isEnded = false;
   private hasNews = false;
+  /** To be looked at next: there is news of them, or they have records that were too few. */
+  private due: Set<Target>;
+  private readonly busy = new Set<Target>();
   private goOn: (() => void) | undefined;
-  private readonly watcher = (): void => {
+  private readonly wake = (): void => {
     this.hasNews = true;
     this.goOn?.();
+  };
+  /** Nobody would get what it acquires. */
+  private readonly end = (): void => {
+    this.isEnded = true;
+    this.wake();
   };
 
   constructor(
@@ -62,41 +73,48 @@ export class ShareFetch {
     this.partitions = partitions;
     this.session = session;
     this.params = params;
-    const all = Array.from(session.partitions.values(), (of) => ({
-      of,
-      partition: undefined,
-      result: undefined,
-    }));
+    const all = Array.from(session.partitions.values(), (of) => {
+      const watcher = (): void => {
+        this.due.add(target);
+        this.wake();
+      };
+      const target: Target = { of, partition: undefined, result: undefined, watcher };
+      return target;
+    });
     // Each is the first in its turn. By the epoch, as in 4.3, every other one never is where each fetch is acknowledged apart.
     const first = session.fetches++ % Math.max(1, all.length);
     this.targets = [...all.slice(first), ...all.slice(0, first)];
+    this.due = new Set(this.targets);
   }
 
   async run(): Promise<Fetched[]> {
     const { session, targets, params } = this;
     const { clock } = this.env;
     const patienceMs = Math.max(params.deadlineMs, clock.monotonicMs()) + BUSY_PATIENCE_MS;
-    session.onEnd = this.watcher;
+    session.endFetch?.();
+    session.endFetch = this.end;
+    params.closeListeners.add(this.end);
     try {
-      while (session.isOpen && targets.length > 0) {
+      while (!this.isEnded && targets.length > 0) {
         this.hasNews = false;
         const nowMs = clock.monotonicMs();
         await this.look(nowMs >= params.deadlineMs);
-        const untilMs = this.isBusy && nowMs >= params.deadlineMs ? patienceMs : params.deadlineMs;
+        const untilMs = this.busy.size > 0 && nowMs >= params.deadlineMs ? patienceMs : params.deadlineMs;
         if (this.records > 0 || this.hasProblem || nowMs >= untilMs) break;
         params.room?.clear();
         if (!this.hasNews) await this.wait(untilMs);
       }
     } finally {
-      if (session.onEnd === this.watcher) session.onEnd = undefined;
-      for (const { partition } of targets) partition?.watchers.delete(this.watcher);
+      if (session.endFetch === this.end) session.endFetch = undefined;
+      params.closeListeners.delete(this.end);
+      for (const { partition, watcher } of targets) partition?.watchers.delete(watcher);
     }
     return targets.flatMap(({ result }) => result ?? []);
   }
 
   private async look(isLate: boolean): Promise<void> {
-    this.isBusy = false;
-    const ready = this.targets.filter((target) => this.isReady(target));
+    const ready = [...this.due].filter((target) => this.isReady(target));
+    this.due = new Set(ready);
     if (ready.length === 0) return;
     const { minBytes, maxRecords } = this.params;
     if (minBytes > 1 && !isLate && !this.hasProblem && (await this.bytesOf(ready)) < minBytes) return;
@@ -109,10 +127,11 @@ export class ShareFetch {
   }
 
   private isReady(target: Target): boolean {
-    const partition = this.session.isOpen ? this.partitionOf(target) : undefined;
+    this.busy.delete(target);
+    const partition = this.isEnded ? undefined : this.partitionOf(target);
     if (partition === undefined) return false;
     const readiness = partition.readiness();
-    if (readiness === 'busy') this.isBusy = true;
+    if (readiness === 'busy') this.busy.add(target);
     const isTold = readiness === 'ready' || readiness === 'empty';
     target.result = isTold ? { of: target.of, problem: NO_PROBLEM, delivery: NO_DELIVERY } : undefined;
     return readiness === 'ready';
@@ -124,7 +143,7 @@ export class ShareFetch {
     const found = known?.failure ?? this.partitions.open(this.session.groupId, target.of);
     if (!(found instanceof SharePartition)) return this.fail(target, found);
     target.partition = found;
-    found.watchers.add(this.watcher);
+    found.watchers.add(target.watcher);
     return found;
   }
 
@@ -146,8 +165,7 @@ export class ShareFetch {
     const wish = { memberId, maxRecords, isStrict, batchSize };
     const limits = { maxRecords, maxBytes, isFirst: this.records === 0, room };
     try {
-      const delivery =
-        (await target.partition?.deliver(wish, limits, () => this.session.isOpen)) ?? NO_DELIVERY;
+      const delivery = (await target.partition?.deliver(wish, limits, () => !this.isEnded)) ?? NO_DELIVERY;
       target.result = { of: target.of, problem: NO_PROBLEM, delivery };
       for (const { firstOffset, lastOffset } of delivery.acquiredRecords)
         this.records += lastOffset - firstOffset + 1;
@@ -170,7 +188,7 @@ export class ShareFetch {
 
   private async wait(untilMs: number): Promise<void> {
     const { timers, clock } = this.env;
-    const timer = timers.after(Math.max(0, Math.ceil(untilMs - clock.monotonicMs())), this.watcher);
+    const timer = timers.after(Math.max(0, Math.ceil(untilMs - clock.monotonicMs())), this.wake);
     await new Promise<void>((resolve) => {
       this.goOn = resolve;
     });

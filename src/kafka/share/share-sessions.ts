@@ -26,8 +26,8 @@ export interface ShareSession extends ShareMember {
   /** How many have asked for records. */
   fetches: number;
   isOpen: boolean;
-  /** Of a fetch that waits: called when the session ends. */
-  onEnd: (() => void) | undefined;
+  /** Ends the fetch that waits: when the session ends, or the next fetch comes. */
+  endFetch: (() => void) | undefined;
   readonly forgetConnection: () => void;
 }
 
@@ -65,7 +65,7 @@ export class ShareSessions {
       epoch: OPENING_EPOCH + 1,
       fetches: 0,
       isOpen: true,
-      onEnd: undefined,
+      endFetch: undefined,
       forgetConnection: () => closeListeners.delete(close),
     };
     closeListeners.add(close);
@@ -112,6 +112,6 @@ export class ShareSessions {
     this.count--;
     session.isOpen = false;
     session.forgetConnection();
-    session.onEnd?.();
+    session.endFetch?.();
   }
 }

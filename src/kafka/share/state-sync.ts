@@ -166,12 +166,12 @@ export class StateSync {
       answer = await stored.write({ startOffset, deliveryCompleteCount: 0, stateBatches: [] });
     } else if (stored.endOffset > parts.logEndOffset()) {
       // SharePartition (4.3) would pass over the records that get those offsets.
-      const startOffset = Math.min(stored.startOffset, parts.logEndOffset());
+      const endOffset = parts.logEndOffset();
       parts.env.log.warn('a share group is beyond the end of a log, and goes back', {
         ...parts.key,
-        startOffset,
+        endOffset,
       });
-      answer = await stored.rewind(startOffset);
+      answer = await stored.rewind(endOffset);
       if (answer.errorCode === ErrorCode.NONE) return void parts.onLost();
     }
     if (answer.errorCode !== ErrorCode.NONE) return answer;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import { combineBatches, type StateBatch } from '../coordinator/share/state-batches.ts';
+import { combineBatches, isDone, type StateBatch } from '../coordinator/share/state-batches.ts';
 import {
   type ShareKey,
   type StateAnswer,
@@ -65,8 +65,22 @@ export class StoredState {
     return answer;
   }
 
-  /** Forgets all and begins at the offset, which may lie lower. The state has to be read again then. */
-  rewind(startOffset: number): Promise<StateAnswer> {
-    return this.keeper.ask('initialize', this.key, { stateEpoch: this.stateEpoch, startOffset });
+  /** Forgets all from the offset on, which may lie below the start offset. The state has to be read again then. */
+  async rewind(endOffset: number): Promise<StateAnswer> {
+    const startOffset = Math.min(this.startOffset, endOffset);
+    const stateBatches = this.batches
+      .filter(({ firstOffset }) => firstOffset < endOffset)
+      .map((batch) => ({ ...batch, lastOffset: Math.min(batch.lastOffset, endOffset - 1) }));
+    // In the state's own epoch it would be taken for a request that comes twice.
+    const answer = await this.keeper.ask('initialize', this.key, { stateEpoch: UNSET, startOffset });
+    if (answer.errorCode !== ErrorCode.NONE || stateBatches.length === 0) return answer;
+    const deliveryCompleteCount = stateBatches
+      .filter(({ deliveryState }) => isDone(deliveryState))
+      .reduce((count, { firstOffset, lastOffset }) => count + lastOffset - firstOffset + 1, 0);
+    return this.write({
+      startOffset,
+      deliveryCompleteCount: Math.min(deliveryCompleteCount, 0x7fff_ffff),
+      stateBatches,
+    });
   }
 }

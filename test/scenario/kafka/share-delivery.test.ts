@@ -216,6 +216,24 @@ story('the partitions of a session take turns', async (bed, ann) => {
   assert.equal(served.size, 2);
 });
 
+story(
+  'a fetch whose connection has closed, or that a later one has overtaken, acquires nothing',
+  async (bed, ann, bob) => {
+    assert.equal(await ann.fetch(), '');
+    const overtaken = await bed.member('ann');
+    const parked = overtaken.fetch({ shareSessionEpoch: 1, maxWaitMs: 60_000 });
+    await bed.cluster.sim.advance(20);
+    const closed = await bed.member('ann');
+    const cut = assert.rejects(closed.fetch({ shareSessionEpoch: 2, maxWaitMs: 60_000 }));
+    assert.equal(await parked, '');
+    closed.client.destroy();
+    await cut;
+    await bed.cluster.sim.advance(20);
+    await bed.produce(4);
+    assert.equal(await bob.fetch(), '0-3#1');
+  },
+);
+
 test('a group without state gets an error that says so', () =>
   ShareBed.tell({}, async (bed) => {
     const { responses } = await (await bed.member('ann')).ask({ maxWaitMs: 10_000 });

@@ -127,6 +127,7 @@ test('requests that come twice or late take nothing back', () =>
       assert.equal(nameOf(await bed.cluster.ask(1, WriteShareGroupState, 1, write)), 'NONE');
     }
     await bed.initialize();
+    await bed.initialize(1, 0);
     assert.deepEqual(await bed.progress(), [5, 0]);
   }));
 
@@ -137,13 +138,13 @@ test('a leader notices that the state was altered, or deleted and made anew, alt
     const [ann, bob] = [await bed.member('ann'), await bed.member('bob')];
     assert.equal(await ann.fetch(), '0-3#1');
     assert.equal(await ann.say([0, 3, 'accept']), 'NONE');
-    await bed.initialize(1, 2);
+    await bed.initialize(2, 2);
     assert.equal(await bob.fetch(), '2-3#1');
-    await bed.initialize(2, 1);
+    await bed.initialize(3, 1);
     assert.equal(await bob.say([2, 3, 'accept']), 'NOT_LEADER_OR_FOLLOWER');
     assert.equal(await ann.fetch(), '1-3#1');
     await bed.cluster.ask(1, DeleteShareGroupState, 0, bed.about({}));
-    await bed.initialize(2);
+    await bed.initialize(3);
     await bed.cluster.sim.advance(1500);
     assert.equal(await ann.say([1, 3, 'accept']), 'NOT_LEADER_OR_FOLLOWER');
     assert.equal(await bob.fetch(), '0-3#1');
@@ -157,6 +158,32 @@ test('a group that is beyond the end of the log gets the records that come next'
     assert.equal(await ann.fetch(), '');
     await bed.produce(1);
     assert.equal(await ann.fetch(), '2-2#1');
+  }));
+
+test('a group that goes back to the end of the log keeps what it has accepted before it', () =>
+  ShareBed.tell({}, async (bed) => {
+    await bed.initialize(1, 0);
+    await bed.produce(10);
+    const stateBatches = [{ firstOffset: 1, lastOffset: 11, deliveryState: 2, deliveryCount: 1 }];
+    const state = { stateEpoch: 1, leaderEpoch: 0, startOffset: 0, deliveryCompleteCount: 11, stateBatches };
+    await bed.cluster.ask(1, WriteShareGroupState, 1, bed.about(state));
+    const ann = await bed.member('ann');
+    assert.equal(await ann.fetch(), '0-0#1');
+    await bed.produce(1);
+    assert.equal(await ann.fetch(), '10-10#1');
+  }));
+
+test('a broker that is cut off with both the partition and its state delivers nothing', () =>
+  ShareBed.tell({ brokers: 3 }, async (bed) => {
+    const { cluster } = bed;
+    await cluster.createTopic(STATE_TOPIC, [[3, 2, 1]], { 'min.insync.replicas': '2' });
+    await bed.initialize();
+    const ann = await bed.member('ann');
+    assert.equal(await ann.fetch(), '');
+    await bed.produce(4);
+    cluster.sim.network.partition(['broker-3'], ['broker-1', 'broker-2', 'zk']);
+    await cluster.sim.advance(2000);
+    assert.equal(await ann.fetch({ maxWaitMs: 2000 }), '');
   }));
 
 test('the state topic is pruned, and what is left of it gives the same state', () =>

@@ -4,8 +4,9 @@ import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { isKafkaError, KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
-import { DeleteTopics, DescribeTransactions, WriteTxnMarkers } from '../../support/kafka/pairs.ts';
+import { DeleteTopics, DescribeTransactions, Produce, WriteTxnMarkers } from '../../support/kafka/pairs.ts';
 
 const BROKERS = 'broker-1:9092,broker-2:9092,broker-3:9092';
 const SETTINGS = {
@@ -236,6 +237,32 @@ describe('a transaction of protocol 2', () => {
       await producer.abortTransaction();
       await producer.close();
       assert.deepEqual(await committedValues(cluster), [['kept'], ['kept']]);
+    },
+    on,
+  );
+
+  story(
+    'takes no records of the next epoch, behind which its end would be refused',
+    [1],
+    async (cluster) => {
+      const producer = producerOf(cluster);
+      await producer.initTransactions();
+      producer.beginTransaction();
+      await producer.send({ topic: 'ledger', partition: 0, value: 'kept' });
+      const { producerId, producerEpoch } = await tellerIn(cluster);
+      const ahead = { producerId, producerEpoch: producerEpoch + 1, baseSequence: 0, transactional: true };
+      const records = buildBatch([{ timestamp: 1, key: null, value: Buffer.from('stray') }], ahead);
+      const topicData = [{ name: 'ledger', partitionData: [{ index: 0, records }] }];
+      const { responses } = await cluster.ask(1, Produce, 11, {
+        transactionalId: 'teller',
+        acks: -1,
+        timeoutMs: 5000,
+        topicData,
+      });
+      assert.equal(responses[0]?.partitionResponses[0]?.errorCode, ErrorCode.INVALID_PRODUCER_EPOCH);
+      await producer.commitTransaction();
+      await producer.close();
+      assert.deepEqual(await committedValues(cluster), [['kept'], []]);
     },
     on,
   );

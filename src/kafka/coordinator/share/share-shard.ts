@@ -77,7 +77,7 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
       (startOffset < UNSET ? invalid('A start offset is -1 or more.') : undefined);
     if (refusal !== undefined) return answered(reply, refusal);
     // A request that comes twice must not wipe out what was delivered in between, as it does in ShareCoordinatorShard (4.3).
-    if (kept !== undefined && stateEpoch === knownEpoch && startOffset === UNSET) {
+    if (kept !== undefined && stateEpoch === knownEpoch) {
       return this.append(this.snapshotOf(key, kept.state), reply);
     }
     const nowMs = this.options.clock.nowMs();
@@ -101,8 +101,7 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     if (refusal !== undefined) return answered(reply, refusal);
     const { state } = kept;
     const answer = { ...bareAnswer(), ...state };
-    if (leaderEpoch === state.leaderEpoch && !this.underWay.has(shareKeyText(key)))
-      return answered(reply, answer);
+    // Also when nothing changes: a coordinator that is cut off must not assure its own broker for ever, as 4.3's does.
     return this.append(this.change(kept, { ...state, leaderEpoch, stateBatches: [] }), reply, answer);
   }
 

@@ -196,7 +196,7 @@ export class ShareGroups {
     const { initializing, initialized, deleting } = keptStates;
     // An earlier order may still arrive, when members have begun: it must be refused then. Apache 4.3 uses one epoch for both.
     const wasOrdered = (each: readonly [string, number]) =>
-      hasPartition(initializing, ...each) || hasPartition(initialized, ...each);
+      hasPartition(initializing, ...each) || hasPartition(initialized, ...each) || deleting.has(each[0]);
     if ([...eachPartition(partitions)].some(wasOrdered))
       draft.write({ type: 'epoch', value: { epoch: epoch + 1, metadataHash } });
     if (partitions.size > 0) {
