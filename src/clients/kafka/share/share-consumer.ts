@@ -168,7 +168,13 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   async unsubscribe(): Promise<void> {
     this.ensureOpen();
     this.topics = [];
-    await this.leave();
+    try {
+      await this.leave();
+    } catch (error) {
+      if (!(error instanceof KafkaError) || !error.retriable) throw error;
+      // The coordinator notices by itself when it cannot be told.
+      this.env.log.info(`could not say that group ${this.settings.groupId} is left: ${error.message}`);
+    }
   }
 
   /**

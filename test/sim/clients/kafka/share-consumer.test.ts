@@ -447,7 +447,6 @@ describe('a share consumer', () => {
         () => consumer.subscribe([]),
         (error) => isKafkaError(error, 'INVALID_ARGUMENT'),
       );
-      await consumer.poll({ timeoutMs: 2000 });
       await consumer.unsubscribe();
       await assert.rejects(consumer.poll(), isInvalidState);
     });
