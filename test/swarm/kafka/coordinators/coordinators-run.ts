@@ -169,8 +169,10 @@ class CoordinatorsRun implements SystemRun {
     const commits = this.history.observations.filter(({ kind }) => kind === 'owned').length;
     const { handed = 0, resets = 0 } = this.shares ?? {};
     const programs = this.programs.reduce((sum, { lives }) => sum + lives, 0);
+    const { answers: entries = 0, lives = 0 } = this.cluster.counts();
     return {
-      ...this.cluster.counts(),
+      answers: entries + commits + handed,
+      lives,
       transactions: this.visibility.committed,
       commits,
       handed,
