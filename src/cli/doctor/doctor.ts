@@ -13,6 +13,7 @@ import { EXIT, type VerbContext } from '../verbs/verb.ts';
 import { checkAddresses } from './addresses.ts';
 import { checkBrokers, checkController, checkVersions } from './brokers.ts';
 import { type Finding, VERDICTS, type Verdict } from './finding.ts';
+import { checkInternalTopics } from './internal-topics.ts';
 import { checkPartitions } from './partitions.ts';
 import { askServers, judgeQuorum } from './quorum.ts';
 import { compareBrokerClocks, compareOwnClock, compareWithZooKeeper } from './zookeeper-view.ts';
@@ -79,7 +80,8 @@ async function examineKafka(
     () => checkVersions(env, options, metadata),
     async () => {
       await using admin = new Admin(env, options);
-      return await checkPartitions(admin, [...metadata.brokers.keys()]);
+      const brokerIds = [...metadata.brokers.keys()];
+      return [...(await checkPartitions(admin, brokerIds)), ...(await checkInternalTopics(admin, brokerIds))];
     },
   ];
   for (const part of parts) {

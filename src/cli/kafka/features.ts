@@ -9,15 +9,16 @@ import { firstFuture, withAdmin } from './with-admin.ts';
 
 const METADATA = 'metadata.version';
 
-/** Prints a line for each feature that a broker supports. */
+/** Prints a line for each feature that a broker supports or has in use. */
 export async function describeFeatures(from: BootstrapFrom): Promise<void> {
   await withAdmin(from, async (admin) => {
     const metadata = await firstFuture('describeFeatures', () => admin.describeFeatures());
     const epoch = metadata.finalizedEpoch ?? '-';
-    for (const feature of [...metadata.supported.keys()].sort()) {
+    // Our brokers tell of transaction.version as finalized alone.
+    for (const feature of [...new Set([...metadata.supported.keys(), ...metadata.finalized.keys()])].sort()) {
       const told = (level: number) => (feature === METADATA ? versionOf(level) : `${level}`);
-      const { min = 0, max = 0 } = metadata.supported.get(feature) ?? {};
       const finalized = metadata.finalized.get(feature)?.max ?? 0;
+      const { min = 0, max = finalized } = metadata.supported.get(feature) ?? {};
       console.log(
         [
           `Feature: ${feature}`,

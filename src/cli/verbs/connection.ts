@@ -48,11 +48,14 @@ export function clientEnv({ env, output }: Pick<VerbContext<unknown>, 'env' | 'o
   });
 }
 
-/** An admin client for the cluster that the flags name. */
-export function connectAdmin<Flags extends ConnectionFlags>(context: VerbContext<Flags>): Admin {
+/** An admin client for the cluster that the flags name. `isSecond`: the settings are another client's, which has told of them. */
+export function connectAdmin<Flags extends ConnectionFlags>(
+  context: VerbContext<Flags>,
+  { isSecond = false } = {},
+): Admin {
   const { env, flags, output } = context;
   const { options, notes } = parseAdminConfig(clientProperties(env, flags));
-  tellNotes(output, notes);
+  if (!isSecond) tellNotes(output, notes);
   return new Admin(clientEnv(context), {
     ...options,
     ...(flags.timeout === undefined ? {} : { apiTimeoutMs: flags.timeout }),

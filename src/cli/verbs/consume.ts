@@ -2,6 +2,7 @@ import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadat
 import { parseConsumerConfig } from '../../clients/kafka/config/consumer-config.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
 import { OutputBuffer } from '../console/output-buffer.ts';
 import { type ConnectionFlags, clientEnv, clientProperties, connectAdmin, tellNotes } from './connection.ts';
@@ -47,11 +48,24 @@ export async function consume(given: Context): Promise<number> {
     // What nobody has read comes again.
     if (flags.group !== undefined && !closed.aborted) await consumer.commit();
   } catch (error) {
-    if (error !== context.signal.reason) throw error;
+    if (error !== context.signal.reason) throw await explained(context, error);
   } finally {
     await consumer.close({ commit: !closed.aborted });
   }
   return EXIT.ok;
+}
+
+/** Brokers refuse a consumer in a share group with errors that have other reasons too. */
+async function explained(context: Context, error: unknown): Promise<unknown> {
+  const { flags, signal } = context;
+  if (flags.group === undefined || !(error instanceof KafkaError)) return error;
+  if (!isKafkaError(error, 'INCONSISTENT_GROUP_PROTOCOL') && !isKafkaError(error, 'GROUP_ID_NOT_FOUND'))
+    return error;
+  await using admin = connectAdmin(context, { isSecond: true });
+  const found = (await admin.describeShareGroups([flags.group], { signal }).settled()).get(flags.group);
+  if (found === undefined || found instanceof KafkaError) return error;
+  const remedy = 'take another group, or read with kafka-console-share-consumer.sh';
+  return new KafkaError(error.code, `${flags.group} is a share group: ${remedy}`, { cause: error });
 }
 
 function consumerOptions({ env, flags, output }: Context, begin: Begin) {
@@ -69,7 +83,7 @@ type Ends = ReadonlyMap<TopicPartition, number>;
 /** Goes to where reading begins; gives where the partitions end at that moment. */
 async function assign(context: Context, consumer: Consumer, begin: Begin): Promise<Ends> {
   const { flags, args, signal } = context;
-  await using admin = connectAdmin(context);
+  await using admin = connectAdmin(context, { isSecond: true });
   const topics = await admin.describeTopics(args, { signal });
   const partitions = [...topics.values()].flatMap((topic) =>
     topic.partitions

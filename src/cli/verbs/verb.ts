@@ -120,8 +120,25 @@ export function failureText(error: unknown): string {
   ) {
     return `${error.subject}: the group has members: stop its consumers first (${error.code})`;
   }
+  const protocols = lackingProtocols(error);
+  if (error instanceof KafkaError && protocols !== undefined) {
+    return `${error.message}: the brokers need ${protocols} in group.coordinator.rebalance.protocols`;
+  }
   const isExpected = error instanceof KafkaError || error instanceof JavaError;
   return isExpected ? error.message : describeFailure(error);
+}
+
+/** The kinds of groups of which brokers would have to serve one for the error not to be. */
+function lackingProtocols(error: unknown): string | undefined {
+  if (
+    error instanceof BrokerError &&
+    error.code === 'INVALID_REQUEST' &&
+    error.subject.startsWith('group ')
+  ) {
+    return /resource type/i.test(error.message) ? 'share or consumer' : undefined;
+  }
+  const isUnserved = error instanceof KafkaError && error.code === 'UNSUPPORTED';
+  return isUnserved && error.message.includes('ShareGroup') ? 'share' : undefined;
 }
 
 /** An option's parser for whole numbers from `least` on. */

@@ -43,6 +43,7 @@ export function createTopicCreation(parts: {
     shareStateTopic: servesShareGroups(config())
       ? () => shareStateTopic(config(), metadata.image)
       : undefined,
+    knowsBrokers: () => metadata.image.brokers.size > 0,
     log,
   });
   return {

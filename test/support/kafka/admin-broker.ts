@@ -28,6 +28,7 @@ export function adminOf(broker: FakeBroker, env: Env, properties: Readonly<Recor
     hasTopicIds: () => true,
   });
   const autoTopicCreation = new AutoTopicCreation({
+    knowsBrokers: () => true,
     admin,
     log,
     offsetsTopic: () => ({

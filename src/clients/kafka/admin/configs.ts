@@ -12,7 +12,7 @@ import {
   ListConfigResourcesResponse,
 } from '../../../wire/kafka/messages/74-list-config-resources.ts';
 import type { Target } from '../cluster/cluster.ts';
-import { throwIfError } from '../kafka-error.ts';
+import { KafkaError, throwIfError } from '../kafka-error.ts';
 import { type AdminCall, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
 import type { CallOptions } from './call-options.ts';
 import { type ConfigEntry, configEntry } from './config-entry.ts';
@@ -92,6 +92,37 @@ function resourceTypeOf(code: number): ConfigResourceType | undefined {
   return types.find((type) => RESOURCE_TYPES[type] === code);
 }
 
+/** Throws INVALID_ARGUMENT for what callers without types may give. */
+function byKey<T extends ConfigResource>(resources: readonly T[]): Map<string, T> {
+  const items = keyed(resources, configResourceKey);
+  for (const { type } of resources) checkOneOf('type', type, RESOURCE_TYPES);
+  return items;
+}
+
+function checkChanges(resource: ConfigChanges): void {
+  const { changes } = resource;
+  const refusal = (what: string) => {
+    const shape = "changes: [{ name: 'retention.ms', operation: 'SET', value: '1000' }]";
+    return new KafkaError('INVALID_ARGUMENT', `${configResourceKey(resource)} ${what}: give ${shape}`);
+  };
+  if (!Array.isArray(resource.changes)) throw refusal('has no list of changes');
+  for (const change of changes) {
+    if (typeof change?.name !== 'string') throw refusal('has a change without a name');
+    checkOneOf('operation', change.operation, OPERATIONS);
+    // Null goes on the wire, and is the broker's to refuse.
+    if (change.operation === 'DELETE' || change.value === null) continue;
+    if (typeof change.value !== 'string') throw refusal(`has no string as the value of ${change.name}`);
+  }
+}
+
+function checkOneOf(name: string, value: string, known: object): void {
+  if (Object.hasOwn(known, value)) return;
+  throw new KafkaError(
+    'INVALID_ARGUMENT',
+    `${name} is ${value}: give one of ${Object.keys(known).join(', ')}`,
+  );
+}
+
 const wireResource = ({ type, name }: ConfigResource) => ({
   resourceType: RESOURCE_TYPES[type],
   resourceName: name,
@@ -128,7 +159,7 @@ export function describeConfigs(
   resources: readonly ConfigsToDescribe[],
   { includeSynonyms = false, includeDocumentation = false }: DescribeConfigsOptions,
 ): ItemResults<string, DescribedConfigs> {
-  return call.toBrokers(keyed(resources, configResourceKey), brokerOf, async (target, open) => {
+  return call.toBrokers(byKey(resources), brokerOf, async (target, open) => {
     const { results } = await call.request(
       target,
       { request: DescribeConfigsRequest, response: DescribeConfigsResponse },
@@ -151,7 +182,9 @@ export function incrementalAlterConfigs(
   resources: readonly ConfigChanges[],
   { validateOnly = false }: AlterConfigsOptions,
 ): ItemResults<string, undefined> {
-  return call.toBrokers(keyed(resources, configResourceKey), brokerOf, async (target, open) => {
+  const items = byKey(resources);
+  for (const resource of resources) checkChanges(resource);
+  return call.toBrokers(items, brokerOf, async (target, open) => {
     const { responses } = await call.request(
       target,
       { request: IncrementalAlterConfigsRequest, response: IncrementalAlterConfigsResponse },
@@ -177,7 +210,7 @@ export function alterConfigs(
   resources: readonly ConfigReplacement[],
   { validateOnly = false }: AlterConfigsOptions,
 ): ItemResults<string, undefined> {
-  return call.toBrokers(keyed(resources, configResourceKey), brokerOf, async (target, open) => {
+  return call.toBrokers(byKey(resources), brokerOf, async (target, open) => {
     const { responses } = await call.request(
       target,
       { request: AlterConfigsRequest, response: AlterConfigsResponse },

@@ -233,7 +233,7 @@ export class TransactionCoordinator {
   private judge({ errorCode, what, passing }: Attempt): void {
     const { cluster, state } = this.options;
     cluster.coordinatorMoved('transaction', state.transactionalId, errorCode);
-    const error = new BrokerError(errorCode, what);
+    const error = new BrokerError(errorCode, what, undefined, state.explainFatal(errorCode));
     if (passing?.has(errorCode)) throw error;
     switch (transactionVerdict(errorCode, error.retriable)) {
       case 'retry':
@@ -243,7 +243,7 @@ export class TransactionCoordinator {
           ErrorCode.PRODUCER_FENCED,
           `transactional id ${state.transactionalId}`,
           undefined,
-          state.explain(errorCode),
+          state.explainFatal(errorCode),
         );
         state.failForGood(fenced);
         throw fenced;

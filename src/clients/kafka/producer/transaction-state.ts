@@ -177,11 +177,26 @@ export class TransactionState implements BatchWatcher {
 
   /** Brokers fence a producer for its own transaction that took too long as they do for a newer producer. */
   explain(errorCode: number): string | undefined {
-    if (!FENCED.has(errorCode) || this.current === 'ready') return undefined;
+    if (!FENCED.has(errorCode)) return undefined;
+    const goesOn = this.isNew && errorCode === ErrorCode.INVALID_PRODUCER_EPOCH;
+    return goesOn
+      ? this.timedOut('the producer goes on after abortTransaction()')
+      : this.explainFatal(errorCode);
+  }
+
+  /** As {@link explain}, of a coordinator's error: the producer does not go on after it, nor does Java's of 4.3. */
+  explainFatal(errorCode: number): string | undefined {
+    const isLateCommit =
+      this.isNew && this.current === 'committing' && errorCode === ErrorCode.INVALID_TXN_STATE;
+    return FENCED.has(errorCode) || isLateCommit ? this.timedOut('this producer is to be closed') : undefined;
+  }
+
+  private timedOut(consequence: string): string | undefined {
+    if (this.current === 'ready') return undefined;
     const { timeoutMs, nowMs } = this.limits;
     const openMs = Math.round(nowMs() - this.openedAtMs);
     if (openMs < timeoutMs) return undefined;
-    return `the transaction took ${openMs} ms, longer than transactionTimeoutMs (${timeoutMs}): the broker has aborted it, and this producer is to be closed`;
+    return `the transaction took ${openMs} ms, longer than transactionTimeoutMs (${timeoutMs}): the broker has aborted it, and ${consequence}`;
   }
 
   batchFailed(error: Error): void {

@@ -5,5 +5,7 @@
  */
 export type AcknowledgeType = 'accept' | 'release' | 'reject' | 'renew';
 
+export const ACKNOWLEDGE_TYPES: readonly AcknowledgeType[] = ['accept', 'release', 'reject', 'renew'];
+
 /** On the wire; a gap is an offset that was acquired and has no record. */
 export const AcknowledgeCode = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;

@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { KafkaError } from '../kafka-error.ts';
-import type { AcknowledgeType } from './acknowledge-type.ts';
+import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from './acknowledge-type.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import { partitionKey, type SharePartition } from './share-partition.ts';
 
@@ -33,6 +33,8 @@ export interface RecordPosition {
  *     acknowledged (renew) --collect--> renewing --broker took it--> renewed --takeRenewed--> given
  */
 export class Leases<K, V> {
+  /** Whether `renew` was said since the last `collect`. */
+  isRenewalAsked = false;
   private readonly given = new Map<string, Lease<K, V>>();
   private renewed: Lease<K, V>[] = [];
   private renewing = 0;
@@ -59,6 +61,10 @@ export class Leases<K, V> {
 
   /** Throws INVALID_STATE for a record that is not in hand. The last word before `collect` counts. */
   acknowledge(position: RecordPosition, type: AcknowledgeType): void {
+    if (!ACKNOWLEDGE_TYPES.includes(type)) {
+      const known = ACKNOWLEDGE_TYPES.join(', ');
+      throw new KafkaError('INVALID_ARGUMENT', `${String(type)} is no acknowledgement: give one of ${known}`);
+    }
     const lease = this.given.get(keyOf(position));
     if (lease === undefined || ('deliveryCount' in position && position !== lease.record)) {
       const { topic, partition, offset } = position;
@@ -68,6 +74,7 @@ export class Leases<K, V> {
       );
     }
     lease.type = type;
+    if (type === 'renew') this.isRenewalAsked = true;
   }
 
   /** Says the same of all that nothing was said of. */
@@ -83,6 +90,7 @@ export class Leases<K, V> {
 
   /** Takes away what was acknowledged, for the brokers that it came from. */
   collect(): Acknowledgements[] {
+    this.isRenewalAsked = false;
     const groups = new Map<string, { acknowledgements: Acknowledgements; renewing: Lease<K, V>[] }>();
     for (const [key, lease] of this.given) {
       const { type, record, origin } = lease;

@@ -30,6 +30,7 @@ import {
   shareConsumerSettings,
 } from './share-options.ts';
 import { ShareTraces } from './share-traces.ts';
+import { checkSubscriptionLater } from './subscription-check.ts';
 import { WaitingLocks } from './waiting-locks.ts';
 
 export interface SharePollOptions {
@@ -90,6 +91,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   /** A loop was left at the record in hand, which may have failed. */
   private wasLeft = false;
   private gathering: Timer | undefined;
+  private subscriptionCheck: Timer | undefined;
   private closing: Promise<void> | undefined;
 
   /** Connects when it subscribes. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
@@ -162,12 +164,16 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.cluster.track(wanted);
     this.member.subscribe(wanted);
     this.heartbeats.look();
+    this.subscriptionCheck?.cancel();
+    const { groupId } = this.settings;
+    this.subscriptionCheck = checkSubscriptionLater(this.cluster, this.member, { groupId, topics: wanted });
   }
 
   /** Leaves the group. Records in hand can still be acknowledged. */
   async unsubscribe(): Promise<void> {
     this.ensureOpen();
     this.topics = [];
+    this.subscriptionCheck?.cancel();
     try {
       await this.leave();
     } catch (error) {
@@ -218,8 +224,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Says what becomes of a record in hand (`explicit` only); the broker hears of it with the next poll or commit. Throws
-   * INVALID_STATE when the record is not in hand.
+   * Says what becomes of a record in hand (`explicit` only); the broker hears of it with the next poll or commit, of `renew`
+   * too. Throws INVALID_STATE when the record is not in hand, INVALID_ARGUMENT for a type that there is not.
    */
   acknowledge(record: RecordPosition, type: AcknowledgeType = 'accept'): void {
     this.ensureOpen();
@@ -270,6 +276,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.topics.length === 0)
       throw new KafkaError('INVALID_STATE', 'nothing is subscribed to: call subscribe');
     this.finishPrevious();
+    // Before records that wait here are handed out: those that are renewed come first.
+    if (this.leases.isRenewalAsked) this.send(true);
     this.isPolling = true;
     this.polledAtMs = this.nowMs;
     this.heartbeats.polled();
@@ -416,6 +424,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private async end(timeoutMs: number): Promise<void> {
     this.bell.ring();
     this.waitingLocks.close();
+    this.subscriptionCheck?.cancel();
     // Only what was acknowledged goes: records in hand of mode implicit are not known to have been dealt with.
     this.send(true);
     try {

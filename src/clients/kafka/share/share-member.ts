@@ -56,6 +56,10 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     return this.state === 'in' || this.state === 'joining';
   }
 
+  get isJoining(): boolean {
+    return this.state === 'joining';
+  }
+
   get isUrgent(): boolean {
     return this.state === 'joining' || (this.state === 'in' && this.toldTopics !== this.topics);
   }

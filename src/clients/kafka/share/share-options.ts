@@ -86,12 +86,16 @@ export function shareConsumerSettings<K, V>(
 ): ShareConsumerSettings<K, V> {
   if (options.groupId === '')
     throw new KafkaError('INVALID_ARGUMENT', 'groupId is empty: name the share group');
+  const { onUnparsable } = options;
   return {
     groupId: options.groupId,
     // Without deserializers K and V are Buffer, unless the caller says otherwise against better knowledge.
     keyDeserializer: options.keyDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<K>),
     valueDeserializer: options.valueDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<V>),
-    onUnparsable: options.onUnparsable ?? 'fail',
+    onUnparsable:
+      typeof onUnparsable === 'function'
+        ? onUnparsable
+        : oneOf('onUnparsable', ['fail', 'skip', 'raw'], onUnparsable),
     acknowledgementMode: oneOf('acknowledgementMode', ['implicit', 'explicit'], options.acknowledgementMode),
     acquireMode: oneOf('acquireMode', ['batch_optimized', 'record_limit'], options.acquireMode),
     maxPollRecords: atLeast('maxPollRecords', 1, options.maxPollRecords ?? 500),

@@ -2,11 +2,12 @@ import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import {
   groupMetadataTopic,
+  isInternalTopic,
   shareGroupStateTopic,
   topicNameError,
   transactionStateTopic,
 } from '../../metadata/topic-name.ts';
-import { isApiError } from '../api-error.ts';
+import { type ApiError, isApiError } from '../api-error.ts';
 import { brokerDefault, type TopicAdmin } from './topic-admin.ts';
 
 /** How an internal topic is created, as the broker's configuration says now. */
@@ -15,6 +16,12 @@ export interface InternalTopicSettings {
   replicationFactor: number;
   configs: ReadonlyMap<string, string>;
 }
+
+const REPLICATION_KEYS: ReadonlyMap<string, string> = new Map([
+  [groupMetadataTopic, 'offsets.topic.replication.factor'],
+  [transactionStateTopic, 'transaction.state.log.replication.factor'],
+  [shareGroupStateTopic, 'share.coordinator.state.topic.replication.factor'],
+]);
 
 /**
  * Creates topics that clients ask for before they exist (`kafka.server.AutoTopicCreationManager`, 3.9): any broker does,
@@ -26,7 +33,10 @@ export class AutoTopicCreation {
   readonly #transactionsTopic: () => InternalTopicSettings;
   readonly #shareStateTopic: (() => InternalTopicSettings) | undefined;
   readonly #log: Log;
+  readonly #knowsBrokers: () => boolean;
   readonly #inFlight = new Set<string>();
+  /** What was last logged of each internal topic: clients ask for those many times a second. */
+  readonly #told = new Map<string, string | null>();
 
   constructor(parts: {
     admin: Pick<TopicAdmin, 'create'>;
@@ -36,8 +46,11 @@ export class AutoTopicCreation {
     transactionsTopic: () => InternalTopicSettings;
     /** `__share_group_state`, where share groups are served. */
     shareStateTopic?: (() => InternalTopicSettings) | undefined;
+    /** False until the controller has told of the cluster: any topic seems to be missing until then. */
+    knowsBrokers: () => boolean;
     log: Log;
   }) {
+    this.#knowsBrokers = parts.knowsBrokers;
     this.#admin = parts.admin;
     this.#offsetsTopic = parts.offsetsTopic;
     this.#transactionsTopic = parts.transactionsTopic;
@@ -58,6 +71,7 @@ export class AutoTopicCreation {
     if (topicNameError(topic) !== null) return ErrorCode.INVALID_TOPIC_EXCEPTION;
     if (this.#inFlight.has(topic)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     this.#inFlight.add(topic);
+    const knowsBrokers = this.#knowsBrokers();
     try {
       const result = await this.#admin.create(
         { name: topic, assignments: new Map(), ...this.#settings(topic) },
@@ -66,15 +80,22 @@ export class AutoTopicCreation {
       if (!isApiError(result) || result.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) {
         return ErrorCode.LEADER_NOT_AVAILABLE;
       }
-      this.#log.warn('cannot create a topic that a client asked for', {
-        topic,
-        errorCode: result.errorCode,
-        reason: result.errorMessage,
-      });
+      if (knowsBrokers) this.#tell(topic, result);
       return result.errorCode;
     } finally {
       this.#inFlight.delete(topic);
     }
+  }
+
+  #tell(topic: string, { errorCode, errorMessage: reason }: ApiError): void {
+    if (this.#told.get(topic) === reason) return;
+    if (isInternalTopic(topic)) this.#told.set(topic, reason);
+    const key = REPLICATION_KEYS.get(topic) ?? 'default.replication.factor';
+    const remedy =
+      errorCode === ErrorCode.INVALID_REPLICATION_FACTOR
+        ? { remedy: `start more brokers, or lower ${key}` }
+        : {};
+    this.#log.warn('cannot create a topic that a client asked for', { topic, errorCode, reason, ...remedy });
   }
 
   #settings(topic: string): InternalTopicSettings {

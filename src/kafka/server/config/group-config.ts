@@ -39,17 +39,23 @@ export function checkGroupOverrides(broker: BrokerConfig, overrides: Overrides):
   const values = checkedGroupConfig(broker, overrides);
   for (const { name, minKey, maxKey } of groupBounds.filter((bounded) => overrides.has(bounded.name))) {
     if (numberAt(values, name) < numberAt(broker.checked, minKey)) {
-      throw new ConfigError(`${name} must be greater than or equal to ${minKey}`, name);
+      throw new ConfigError(
+        `${name} must be greater than or equal to ${minKey} (${numberAt(broker.checked, minKey)})`,
+        name,
+      );
     }
     if (numberAt(values, name) > numberAt(broker.checked, maxKey)) {
-      throw new ConfigError(`${name} must be less than or equal to ${maxKey}`, name);
+      throw new ConfigError(
+        `${name} must be less than or equal to ${maxKey} (${numberAt(broker.checked, maxKey)})`,
+        name,
+      );
     }
   }
   for (const kind of heartbeatKinds) {
     const [session, heartbeat] = [`${kind}.session.timeout.ms`, `${kind}.heartbeat.interval.ms`];
     const isOwn = overrides.has(session) || overrides.has(heartbeat);
     if (isOwn && numberAt(values, session) <= numberAt(values, heartbeat)) {
-      throw new ConfigError(`${session} must be greater than ${heartbeat}`);
+      throw new ConfigError(`${session} must be greater than ${heartbeat} (${numberAt(values, heartbeat)})`);
     }
   }
 }

@@ -5,104 +5,17 @@ import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
 import { isKafkaError, KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
-import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
 import { ShareConsumer } from '../../../../src/clients/kafka/share/share-consumer.ts';
-import type {
-  AcknowledgementResult,
-  ShareConsumerOptions,
-} from '../../../../src/clients/kafka/share/share-options.ts';
-import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
-import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { BrokerSimulation } from '../../../support/kafka/broker-simulation.ts';
-import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
-import { Produce } from '../../../support/kafka/pairs.ts';
-import { ShareWitness } from '../../../support/kafka/share-witness.ts';
-
-type Options = Partial<ShareConsumerOptions<Buffer, string>>;
-
-const TOPIC = 'jobs';
-const BATCH = 4;
-const SETTINGS = {
-  'offsets.topic.num.partitions': '1',
-  'offsets.topic.replication.factor': '1',
-  'group.share.min.heartbeat.interval.ms': '500',
-  'group.share.heartbeat.interval.ms': '500',
-  'group.share.min.record.lock.duration.ms': '1000',
-  'group.share.record.lock.duration.ms': '2000',
-  'group.share.delivery.count.limit': '10',
-  'streamkeeper.share.auto.offset.reset': 'earliest',
-};
-
-interface World {
-  readonly sim: Simulation;
-  readonly cluster: ClusterSimulation;
-  readonly witness: ShareWitness;
-  /** Records `partition:offset`, in batches of four. */
-  append(partition: number, count: number): Promise<void>;
-  /** A subscribed member on a host of its own. */
-  member(options?: Options): ShareConsumer<Buffer, string>;
-  /** What became of acknowledgements. */
-  readonly results: AcknowledgementResult[];
-}
-
-async function tell(
-  story: (world: World) => Promise<void>,
-  { seed = 5, partitions = 1, maxVersion = 2 } = {},
-): Promise<void> {
-  const cluster = new ClusterSimulation(seed, SETTINGS);
-  const { sim } = cluster;
-  const witness = new ShareWitness(maxVersion);
-  cluster.interceptors.push(witness.intercept);
-  const results: AcknowledgementResult[] = [];
-  const members: ShareConsumer<Buffer, string>[] = [];
-  const member = (options: Options = {}) => {
-    const consumer = new ShareConsumer<Buffer, string>(sim.host(`client-${members.length}`).env, {
-      bootstrapServers: 'broker-1:9092',
-      groupId: 'workers',
-      valueDeserializer: stringSerde,
-      onAcknowledged: (result) => results.push(result),
-      ...options,
-    });
-    members.push(consumer);
-    consumer.subscribe(TOPIC);
-    return consumer;
-  };
-  const ends = new Map<number, number>();
-  const append = async (index: number, count: number) => {
-    const first = ends.get(index) ?? 0;
-    ends.set(index, first + count);
-    const drafts = Array.from({ length: count }, (_, at) => ({
-      timestamp: 1,
-      key: null,
-      value: Buffer.from(`${index}:${first + at}`),
-    }));
-    for (let at = 0; at < count; at += BATCH) {
-      const partitionData = [{ index, records: buildBatch(drafts.slice(at, at + BATCH)) }];
-      await cluster.ask(1, Produce, 9, {
-        acks: -1,
-        timeoutMs: 1000,
-        topicData: [{ name: TOPIC, partitionData }],
-      });
-    }
-  };
-  await sim.run(async () => {
-    await cluster.start(1);
-    await cluster.createTopic(TOPIC, Array(partitions).fill([1]), { 'retention.ms': '-1' });
-    await story({ sim, cluster, witness, append, member, results });
-    await Promise.all(members.map((each) => each.close()));
-    assert.deepEqual(witness.complaints, []);
-    cluster.end();
-  });
-}
-
-/** Polls until records come. */
-async function take(consumer: ShareConsumer<Buffer, string>): Promise<ConsumerRecord<Buffer, string>[]> {
-  for (;;) {
-    const records = await consumer.poll();
-    if (records.length > 0) return records;
-  }
-}
+import {
+  BATCH,
+  type Options,
+  TOPIC,
+  take,
+  tell,
+  type World,
+} from '../../../support/kafka/share-consumer-world.ts';
 
 const offsetsOf = (records: readonly { offset: number }[]) => records.map(({ offset }) => offset);
 const isInvalidState = (error: unknown) => isKafkaError(error, 'INVALID_STATE');
@@ -584,3 +497,47 @@ async function pollOnward(
     throw error;
   }
 }
+
+describe('a share consumer that is told what becomes of a record', () => {
+  it('refuses a word that is no acknowledgement, and keeps the record in hand', async () => {
+    await tell(async ({ append, member }) => {
+      await append(0, 1);
+      const consumer = member({ acknowledgementMode: 'explicit' });
+      const [record] = await take(consumer);
+      assert.ok(record !== undefined);
+      for (const word of ['retry', 'RELEASE', 'gap']) {
+        assert.throws(() => consumer.acknowledge(record, word as 'release'), /give one of accept, release/);
+      }
+      await assert.rejects(consumer.poll(), isInvalidState);
+    });
+  });
+
+  it('hands out a renewed record before those that wait', async () => {
+    await tell(async ({ append, member }) => {
+      await append(0, BATCH);
+      const consumer = member({ acknowledgementMode: 'explicit', maxPollRecords: 1 });
+      const [record] = await take(consumer);
+      assert.ok(record !== undefined);
+      consumer.acknowledge(record, 'renew');
+      assert.equal((await take(consumer))[0], record);
+    });
+  });
+});
+
+describe('the settings of a share group', () => {
+  it('are not changed by what is no list of changes', async () => {
+    await tell(async ({ sim }) => {
+      await using admin = new Admin(sim.host('admin').env, { bootstrapServers: 'broker-1:9092' });
+      const name = 'share.delivery.count.limit';
+      for (const [given, complaint] of [
+        [{}, /has no list of changes/],
+        [{ type: 'group', changes: [] }, /type is group: give one of TOPIC/],
+        [{ changes: [{ name, operation: 'set', value: '3' }] }, /operation is set: give one of SET/],
+        [{ changes: [{ name, operation: 'SET', value: 3 }] }, /no string as the value/],
+      ] as const) {
+        const resource = { type: 'GROUP', name: 'workers', ...given } as never;
+        assert.throws(() => admin.incrementalAlterConfigs([resource]), complaint);
+      }
+    });
+  });
+});

@@ -227,6 +227,29 @@ for (const isNew of [false, true]) {
       );
     });
 
+    it('say whether the producer goes on after the time-out', async () => {
+      await tell(
+        isNew,
+        async ({ coordinator, producer, send }) => {
+          coordinator.script('produce', ErrorCode.INVALID_PRODUCER_EPOCH);
+          producer.beginTransaction();
+          await coordinator.sim.advance(6000);
+          await assert.rejects(send(), isNew ? /goes on after abortTransaction/ : /is to be closed/);
+          if (!isNew) return;
+          await producer.abortTransaction();
+          producer.beginTransaction();
+          await send();
+          await coordinator.sim.advance(6000);
+          coordinator.script('end', ErrorCode.INVALID_TXN_STATE);
+          await assert.rejects(
+            producer.commitTransaction(),
+            /transactionTimeoutMs \(5000\).*is to be closed/,
+          );
+        },
+        { transactionTimeoutMs: 5000 },
+      );
+    });
+
     it('can be waited for again when a commit takes too long', async () => {
       await tell(
         isNew,

@@ -99,7 +99,9 @@ export class CommittedLogs {
       return undefined;
     }
     // What was committed in its own epoch it has committed itself, in an earlier life.
-    const due = log.batches.filter(({ committedEpoch, lastOffset }) => committedEpoch <= leaderEpoch && lastOffset >= prunedBelow);
+    const due = log.batches.filter(
+      ({ committedEpoch, lastOffset }) => committedEpoch <= leaderEpoch && lastOffset >= prunedBelow,
+    );
     const own = role.read(due[0]?.baseOffset ?? 0, endOf(due));
     if (own === undefined) return undefined;
     const missing = firstDifference(due, own, role.isCompacted);

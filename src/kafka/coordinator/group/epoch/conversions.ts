@@ -23,7 +23,7 @@ import {
 } from './partitions.ts';
 import { NO_PROFILE } from './profile.ts';
 import type { EpochGroupKind, MemberProfile } from './records.ts';
-import { notOfKind, Refusal } from './requests.ts';
+import { idTaken, notOfKind, Refusal } from './requests.ts';
 
 export interface ConversionParts {
   readonly config: GroupConfig;
@@ -69,11 +69,11 @@ export class Conversions {
   open(kind: EpochGroupKind, groupId: string, mayCreate: boolean): Draft | Refusal {
     const { groups, store } = this.parts;
     const known = groups.findEpochGroup(groupId);
-    if (known !== undefined) return known.kind === kind ? new Draft(known) : notOfKind(groupId, kind, true);
+    if (known !== undefined) return known.kind === kind ? new Draft(known) : idTaken(groupId, kind);
     const classic = groups.find(groupId);
     if (classic?.is('Dead') === true && mayCreate) return new Refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     if (!mayCreate || (classic !== undefined && kind === 'share'))
-      return notOfKind(groupId, kind, classic !== undefined);
+      return classic === undefined ? notOfKind(groupId, kind, false) : idTaken(groupId, kind);
     const draft = new Draft(new EpochGroup(kind, groupId));
     draft.records.push(...store.leftovers(groupId));
     if (classic === undefined) return draft;

@@ -31,6 +31,12 @@ export function notOfKind(groupId: string, kind: string, isThere: boolean): Refu
   return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
 }
 
+/** To who would have the id for a group of another kind. */
+export function idTaken(groupId: string, kind: string): Refusal {
+  const message = `Group ${groupId} is not a ${kind} group. Take another group id, or delete that group.`;
+  return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
+}
+
 /** Null says that it is as in the last one. */
 export interface ShareHeartbeat {
   readonly groupId: string;

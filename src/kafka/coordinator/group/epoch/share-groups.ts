@@ -188,7 +188,10 @@ export class ShareGroups {
   private openEmpty(groupId: string, mayCreate: boolean): Draft | Refusal {
     const draft = this.parts.conversions.open('share', groupId, mayCreate);
     if (draft instanceof Refusal || draft.group.isEmpty) return draft;
-    return new Refusal(ErrorCode.NON_EMPTY_GROUP, `Group ${groupId} has members: stop them first.`);
+    return new Refusal(
+      ErrorCode.NON_EMPTY_GROUP,
+      `Group ${groupId} has members: stop them first. One that was killed stays until its session ends (share.session.timeout.ms).`,
+    );
   }
 
   private order(draft: Draft, partitions: Partitions, respond: Respond<StateOrder>): GroupResult {

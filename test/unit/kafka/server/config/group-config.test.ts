@@ -80,9 +80,13 @@ describe('the configuration of a group', () => {
     [
       'share.record.lock.duration.ms',
       '14999',
-      /greater than or equal to group.share.min.record.lock.duration.ms$/,
+      /greater than or equal to group.share.min.record.lock.duration.ms \(15000\)$/,
     ],
-    ['consumer.session.timeout.ms', '60001', /less than or equal to group.consumer.max.session.timeout.ms$/],
+    [
+      'consumer.session.timeout.ms',
+      '60001',
+      /less than or equal to group.consumer.max.session.timeout.ms \(60000\)$/,
+    ],
     ['share.session.timeout.ms', '5000', /^share.session.timeout.ms must be greater than share.heartbeat/],
     ['share.auto.offset.reset', 'none', /must be either 'earliest', 'latest' or/],
     ['share.auto.offset.reset', 'by_duration:-PT1H', /must be either/],

@@ -1,0 +1,45 @@
+import type { Timer } from '../../../env/timers.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { KafkaError } from '../kafka-error.ts';
+import type { ShareMember } from './share-member.ts';
+
+/** Longer than a new group takes to get its coordinator and its first assignment. */
+const PATIENCE_MS = 10_000;
+
+const REMEDIES: ReadonlyMap<number, string> = new Map([
+  [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'there is no such topic: create it, or correct the name'],
+  [
+    ErrorCode.INVALID_TOPIC_EXCEPTION,
+    "no topic can have this name: take up to 249 letters, digits, '.', '_' and '-'",
+  ],
+]);
+
+/** Warns once of a subscription that brings nothing. The protocol has no error for that: coordinators and topics may still come. */
+export function checkSubscriptionLater(
+  cluster: Cluster,
+  member: ShareMember,
+  { groupId, topics }: { readonly groupId: string; readonly topics: readonly string[] },
+): Timer {
+  const { log, timers } = cluster.env;
+  const check = async (): Promise<void> => {
+    if (!member.isMember || member.assignment.size >= topics.length) return;
+    try {
+      const { topicErrors } = await cluster.refresh();
+      for (const topic of topics) {
+        const remedy = REMEDIES.get(topicErrors.get(topic) ?? ErrorCode.NONE);
+        if (remedy !== undefined)
+          log.warn(`a share consumer waits for a topic, and ${remedy}`, { groupId, topic });
+      }
+      if (!member.isJoining) return;
+      log.warn(
+        'a share consumer still waits for the coordinator of its group: see that there are as many brokers as offsets.topic.replication.factor says',
+        { groupId },
+      );
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      if (!cluster.isClosed) log.warn('a share consumer gets no metadata', { groupId, error: error.message });
+    }
+  };
+  return timers.after(PATIENCE_MS, () => void check());
+}

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import type { ConsumerRecord } from '../../../src/clients/kafka/consumer/consumer-record.ts';
+import { stringSerde } from '../../../src/clients/kafka/serde.ts';
+import { ShareConsumer } from '../../../src/clients/kafka/share/share-consumer.ts';
+import type {
+  AcknowledgementResult,
+  ShareConsumerOptions,
+} from '../../../src/clients/kafka/share/share-options.ts';
+import type { Simulation } from '../../../src/env/sim/simulation.ts';
+import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
+import { ClusterSimulation } from './cluster-simulation.ts';
+import { Produce } from './pairs.ts';
+import { ShareWitness } from './share-witness.ts';
+
+export type Options = Partial<ShareConsumerOptions<Buffer, string>>;
+
+export const TOPIC = 'jobs';
+export const BATCH = 4;
+const SETTINGS = {
+  'offsets.topic.num.partitions': '1',
+  'offsets.topic.replication.factor': '1',
+  'group.share.min.heartbeat.interval.ms': '500',
+  'group.share.heartbeat.interval.ms': '500',
+  'group.share.min.record.lock.duration.ms': '1000',
+  'group.share.record.lock.duration.ms': '2000',
+  'group.share.delivery.count.limit': '10',
+  'streamkeeper.share.auto.offset.reset': 'earliest',
+};
+
+export interface World {
+  readonly sim: Simulation;
+  readonly cluster: ClusterSimulation;
+  readonly witness: ShareWitness;
+  /** Records `partition:offset`, in batches of four. */
+  append(partition: number, count: number): Promise<void>;
+  /** A subscribed member on a host of its own. */
+  member(options?: Options): ShareConsumer<Buffer, string>;
+  /** What became of acknowledgements. */
+  readonly results: AcknowledgementResult[];
+}
+
+export async function tell(
+  story: (world: World) => Promise<void>,
+  { seed = 5, partitions = 1, maxVersion = 2 } = {},
+): Promise<void> {
+  const cluster = new ClusterSimulation(seed, SETTINGS);
+  const { sim } = cluster;
+  const witness = new ShareWitness(maxVersion);
+  cluster.interceptors.push(witness.intercept);
+  const results: AcknowledgementResult[] = [];
+  const members: ShareConsumer<Buffer, string>[] = [];
+  const member = (options: Options = {}) => {
+    const consumer = new ShareConsumer<Buffer, string>(sim.host(`client-${members.length}`).env, {
+      bootstrapServers: 'broker-1:9092',
+      groupId: 'workers',
+      valueDeserializer: stringSerde,
+      onAcknowledged: (result) => results.push(result),
+      ...options,
+    });
+    members.push(consumer);
+    consumer.subscribe(TOPIC);
+    return consumer;
+  };
+  const ends = new Map<number, number>();
+  const append = async (index: number, count: number) => {
+    const first = ends.get(index) ?? 0;
+    ends.set(index, first + count);
+    const drafts = Array.from({ length: count }, (_, at) => ({
+      timestamp: 1,
+      key: null,
+      value: Buffer.from(`${index}:${first + at}`),
+    }));
+    for (let at = 0; at < count; at += BATCH) {
+      const partitionData = [{ index, records: buildBatch(drafts.slice(at, at + BATCH)) }];
+      await cluster.ask(1, Produce, 9, {
+        acks: -1,
+        timeoutMs: 1000,
+        topicData: [{ name: TOPIC, partitionData }],
+      });
+    }
+  };
+  await sim.run(async () => {
+    await cluster.start(1);
+    await cluster.createTopic(TOPIC, Array(partitions).fill([1]), { 'retention.ms': '-1' });
+    await story({ sim, cluster, witness, append, member, results });
+    await Promise.all(members.map((each) => each.close()));
+    assert.deepEqual(witness.complaints, []);
+    cluster.end();
+  });
+}
+
+/** Polls until records come. */
+export async function take(
+  consumer: ShareConsumer<Buffer, string>,
+): Promise<ConsumerRecord<Buffer, string>[]> {
+  for (;;) {
+    const records = await consumer.poll();
+    if (records.length > 0) return records;
+  }
+}
