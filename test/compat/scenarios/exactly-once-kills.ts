@@ -94,6 +94,6 @@ export const exactlyOnceKillsScenarios: readonly Scenario[] = ([1, 2] as const).
   shows:
     'four kinds of clients move records in transactions while workers, brokers and ZooKeeper servers are killed',
   fullOnly: true,
-  plan: { minutes: 10, isHeavy: true },
+  plan: { minutes: 12, isHeavy: true },
   run: (context) => story(context, protocol),
 }));
