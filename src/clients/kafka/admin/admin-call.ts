@@ -293,7 +293,9 @@ export class AdminCall {
     const attempted = new Map<K, Attempted<V>>();
     const fail = (keys: Iterable<K>, error: unknown): void => {
       if (!(error instanceof KafkaError)) throw error;
-      for (const key of keys) attempted.set(key, { outcome: error, passes: error.retriable });
+      // An id that no broker has is most often mistyped.
+      const passes = error.retriable && error.code !== 'BROKER_NOT_AVAILABLE';
+      for (const key of keys) attempted.set(key, { outcome: error, passes });
     };
     try {
       const groups = new Map<Target, Map<K, T>>();

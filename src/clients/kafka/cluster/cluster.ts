@@ -364,7 +364,13 @@ export class Cluster {
     if (nodeId === undefined) return this.connectToAny();
     const node = this.known.brokers.get(nodeId) ?? (await this.refresh()).brokers.get(nodeId);
     if (node !== undefined) return this.pool.toBroker(node, channel);
-    throw new BrokerError(ErrorCode.BROKER_NOT_AVAILABLE, `broker ${nodeId}`, 'no such broker is alive');
+    const gone = new BrokerError(
+      ErrorCode.BROKER_NOT_AVAILABLE,
+      `broker ${nodeId}`,
+      'no such broker is alive',
+    );
+    // Unlike a broker's own answer of that name: a leader has died since it was looked up, and another one will come.
+    throw Object.assign(gone, { retriable: true });
   }
 
   /** The least busy broker that is connected; else one that may be connected to; else the bootstrap servers again. */

@@ -36,6 +36,15 @@ describe('a client of a cluster', () => {
     });
   });
 
+  it('takes a broker that is not there any more for a passing trouble', async () => {
+    await tell(async (cluster) => {
+      await assert.rejects(
+        cluster.connectTo(8),
+        (error) => isKafkaError(error, 'BROKER_NOT_AVAILABLE') && isRetriable(error),
+      );
+    });
+  });
+
   it('gives up on a topic that does not come', async () => {
     await tell(async (cluster) => {
       await assert.rejects(cluster.topic('nowhere', { timeoutMs: 500 }), (error) =>
