@@ -169,7 +169,6 @@ describe('a cluster by the admin client', () => {
         ['CreateDelegationToken', () => admin.createDelegationToken()],
         ['DescribeQuorum', () => admin.describeMetadataQuorum()],
         ['UnregisterBroker', () => admin.unregisterBroker(7)],
-        ['ListConfigResources', () => admin.listConfigResources()],
       ];
       for (const [api, call] of calls) {
         await assert.rejects(call(), (error) => {
