@@ -18,7 +18,7 @@ const PROCESS_TIMEOUT_MS = 10 * 60_000;
  * than most of them.
  */
 const FILES_TOGETHER = { unit: 12, scenario: 8, sim: 6 };
-/** Takes longer than half of its group: it begins first, or all others wait for it in the end. */
+/** Takes longest: it begins first, or all others wait for it in the end. */
 const FIRST = /docs.pages\.test\.js$/;
 /** Files that took longest, named at the end: the whole is to stay short. */
 const SLOWEST = 8;
@@ -44,7 +44,7 @@ function testFiles(group) {
   return readdirSync(folder, { recursive: true })
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => join(ROOT, 'dist', 'test', group, name.replace(/\.ts$/, '.js')))
-    .sort((a, b) => Number(FIRST.test(b)) - Number(FIRST.test(a)) || (a < b ? -1 : 1));
+    .sort();
 }
 
 /** Files that import so many of the given ones each. The heavy ones are neighbours in the alphabet: they are dealt out. */
@@ -63,14 +63,9 @@ function together(group, files, count) {
   });
 }
 
-/** Runs files, each in a process of its own, and tells what came of it. */
-async function runFiles(files) {
-  const result = { passed: 0, skipped: 0, failures: [], tookMs: new Map() };
-  const stream = run({
-    files,
-    concurrency: Math.max(2, availableParallelism()),
-    timeout: PROCESS_TIMEOUT_MS,
-  });
+/** Runs a file in a process of its own, and adds what came of it to `result`. */
+async function runFile(path, result) {
+  const stream = run({ files: [path], timeout: PROCESS_TIMEOUT_MS });
   const measure = ({ file, nesting, details }) => {
     if (nesting === 0) result.tookMs.set(file, (result.tookMs.get(file) ?? 0) + details.duration_ms);
   };
@@ -98,7 +93,27 @@ async function runFiles(files) {
   stream.on('test:stderr', (event) => process.stderr.write(event.message));
   stream.resume();
   await new Promise((resolve) => stream.on('end', resolve));
-  return result;
+}
+
+/** One queue for all groups, so that no core waits for the last file of each. Tells of a group when it is done. */
+async function runGroups(groups) {
+  const queue = groups.flatMap((group) => group.files.map((path) => ({ group, path })));
+  queue.sort((a, b) => Number(FIRST.test(b.path)) - Number(FIRST.test(a.path)));
+  const startedMs = performance.now();
+  const work = async () => {
+    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+      const { group, path } = next;
+      await runFile(path, group);
+      if (++group.done < group.files.length) continue;
+      const { name, passed, failures } = group;
+      const verdict = failures.length === 0 ? 'ok ' : 'BAD';
+      const after = seconds(performance.now() - startedMs);
+      console.log(
+        `${name.padEnd(12)} ${verdict} ${passed} passed, ${failures.length} failed  after ${after}`,
+      );
+    }
+  };
+  await Promise.all(Array.from({ length: Math.max(2, availableParallelism()) }, work));
 }
 
 function describe(failure) {
@@ -112,27 +127,23 @@ async function main(words) {
   step('bundle', 'tools/bundle.mjs');
   if (words.length === 0) step('biome', 'node_modules/@biomejs/biome/bin/biome', 'check', '.');
 
-  const total = { passed: 0, skipped: 0, failures: [], tookMs: [] };
   const startedMs = performance.now();
-  for (const group of GROUPS) {
-    const files = testFiles(group).filter(
+  const groups = GROUPS.map((name) => {
+    const chosen = testFiles(name).filter(
       (file) =>
         words.length === 0 || words.some((word) => relative(ROOT, file).split(sep).join('/').includes(word)),
     );
-    if (files.length === 0) continue;
-    const groupStartedMs = performance.now();
-    const count = FILES_TOGETHER[group] ?? 1;
-    const { passed, skipped, failures, tookMs } = await runFiles(
-      count === 1 ? files : together(group, files, count),
-    );
-    total.tookMs.push(...tookMs);
-    total.passed += passed;
-    total.skipped += skipped;
-    total.failures.push(...failures);
-    const verdict = failures.length === 0 ? 'ok ' : 'BAD';
-    const took = seconds(performance.now() - groupStartedMs);
-    console.log(`${group.padEnd(12)} ${verdict} ${passed} passed, ${failures.length} failed  ${took}`);
-  }
+    const count = FILES_TOGETHER[name] ?? 1;
+    const files = count === 1 ? chosen : together(name, chosen, count);
+    return { name, files, done: 0, passed: 0, skipped: 0, failures: [], tookMs: new Map() };
+  });
+  await runGroups(groups);
+  const total = {
+    passed: groups.reduce((sum, { passed }) => sum + passed, 0),
+    skipped: groups.reduce((sum, { skipped }) => sum + skipped, 0),
+    failures: groups.flatMap(({ failures }) => failures),
+    tookMs: groups.flatMap(({ tookMs }) => [...tookMs]),
+  };
   const slowest = total.tookMs.sort(([, a], [, b]) => b - a).slice(0, SLOWEST);
   if (words.length === 0) {
     const named = slowest.map(([file, ms]) => `${relative(join(ROOT, 'dist/test'), file)} ${seconds(ms)}`);

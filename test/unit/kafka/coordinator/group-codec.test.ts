@@ -122,7 +122,7 @@ describe('records of __consumer_offsets', () => {
     const old = Buffer.from(key);
     old.writeInt16BE(0);
     assert.deepEqual(groupCodec.decode(old, value), OFFSET);
-    for (const type of [3, 8, -1])
+    for (const type of [4, 17, -1])
       assert.equal(groupCodec.decode(prefixed(type, Buffer.from('x')), value), undefined);
     const damaged: [Buffer, Buffer | null][] = [
       [Buffer.alloc(0), null],

@@ -83,15 +83,18 @@ describe('groups by the admin client', () => {
   });
 
   it('of a kind that the broker does not have are refused with the name of the API', async () => {
-    await administer(async (admin) => {
-      await assert.rejects(admin.describeShareGroups(['queue']), (error) => {
-        assert.ok(error instanceof KafkaError);
-        assert.equal(error.code, 'UNSUPPORTED');
-        assert.match(error.message, /ShareGroupDescribe/);
-        return true;
-      });
-      await assert.rejects(admin.listShareGroupOffsets(['queue']), isCode('UNSUPPORTED'));
-    });
+    await administer(
+      async (admin) => {
+        await assert.rejects(admin.describeShareGroups(['queue']), (error) => {
+          assert.ok(error instanceof KafkaError);
+          assert.equal(error.code, 'UNSUPPORTED');
+          assert.match(error.message, /ShareGroupDescribe/);
+          return true;
+        });
+        await assert.rejects(admin.listShareGroupOffsets(['queue']), isCode('UNSUPPORTED'));
+      },
+      { 'group.coordinator.rebalance.protocols': 'classic' },
+    );
   });
 });
 
