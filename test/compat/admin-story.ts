@@ -16,7 +16,7 @@ import { joinClassicGroup, joinConsumerGroup, joinShareGroup } from '../support/
 export interface Served {
   readonly acls: boolean;
   readonly tokens: boolean;
-  /** Groups of KIP-848. */
+  /** Groups of KIP-848, and the configuration of groups. */
   readonly newGroups: boolean;
   readonly shareGroups: boolean;
   /** No ZooKeeper. */
@@ -105,7 +105,7 @@ export async function topicsAndConfigs({ admin, topic, served }: Stage): Promise
   assert.equal(policy.source, 'DYNAMIC_TOPIC_CONFIG');
   assert.ok((policy.documentation?.length ?? 0) > 0);
   await admin.alterConfigs([{ ...resource, configs: { 'retention.ms': '7200000' } }]);
-  await ifServed(served.kraft, async () => {
+  await ifServed(served.newGroups, async () => {
     const resources = await admin.listConfigResources({ types: ['TOPIC'] });
     assert.ok(resources.some(({ name }) => name === topic));
   });
@@ -244,7 +244,7 @@ export async function groups(stage: Stage): Promise<void> {
   if (served.newGroups) await newGroup(stage, `${topic}-new`);
   await ifServed(served.shareGroups, () => shareGroup(stage, `${topic}-queue`));
   const streams = admin.describeStreamsGroups([`${topic}-streams`]);
-  await assert.rejects(streams, isCode(served.shareGroups ? 'GROUP_ID_NOT_FOUND' : 'UNSUPPORTED'));
+  await assert.rejects(streams, isCode(served.kraft ? 'GROUP_ID_NOT_FOUND' : 'UNSUPPORTED'));
 }
 
 async function newGroup({ admin, cluster, topic }: Stage, group: string): Promise<void> {

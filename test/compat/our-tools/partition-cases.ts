@@ -13,7 +13,11 @@ const verification = (line: string, options: Parameters<typeof call>[2] = {}) =>
 
 /** Tools about partitions and brokers. `read-only` has 30 records in 3 partitions, `cut-NAME` 10 in one. */
 export const partitionCases: readonly ToolCase[] = [
-  call('kafka-broker-api-versions', '--bootstrap-server {at}', { quick: true }),
+  call('kafka-broker-api-versions', '--bootstrap-server {at}', {
+    quick: true,
+    // What our broker serves of 4.x, ours names and can use, and Apache's 3.9 cannot.
+    without: /\((6[89]|7[46-9]|8[3-7]|9[0-2])\): /,
+  }),
   { ...offsets('--topic read-only'), quick: true },
   offsets('--topic read-only --time earliest'),
   offsets('--topic read-only --time -2'),

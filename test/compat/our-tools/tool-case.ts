@@ -13,6 +13,8 @@ export interface ToolCase {
   readonly files?: Readonly<Record<string, string>>;
   /** Apache's 3.9 ends no line of its table here: line feeds are not compared. */
   readonly unbroken?: true;
+  /** Lines of standard output that are not compared. */
+  readonly without?: RegExp;
   /** Why the outputs are not compared, where only the exit codes can be the same. */
   readonly differs?: string;
 }

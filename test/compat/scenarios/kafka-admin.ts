@@ -27,7 +27,7 @@ const ALL = {
   kraft: true,
 };
 const APACHE_39 = { ...ALL, newGroups: false, shareGroups: false, kraft: false };
-const OURS = { ...APACHE_39, acls: false, tokens: false };
+const OURS = { ...ALL, acls: false, tokens: false, kraft: false };
 
 async function tell(context: Context, bootstrapServers: string, served: story.Served): Promise<string> {
   const env = createNodeEnv({ logLevel: 'warn' });

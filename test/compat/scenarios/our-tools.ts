@@ -109,7 +109,7 @@ class Comparison {
 
   /** Output without what is each side's own. */
   private answer(side: Side, toolCase: ToolCase, { code, stdout, stderr }: Outcome): Answer {
-    const { args, files, unbroken } = toolCase;
+    const { args, files, unbroken, without } = toolCase;
     // What is listed beside what the case is about, is the same for both.
     const isOwn = JSON.stringify([args, files ?? {}]).includes('{me}');
     const lines = (text: string) => {
@@ -121,7 +121,9 @@ class Comparison {
     };
     return {
       exitCode: code,
-      stdout: lines(unbroken ? stdout.replaceAll('\n', '') : stdout),
+      stdout: lines(unbroken ? stdout.replaceAll('\n', '') : stdout).filter(
+        (line) => without?.test(line) !== true,
+      ),
       stderr: lines(stderr),
     };
   }
