@@ -4,6 +4,7 @@ import type { Log } from './log.ts';
 import type { Net } from './net.ts';
 import type { Random } from './random.ts';
 import type { Timers } from './timers.ts';
+import type { Tls } from './tls.ts';
 
 /** The only door to the outside world, handed down from the composition root. */
 export interface Env {
@@ -13,4 +14,5 @@ export interface Env {
   readonly net: Net;
   readonly disk: Disk;
   readonly log: Log;
+  readonly tls?: Tls;
 }

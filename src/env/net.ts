@@ -1,5 +1,16 @@
 import type { DiskFile } from './disk.ts';
 
+export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3';
+
+/** What a handshake has settled. */
+export interface TlsSession {
+  readonly version: TlsVersion;
+  /** By the name of IANA. */
+  readonly cipher: string;
+  /** Of the other side, DER, its own first. Empty where it has shown none, or none was asked for. */
+  readonly certificates: readonly Buffer[];
+}
+
 /** What a connection tells its owner. Set once by {@link Connection.start}, before any event is delivered. */
 export interface ConnectionHandler {
   /** Bytes arrived. The buffer belongs to the receiver, unless it {@link ConnectionHandler.copies}. */
@@ -32,6 +43,8 @@ export interface Connection extends FileSink {
   readonly remotePort: number;
   readonly localHost: string;
   readonly localPort: number;
+  /** Absent where the bytes travel as they are. */
+  readonly tls?: TlsSession | undefined;
   /** Attaches the handler and lets data flow. */
   start(handler: ConnectionHandler): void;
   /**

@@ -10,8 +10,10 @@ export interface ConnectionInfo {
   readonly securityProtocol: string;
   readonly clientHost: string;
   readonly clientPort: number;
-  /** `User:ANONYMOUS` without authentication. */
-  readonly principal: string;
+  /** `User:ANONYMOUS` without authentication. Settled before any request but those of the login is served. */
+  principal: string;
+  /** The login was by a delegation token, of which `principal` is the owner. */
+  isByToken?: boolean;
   /** What the client says about itself in ApiVersions (KIP-511). */
   clientSoftware: { name: string; version: string };
   /** Called once, when the connection has ended. */

@@ -1,0 +1,76 @@
+import type { Connection, TlsVersion } from './net.ts';
+
+/** Who one is: a private key that is not encrypted, and its certificate followed by those that sign it. All PEM. */
+export interface TlsIdentity {
+  readonly key: string;
+  readonly chain: readonly string[];
+}
+
+export interface TlsSettings {
+  readonly identity?: TlsIdentity | undefined;
+  /** Certificates (PEM) that are believed, be they roots or not, as in a trust store of Java. Without any: those of the system. */
+  readonly trusted?: readonly string[] | undefined;
+  /** Without any: 1.2 and 1.3. */
+  readonly versions?: readonly TlsVersion[] | undefined;
+  /** By the names of IANA, which are Java's, the most wanted first. Without any: those of the system. */
+  readonly ciphers?: readonly string[] | undefined;
+}
+
+export interface TlsAcceptOptions {
+  /** A certificate that is shown has to be good, also where it is only wanted. */
+  readonly clientAuth: 'none' | 'want' | 'need';
+  /** For the whole handshake, from now on. */
+  readonly timeoutMs: number;
+  /** Who begins with anything but a handshake gets a connection without TLS, with none of its bytes missing. */
+  readonly allowsPlain?: boolean | undefined;
+}
+
+export interface TlsConnectOptions {
+  /** The name or address by which the server was asked for; a name is told to it (SNI). */
+  readonly host: string;
+  /** What of the server's certificate has to hold: that it is believed and names `host`, that it is believed, or nothing. */
+  readonly verifies: 'host' | 'chain' | 'nothing';
+  readonly timeoutMs: number;
+}
+
+/**
+ * Settings made ready for many handshakes. Each takes a connection that has not been started and gives the one to use in its
+ * place, or rejects with a {@link TlsError}, having closed it. Destroying the first gives up a handshake under way.
+ */
+export interface TlsContext {
+  accept(connection: Connection, options: TlsAcceptOptions): Promise<Connection>;
+  connect(connection: Connection, options: TlsConnectOptions): Promise<Connection>;
+}
+
+export interface Tls {
+  /** Throws a {@link TlsError} of kind `settings` for what cannot be used. */
+  context(settings: TlsSettings): TlsContext;
+}
+
+/**
+ * - `settings`: a key, certificate, version or cipher of this side cannot be used
+ * - `certificate`: this side does not take the other's certificate, or misses it
+ * - `refused`: the other side has said no, by an alert
+ * - `mismatch`: no version or cipher is common, or the other side speaks no TLS
+ * - `closed`, `timeout`: nothing is known but that; another try may succeed
+ */
+export type TlsErrorKind = 'settings' | 'certificate' | 'refused' | 'mismatch' | 'closed' | 'timeout';
+
+/** Also what `close` is told where the other side's no comes after the handshake, as it does to a client of TLS 1.3. */
+export class TlsError extends Error {
+  override name = 'TlsError';
+  readonly kind: TlsErrorKind;
+
+  constructor(kind: TlsErrorKind, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.kind = kind;
+  }
+}
+
+/** Environments of users may have no TLS. */
+export function tlsContext(env: { readonly tls?: Tls }, settings: TlsSettings): TlsContext {
+  if (env.tls === undefined) {
+    throw new TlsError('settings', 'this environment has no TLS: give it the `tls` of createNodeEnv()');
+  }
+  return env.tls.context(settings);
+}
