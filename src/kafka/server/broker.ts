@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { HandlerTable } from '../api/table.ts';
@@ -15,11 +14,10 @@ import type { ShareGuards } from '../share/guards.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { createZkStores, type ZkStores } from '../zk/stores.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
-import type { BrokerRegistration } from '../zk/znodes/broker-id.ts';
-import { checkAdvertisedAddresses } from './advertised-addresses.ts';
 import { BrokerCommands } from './broker-commands.ts';
 import { type BrokerIdentity, claimDirectories, establishIdentity } from './broker-identity.ts';
 import { connectTimeouts } from './broker-link.ts';
+import { BrokerPresence } from './broker-presence.ts';
 import { localCommandPath, NetworkCommandPath } from './command-paths.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import { cleanerConfig } from './config/cleaner-config.ts';
@@ -45,8 +43,6 @@ import { connectZooKeeper, linkTo, type ZooKeeperLink } from './zookeeper.ts';
 
 /** Memory for what was appended last, over all partitions: what a follower is behind that keeps up. */
 const HOT_TAIL_BYTES = 8 * 1024 * 1024;
-/** How much longer than a session's life the registration of an earlier life of this broker is waited for. */
-const REGISTRATION_GRACE_MS = 2_000;
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
@@ -119,7 +115,6 @@ export async function startBroker(
 class BrokerServer implements Broker {
   brokerId = -1;
   clusterId = '';
-  listeners: readonly BoundListener[] = [];
   private readonly env: Env;
   private readonly options: BrokerOptions;
   private readonly metadata = new MetadataCache();
@@ -127,13 +122,11 @@ class BrokerServer implements Broker {
   private readonly topicConfigs: TopicConfigs;
   private readonly groupConfigs: GroupConfigs;
   private readonly throttles: ReplicationThrottles;
-  /** Epoch of the registration that stands (KIP-380). */
-  private brokerEpoch = -1;
   private markRegistered: () => void = () => {};
   private readonly registered = new Promise<void>((resolve) => {
     this.markRegistered = resolve;
   });
-  private readonly ownSessions = new Set<bigint>();
+  private presence: BrokerPresence | undefined;
   private zk: ZooKeeperLink | undefined;
   private stores: ZkStores | undefined;
   private logs: LogManager | undefined;
@@ -148,7 +141,6 @@ class BrokerServer implements Broker {
   private featureWatcher: FeatureWatcher | undefined;
   private stopForgetting: (() => void) | undefined;
   private closing: Promise<void> | undefined;
-  private ownName = '';
 
   constructor(env: Env, config: BrokerConfig, options: BrokerOptions) {
     this.env = { ...env, log: env.log.child({ part: 'kafka' }) };
@@ -165,9 +157,15 @@ class BrokerServer implements Broker {
   }
 
   get bootstrapServers(): string {
-    return this.registration()
-      .endpoints.map(({ host, port }) => `${host}:${port}`)
-      .join(',');
+    return this.presence?.bootstrapServers ?? '';
+  }
+
+  get listeners(): readonly BoundListener[] {
+    return this.presence?.listeners ?? [];
+  }
+
+  private get brokerEpoch(): number {
+    return this.presence?.epoch ?? -1;
   }
 
   async start(): Promise<void> {
@@ -180,15 +178,20 @@ class BrokerServer implements Broker {
       ? connectZooKeeper(env, this.config, logDir, () => logs.lockIdentity(logDir))
       : linkTo(env, options.zookeeper));
     const zk = this.zk.connection;
-    this.ownSessions.add(await zk.sessionId());
+    const firstSession = await zk.sessionId();
     const stores = createZkStores(zk, env);
     this.stores = stores;
     await stores.cluster.ensurePersistentPaths();
     const identity = await establishIdentity(env, this.config, logs.liveLogDirs, zk, stores);
     this.brokerId = identity.brokerId;
     this.clusterId = identity.clusterId;
+    const { brokerId, metadata, topicConfigs, throttles } = this;
+    const config = () => this.config;
+    const presence = new BrokerPresence({ env, brokerId, config, brokers: stores.brokers });
+    presence.ownSessions.add(firstSession);
+    this.presence = presence;
     // Log directories whose file system keeps no locks may be in the hands of a broker that serves.
-    await stores.brokers.vacant(this.brokerId, this.registrationPatienceMs(), this.ownSessions);
+    await presence.vacant();
     claimDirectories(env, logs.liveLogDirs, identity);
     await this.followConfig(stores, zk, logs);
     await logs.load(async ({ topic, partition }) => {
@@ -197,10 +200,9 @@ class BrokerServer implements Broker {
       const state = await stores.topics.partitionState(topic, partition);
       return { topicId: present.topicId, isInSync: state?.isr.includes(this.brokerId) === true };
     });
-    const { brokerId, metadata, topicConfigs, throttles } = this;
     const replication = createReplication({
       env,
-      config: () => this.config,
+      config,
       brokerId,
       brokerEpoch: () => this.brokerEpoch,
       logs,
@@ -214,17 +216,20 @@ class BrokerServer implements Broker {
     this.replication = replication;
     const { replicas } = replication;
     this.options.onReplicas?.(replicas);
-    await this.serve({ identity, stores, zk, logs, replicas });
+    await this.serve({ identity, stores, zk, logs, replicas }, presence);
   }
 
   /** Opens the ports, then lets the cluster know of this broker. */
-  private async serve(parts: {
-    identity: BrokerIdentity;
-    stores: ZkStores;
-    zk: ZkConnection;
-    logs: LogManager;
-    replicas: ReplicaManager;
-  }): Promise<void> {
+  private async serve(
+    parts: {
+      identity: BrokerIdentity;
+      stores: ZkStores;
+      zk: ZkConnection;
+      logs: LogManager;
+      replicas: ReplicaManager;
+    },
+    presence: BrokerPresence,
+  ): Promise<void> {
     const { env, metadata, topicConfigs, groupConfigs, configWatcher } = this;
     const { stores, zk, replicas } = parts;
     const config = () => this.config;
@@ -253,7 +258,7 @@ class BrokerServer implements Broker {
         await coordination.loadTopic(topic);
       },
     });
-    const controller = this.createController(stores, commands);
+    const controller = this.createController(stores, commands, presence);
     this.controller = controller;
     this.controllerClient = new ControllerClient(env, {
       brokerId: this.brokerId,
@@ -289,12 +294,9 @@ class BrokerServer implements Broker {
       dispatcher,
     );
     this.sockets = sockets;
-    await checkAdvertisedAddresses(env, stores.brokers, this.registration(), this.registrationPatienceMs());
-    this.listeners = await sockets.start(this.config.resolvedListeners.endpoints);
-    await this.findOwnName();
-    this.brokerEpoch = await this.register(stores);
+    await presence.open(sockets);
     this.markRegistered();
-    this.dynamicConfig.react((config, before) => this.changeListeners(sockets, stores, config, before));
+    this.dynamicConfig.react((config, before) => presence.reconfigure(sockets, config, before));
     this.followSessions(zk, controller);
     controller.start();
     await this.metadataReady();
@@ -380,7 +382,7 @@ class BrokerServer implements Broker {
     return this.controllerClient.alterPartition(command);
   }
 
-  private createController(stores: ZkStores, commands: BrokerCommands): Controller {
+  private createController(stores: ZkStores, commands: BrokerCommands, presence: BrokerPresence): Controller {
     const { brokerId, env } = this;
     const channel = new CommandChannel(env, (id, brokers) => {
       if (id === brokerId) return localCommandPath(env, commands);
@@ -405,9 +407,7 @@ class BrokerServer implements Broker {
       ...controllerSettings(this.config),
       knownTopicId: (topic) => this.metadata.image.topic(topic)?.id,
       remembersRestarts: this.options.replicationGuards?.remembersRestarts ?? true,
-      registerBroker: async () => {
-        this.brokerEpoch = await this.register(stores);
-      },
+      registerBroker: () => presence.register(),
     });
   }
 
@@ -421,79 +421,13 @@ class BrokerServer implements Broker {
     };
   }
 
-  private register(stores: ZkStores): Promise<number> {
-    return stores.brokers.register(this.registration(), this.registrationPatienceMs(), this.ownSessions);
-  }
-
-  /** How long the registration of a broker that was killed may stand. */
-  private registrationPatienceMs(): number {
-    return this.config.zookeeperSessionTimeoutMs + REGISTRATION_GRACE_MS;
-  }
-
-  /** Told to others where a listener names no host. */
-  private async findOwnName(): Promise<void> {
-    const isAskedFor = this.config.resolvedListeners.advertised.some(({ host }) => host === '');
-    if (isAskedFor) this.ownName = (await this.env.net.canonicalHostname?.()) ?? this.env.net.hostname();
-  }
-
-  private registration(): BrokerRegistration {
-    const ports = new Map(this.listeners.map(({ listenerName, port }) => [listenerName, port]));
-    return {
-      brokerId: this.brokerId,
-      endpoints: this.config.resolvedListeners.advertised.map(
-        ({ listenerName, securityProtocol, host, port }) => ({
-          listenerName,
-          securityProtocol,
-          host: host === '' ? this.ownName : host,
-          // Port 0 is known only once it is bound.
-          port: port === 0 ? (ports.get(listenerName) ?? 0) : port,
-        }),
-      ),
-      rack: this.config.brokerRack,
-      jmxPort: -1,
-    };
-  }
-
-  /** Where this broker listens, and how others find it, may change while it runs. */
-  private async changeListeners(
-    sockets: SocketServer,
-    stores: ZkStores,
-    config: BrokerConfig,
-    before: BrokerConfig,
-  ): Promise<void> {
-    try {
-      sockets.setLimits(await connectionLimits(config, this.env.net));
-    } catch (error) {
-      this.env.log.error('the limits of connections stay as they were', { error });
-    }
-    const [now, then] = [config.resolvedListeners, before.resolvedListeners];
-    try {
-      if (!isDeepStrictEqual(now.endpoints, then.endpoints)) {
-        this.listeners = await sockets.setListeners(now.endpoints);
-      }
-      if (isDeepStrictEqual(now, then)) return;
-      await checkAdvertisedAddresses(this.env, stores.brokers, this.registration(), 0);
-    } catch (error) {
-      this.env.log.error(
-        'cannot listen where the changed configuration says; others are told of what was before',
-        {
-          error,
-        },
-      );
-      return;
-    }
-    await this.findOwnName();
-    await stores.brokers.update(this.registration());
-    this.env.log.info('listeners have changed', { bootstrapServers: this.bootstrapServers });
-  }
-
   private followSessions(zk: ZkConnection, controller: Controller): void {
     zk.listen({
       sessionLost: () => controller.sessionLost(),
       sessionRenewed: () => {
         zk.sessionId().then(
           (id) => {
-            this.ownSessions.add(id);
+            this.presence?.ownSessions.add(id);
             controller.sessionRenewed();
           },
           (error: unknown) => this.env.log.debug('the renewed session is gone again', { error }),
