@@ -54,6 +54,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'kafka/quota': ['kafka/log'],
   'kafka/replica': ['wire/kafka', 'storage', 'kafka/log', 'kafka/metadata', 'kafka/quota'],
   'kafka/zk': ['wire', 'clients/zookeeper'],
+  'kafka/authorizer': ['wire/kafka', 'kafka/zk'],
   'kafka/controller': ['wire/kafka', 'kafka/metadata'],
   'kafka/coordinator': ['wire/kafka', 'kafka/metadata'],
   'kafka/share': ['wire/kafka', 'kafka/log', 'kafka/metadata', 'kafka/replica', 'kafka/coordinator/share'],

@@ -1,4 +1,5 @@
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
+import type { Authorizer } from '../authorizer/access.ts';
 import type { ReadRoom } from '../log/read-room.ts';
 
 /** Where a request came from. */
@@ -33,6 +34,8 @@ export interface RequestContext {
   readonly requestBytes: number;
   /** What the answer may hold on to until it has left. */
   readonly room?: ReadRoom | undefined;
+  /** @internal Asked by way of `may`. None unless `authorizer.class.name` is set. */
+  readonly authorizer?: Authorizer | undefined;
 }
 
 /** The client expects no answer (acks=0). */
