@@ -1,6 +1,7 @@
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
 import type { Authorizer } from '../authorizer/access.ts';
 import type { ReadRoom } from '../log/read-room.ts';
+import type { RequestMeter } from '../quota/request-meter.ts';
 
 /** Where a request came from. */
 export interface ConnectionInfo {
@@ -17,6 +18,8 @@ export interface ConnectionInfo {
   isByToken?: boolean;
   /** What the client says about itself in ApiVersions (KIP-511). */
   clientSoftware: { name: string; version: string };
+  /** Set by quotas: no further request is served before this time, on the monotonic clock. */
+  mutedUntilMs?: number | undefined;
   /** Called once, when the connection has ended. */
   readonly closeListeners: Set<() => void>;
 }
@@ -34,6 +37,8 @@ export interface RequestContext {
   readonly requestBytes: number;
   /** What the answer may hold on to until it has left. */
   readonly room?: ReadRoom | undefined;
+  /** @internal Counts against the client's quotas. None on a broker that has no quotas. */
+  readonly meter?: RequestMeter | undefined;
   /** @internal Asked by way of `may`. None unless `authorizer.class.name` is set. */
   readonly authorizer?: Authorizer | undefined;
 }

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { HandlerTable } from '../api/table.ts';
@@ -18,6 +19,7 @@ import { BrokerCommands } from './broker-commands.ts';
 import { type BrokerIdentity, claimDirectories, establishIdentity } from './broker-identity.ts';
 import { connectTimeouts } from './broker-link.ts';
 import { BrokerPresence } from './broker-presence.ts';
+import { BrokerQuotas } from './broker-quotas.ts';
 import { localCommandPath, NetworkCommandPath } from './command-paths.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import { cleanerConfig } from './config/cleaner-config.ts';
@@ -36,6 +38,7 @@ import { interBrokerVersions } from './inter-broker-versions.ts';
 import { createReplication, type Replication } from './replication.ts';
 import { ReplicationThrottles } from './replication-throttles.ts';
 import { RequestDispatcher, type RequestInterceptor } from './request-dispatcher.ts';
+import { RequestThrottle } from './request-throttle.ts';
 import { type BoundListener, SocketServer } from './socket-server.ts';
 import { TopicConfigs } from './topic-configs.ts';
 import { refuseUnsupportedGuards } from './unsupported-guards.ts';
@@ -231,6 +234,7 @@ class BrokerServer implements Broker {
     presence: BrokerPresence,
   ): Promise<void> {
     const { env, metadata, topicConfigs, groupConfigs, configWatcher } = this;
+    assert(configWatcher !== undefined, 'the configuration is read before the broker serves');
     const { stores, zk, replicas } = parts;
     const config = () => this.config;
     const coordination = await createCoordination({
@@ -254,7 +258,7 @@ class BrokerServer implements Broker {
       registered: this.registered,
       brokerEpoch: () => this.brokerEpoch,
       async loadTopic(topic) {
-        await configWatcher?.loadTopic(topic);
+        await configWatcher.loadTopic(topic);
         await coordination.loadTopic(topic);
       },
     });
@@ -282,14 +286,16 @@ class BrokerServer implements Broker {
       coordination,
       guards: this.options.replicationGuards,
     });
+    const quotas = new BrokerQuotas(env, this.dynamicConfig, configWatcher.entities);
     const dispatcher = new RequestDispatcher(
       env,
       new HandlerTable(handlers, () => features.features),
       this.options.interceptors,
+      new RequestThrottle(env.clock, quotas.clients),
     );
     const sockets = new SocketServer(
       env,
-      socketOptions(this.config),
+      { gate: quotas.gate, ...socketOptions(this.config) },
       await connectionLimits(this.config, env.net),
       dispatcher,
     );

@@ -3,6 +3,7 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import type { RefusalLog } from '../../base/refusal-log.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection } from '../../env/net.ts';
+import type { Timer } from '../../env/timers.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
 import { FrameSplitter } from '../../wire/kafka/frame.ts';
 import { readRequestHeader } from '../../wire/kafka/headers.ts';
@@ -47,7 +48,7 @@ interface Place {
  * round of replication serves all of them. Nobody can tell but by the time it takes.
  *
  * States: new -> (there is a place for it) reading; reading -> (a handler waits) busy -> reading; any -> (the client has not taken a large answer yet)
- * blocked -> reading; any -> closed.
+ * blocked -> reading; any -> (beyond a quota) muted -> reading; any -> closed.
  */
 export class ClientConnection {
   readonly info: ConnectionInfo;
@@ -68,6 +69,8 @@ export class ClientConnection {
   /** What is under way is Produce requests alone. */
   private onlyProduces = false;
   private blocked = false;
+  /** Runs while a request waits for the end of a throttle time. */
+  private muted: Timer | undefined;
   /** Of the Fetch under way: there is never more than one. */
   private readonly hold: AnswerHold;
   private leaving: LeavingAnswer | undefined;
@@ -163,7 +166,7 @@ export class ClientConnection {
   private work(): void {
     while (!this.blocked && !this.closed) {
       const [request] = this.waiting;
-      if (request === undefined || !this.mayServe(request)) break;
+      if (request === undefined || !this.mayServe(request) || this.isMuted()) break;
       this.waiting.shift();
       this.waitingBytes -= request.length;
       this.serve(request);
@@ -174,6 +177,20 @@ export class ClientConnection {
   private mayServe(request: Buffer): boolean {
     if (this.underWay.length === 0) return true;
     return this.onlyProduces && isProduce(request) && this.underWay.length < MAX_PRODUCES_UNDER_WAY;
+  }
+
+  /** Sees to it that work goes on when the throttle time is over. */
+  private isMuted(): boolean {
+    const { mutedUntilMs } = this.info;
+    if (mutedUntilMs === undefined) return false;
+    const { clock, timers } = this.options.env;
+    const leftMs = mutedUntilMs - clock.monotonicMs();
+    if (leftMs <= 0) return false;
+    this.muted ??= timers.after(Math.max(1, Math.floor(leftMs)), () => {
+      this.muted = undefined;
+      this.work();
+    });
+    return true;
   }
 
   private serve(request: Buffer): void {
@@ -271,6 +288,7 @@ export class ClientConnection {
     if (this.closed) return;
     const full =
       this.lacksMemory ||
+      this.muted !== undefined ||
       this.waiting.length >= MAX_WAITING_REQUESTS ||
       this.waitingBytes >= MAX_WAITING_BYTES;
     if (full === this.paused) return;
@@ -317,6 +335,7 @@ export class ClientConnection {
     const { requests } = this.options;
     requests.forget(this.reserveAgain);
     requests.release(this.waitingBytes + this.reservedBytes);
+    this.muted?.cancel();
     this.leaving?.stop();
     this.hold.close();
     for (const listener of this.info.closeListeners) listener();

@@ -4,6 +4,7 @@ import type { ConfigStore } from '../zk/config-store.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
 import type { ConfigChange } from '../zk/znodes/config-change.ts';
 import { desanitize, groupEntity } from '../zk/znodes/entity-config.ts';
+import { EntityConfigs, type FollowedEntityType, followedEntityTypes } from './entity-configs.ts';
 import type { GroupConfigs } from './group-configs.ts';
 
 export interface ConfigListener {
@@ -34,6 +35,8 @@ const KEEP_RECORDS: ReadonlyMap<string, string> = new Map([
  * notifications below `/config/changes` name. Changes are handled one after the other.
  */
 export class ConfigWatcher {
+  /** Of users, clients and addresses; complete when {@link ConfigWatcher.start} has resolved. */
+  readonly entities = new EntityConfigs();
   private readonly env: Env;
   private readonly configs: ConfigStore;
   private readonly brokerId: number;
@@ -85,6 +88,7 @@ export class ConfigWatcher {
     await Promise.all([
       this.loadBroker(),
       this.loadGroups(),
+      ...followedEntityTypes.map((type) => this.loadEntities(type)),
       ...topics.map((topic) => this.loadTopic(topic)),
     ]);
   }
@@ -112,9 +116,29 @@ export class ConfigWatcher {
   private async apply({ type, entity }: ConfigChange): Promise<void> {
     if (type === 'topics') await this.loadTopic(entity);
     else if (type === 'groups') await this.loadGroup(desanitize(entity));
-    else if (type === 'brokers' && (entity === BROKER_DEFAULT || entity === String(this.brokerId))) {
-      await this.loadBroker();
-    }
+    else if (type !== 'brokers') await this.loadEntity(type, entity);
+    else if (entity === BROKER_DEFAULT || entity === String(this.brokerId)) await this.loadBroker();
+  }
+
+  private async loadEntities(type: FollowedEntityType): Promise<void> {
+    const stored = await this.configs.entities(type);
+    const pairsOf = async (user: string) =>
+      (await this.configs.clientsOf(user)).map((client) => `${user}/clients/${client}`);
+    const pairs = type === 'users' ? await Promise.all(stored.map(pairsOf)) : [];
+    // Those that are known may have lost their nodes meanwhile.
+    const all = new Set([...stored, ...pairs.flat(), ...this.entities.entities(type)]);
+    await Promise.all(Array.from(all, (entity) => this.loadEntity(type, entity)));
+  }
+
+  private async loadEntity(type: FollowedEntityType, entity: string): Promise<void> {
+    const config = await this.configs.get(type, entity).catch((error: unknown) => {
+      if (!(error instanceof MalformedError)) throw error;
+      // Without the reason, which may quote credentials.
+      const text = 'the configuration of an entity cannot be read: it has none until it is written anew';
+      this.env.log.error(text, { type, entity });
+      return new Map<string, string>();
+    });
+    this.entities.set(type, entity, config);
   }
 
   private async loadGroups(): Promise<void> {

@@ -17,10 +17,11 @@ import {
 import type { HandlerTable } from '../api/table.ts';
 import type { ReadRoom } from '../log/read-room.ts';
 import type { AnswerPart } from './leaving-answer.ts';
+import type { RequestThrottle } from './request-throttle.ts';
 
 /**
  * Stands between the connections and the handlers: may answer a request itself, delay it or change its answer.
- * The place for authorization, quotas, metrics and injected faults.
+ * The place for authorization, metrics and injected faults.
  */
 export type RequestInterceptor = (
   request: unknown,
@@ -36,11 +37,18 @@ export class RequestDispatcher {
   private readonly env: Env;
   private readonly table: HandlerTable;
   private readonly interceptors: readonly RequestInterceptor[];
+  private readonly throttle: RequestThrottle | undefined;
 
-  constructor(env: Env, table: HandlerTable, interceptors: readonly RequestInterceptor[] = []) {
+  constructor(
+    env: Env,
+    table: HandlerTable,
+    interceptors: readonly RequestInterceptor[] = [],
+    throttle?: RequestThrottle,
+  ) {
     this.env = env;
     this.table = table;
     this.interceptors = interceptors;
+    this.throttle = throttle;
   }
 
   /**
@@ -69,6 +77,8 @@ export class RequestDispatcher {
     const request = handler.request.at(apiVersion).read(reader);
     const { correlationId, clientId } = header;
     const requestBytes = bytes.length;
+    const { throttle } = this;
+    const meter = throttle?.meterFor(connection, clientId, receivedMs);
     const context = {
       apiKey,
       apiVersion,
@@ -78,8 +88,14 @@ export class RequestDispatcher {
       receivedMs,
       requestBytes,
       room,
+      meter,
     };
     const answer = this.run(handler, request, context);
+    if (throttle !== undefined && meter !== undefined) {
+      return throttle.answer(meter, request, context, answer, (result) =>
+        this.finish(api, handler, header, result),
+      );
+    }
     if (answer instanceof Promise) return answer.then((result) => this.finish(api, handler, header, result));
     return this.finish(api, handler, header, answer);
   }

@@ -3,6 +3,7 @@ import type { Env } from '../../env/env.ts';
 import type { Connection, Listener } from '../../env/net.ts';
 import type { Timer } from '../../env/timers.ts';
 import type { ConnectionInfo } from '../api/handler.ts';
+import type { AcceptGate } from './accept-gate.ts';
 import { AnswerBudget } from './answer-budget.ts';
 import { ClientConnection } from './client-connection.ts';
 import type { Endpoint } from './config/listeners.ts';
@@ -21,6 +22,8 @@ export interface SocketServerOptions {
   readonly queuedMaxRequestBytes: number;
   /** `streamkeeper.queued.max.response.bytes` */
   readonly queuedMaxResponseBytes: number;
+  /** Keeps new connections to their rates; without it they are taken as they come. */
+  readonly gate?: Pick<AcceptGate, 'pass' | 'close'>;
 }
 
 export interface BoundListener extends Endpoint {
@@ -135,7 +138,11 @@ export class SocketServer {
         backlog: this.options.backlog,
         ...(address.host === '' ? {} : { host: address.host }),
       },
-      (connection) => this.accept(connection, address),
+      (connection) => {
+        const accept = () => this.accept(connection, address);
+        if (this.options.gate === undefined || this.stopped) accept();
+        else this.options.gate.pass(connection, address.listenerName, accept);
+      },
     );
     this.listeners.set(address.listenerName, { listener, bound: { ...address, port: listener.port } });
     // Stopped in the meantime.
@@ -146,6 +153,7 @@ export class SocketServer {
     const open = this.listeners.get(name);
     this.listeners.delete(name);
     const closing = open?.listener.close();
+    this.options.gate?.close(name);
     for (const client of [...this.waiting, ...this.connections]) {
       if (client.info.listenerName === name) client.destroy();
     }

@@ -1,5 +1,6 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import type { Net } from '../../../env/net.ts';
+import type { CreationRates } from '../../quota/connection-rates.ts';
 import type { ConnectionLimits } from '../connection-quotas.ts';
 import type { BrokerConfig } from './broker-config.ts';
 import { listenerSettings } from './listener-settings.ts';
@@ -9,18 +10,34 @@ export async function connectionLimits(
   config: BrokerConfig,
   net: Pick<Net, 'resolve'>,
 ): Promise<ConnectionLimits> {
-  const { endpoints, interBrokerListener } = config.resolvedListeners;
-  const ofListeners = endpoints.flatMap(({ listenerName }) => {
-    const limit = listenerSettings(config.layers, listenerName).get('max.connections');
-    return limit === undefined ? [] : [[listenerName, Number(limit)] as const];
-  });
   return {
     maxConnections: config.maxConnections,
-    maxConnectionsPerListener: new Map(ofListeners),
+    maxConnectionsPerListener: ofListeners(config, 'max.connections'),
     maxConnectionsPerIp: config.maxConnectionsPerIp,
     maxConnectionsPerIpOverrides: await byAddress(parseOverrides(config.maxConnectionsPerIpOverrides), net),
-    protectedListener: endpoints.length > 1 ? interBrokerListener : undefined,
+    protectedListener: protectedListener(config),
   };
+}
+
+/** How fast a broker takes connections. */
+export function creationRates(config: BrokerConfig): CreationRates {
+  return {
+    ofBroker: config.maxConnectionCreationRate,
+    ofListeners: ofListeners(config, 'max.connection.creation.rate'),
+    protectedListener: protectedListener(config),
+  };
+}
+
+function ofListeners(config: BrokerConfig, key: string): Map<string, number> {
+  const limits = config.resolvedListeners.endpoints.flatMap(({ listenerName }) => {
+    const limit = listenerSettings(config.layers, listenerName).get(key);
+    return limit === undefined ? [] : [[listenerName, Number(limit)] as const];
+  });
+  return new Map(limits);
+}
+
+function protectedListener({ resolvedListeners }: BrokerConfig): string | undefined {
+  return resolvedListeners.endpoints.length > 1 ? resolvedListeners.interBrokerListener : undefined;
 }
 
 /** Reads `max.connections.per.ip.overrides`, such as `127.0.0.1:200,host.example.org:5`. */

@@ -26,11 +26,7 @@ export const networkDefs = {
     update: 'per-broker',
     doc: 'Where the broker listens: NAME://host:port, comma-separated.',
   }),
-  'max.connection.creation.rate': int(2_147_483_647, {
-    valid: atLeast(0),
-    update: 'cluster-wide',
-    inert: true,
-  }),
+  'max.connection.creation.rate': int(2_147_483_647, { valid: atLeast(0), update: 'cluster-wide' }),
   'max.connections': int(2_147_483_647, { valid: atLeast(0), update: 'cluster-wide' }),
   'max.connections.per.ip': int(2_147_483_647, { valid: atLeast(0), update: 'cluster-wide' }),
   'max.connections.per.ip.overrides': string('', { update: 'cluster-wide' }),

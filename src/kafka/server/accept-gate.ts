@@ -1,0 +1,118 @@
+import { RefusalLog } from '../../base/refusal-log.ts';
+import type { Env } from '../../env/env.ts';
+import type { Connection } from '../../env/net.ts';
+import type { Timer } from '../../env/timers.ts';
+import type { ConnectionRates } from '../quota/connection-rates.ts';
+
+/**
+ * Connections of one listener that wait for their turn, and likewise those that wait to be closed. More than a socket's
+ * backlog, beyond which clients of Apache's broker are not refused either: their systems try again.
+ */
+const MAX_HELD = 1024;
+
+interface Arrival {
+  readonly connection: Connection;
+  readonly accept: () => void;
+}
+
+/** What is held at one listener. */
+interface Line {
+  readonly listenerName: string;
+  /** The first is counted already, and waits for `timer`. */
+  readonly waiting: Arrival[];
+  timer: Timer | undefined;
+  readonly closing: Map<Connection, Timer>;
+}
+
+/**
+ * Holds new connections, unread, as the rates of their making ask for. Like Apache's `Acceptor` a listener takes one after
+ * the other: it waits while it or the broker is beyond its rate; a connection from an address that is beyond its own is closed
+ * when that would have been kept, without holding up the others.
+ */
+export class AcceptGate {
+  private readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
+  private readonly rates: ConnectionRates;
+  private readonly refusals: RefusalLog;
+  private readonly lines = new Map<string, Line>();
+
+  constructor(env: Pick<Env, 'clock' | 'timers' | 'log'>, rates: ConnectionRates) {
+    this.env = env;
+    this.rates = rates;
+    this.refusals = new RefusalLog(env);
+  }
+
+  /** Calls `accept`, at once as a rule, or closes the connection. */
+  pass(connection: Connection, listenerName: string, accept: () => void): void {
+    const line: Line = this.lines.get(listenerName) ?? {
+      listenerName,
+      waiting: [],
+      timer: undefined,
+      closing: new Map(),
+    };
+    this.lines.set(listenerName, line);
+    if (line.waiting.length >= MAX_HELD) {
+      this.refusals.warn('refused a connection: too many wait for max.connection.creation.rate already', {
+        client: connection.remoteHost,
+        listener: listenerName,
+      });
+      connection.destroy();
+      return;
+    }
+    line.waiting.push({ connection, accept });
+    this.advance(line);
+  }
+
+  /** Closes what is held at a listener. */
+  close(listenerName: string): void {
+    const line = this.lines.get(listenerName);
+    if (line === undefined) return;
+    this.lines.delete(listenerName);
+    this.rates.forgetListener(listenerName);
+    line.timer?.cancel();
+    for (const { connection } of line.waiting.splice(0)) connection.destroy();
+    for (const [connection, timer] of line.closing) {
+      timer.cancel();
+      connection.destroy();
+    }
+  }
+
+  private advance(line: Line): void {
+    while (line.timer === undefined && line.waiting.length > 0) {
+      const delayMs = this.rates.listenerDelayMs(line.listenerName, this.nowMs());
+      if (delayMs === 0) {
+        this.takeFirst(line);
+        continue;
+      }
+      line.timer = this.env.timers.after(delayMs, () => {
+        line.timer = undefined;
+        this.takeFirst(line);
+        this.advance(line);
+      });
+    }
+  }
+
+  private takeFirst({ listenerName, waiting, closing }: Line): void {
+    const first = waiting.shift();
+    if (first === undefined) return;
+    const { connection } = first;
+    const delayMs = this.rates.addressDelayMs(listenerName, connection.remoteHost, this.nowMs());
+    if (delayMs === 0) {
+      first.accept();
+      return;
+    }
+    this.refusals.warn('refused a connection: its address is beyond its connection_creation_rate', {
+      client: connection.remoteHost,
+      listener: listenerName,
+    });
+    const close = () => {
+      closing.delete(connection);
+      connection.destroy();
+    };
+    if (closing.size >= MAX_HELD) close();
+    else closing.set(connection, this.env.timers.after(delayMs, close));
+  }
+
+  private nowMs(): number {
+    return Math.floor(this.env.clock.monotonicMs());
+  }
+}

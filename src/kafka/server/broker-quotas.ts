@@ -1,0 +1,108 @@
+import type { Env } from '../../env/env.ts';
+import type { QuotaEntity } from '../quota/client-quota.ts';
+import { ClientQuotas } from '../quota/client-quotas.ts';
+import { ConnectionRates } from '../quota/connection-rates.ts';
+import { defaultEntity, desanitize, sanitize } from '../zk/znodes/entity-config.ts';
+import { AcceptGate } from './accept-gate.ts';
+import { creationRates } from './config/connection-limits.ts';
+import type { DynamicConfig } from './dynamic-config.ts';
+import type { EntityConfigs } from './entity-configs.ts';
+
+type Config = ReadonlyMap<string, string>;
+
+/** An entry below `/config/ips`. */
+interface AddressQuota {
+  readonly limit: number;
+  /** None until its name is resolved; null stands for the default. */
+  addresses: readonly (string | null)[];
+}
+
+/** Keeps the quotas of clients and of connections at what the configuration says. */
+export class BrokerQuotas {
+  readonly clients: ClientQuotas;
+  readonly gate: AcceptGate;
+  private readonly env: Env;
+  private readonly rates: ConnectionRates;
+  private readonly addressQuotas = new Map<string, AddressQuota>();
+
+  constructor(env: Env, dynamicConfig: DynamicConfig, entities: EntityConfigs) {
+    const config = dynamicConfig.current;
+    const windows = { samples: config.quotaWindowNum, windowMs: config.quotaWindowSizeSeconds * 1000 };
+    this.env = env;
+    this.clients = new ClientQuotas(windows, {
+      samples: config.controllerQuotaWindowNum,
+      windowMs: config.controllerQuotaWindowSizeSeconds * 1000,
+    });
+    this.rates = new ConnectionRates(windows, creationRates(config));
+    this.gate = new AcceptGate(env, this.rates);
+    dynamicConfig.react((changed) => {
+      this.rates.limits = creationRates(changed);
+    });
+    entities.follow('users', (path, stored) => this.setUser(path, stored));
+    entities.follow('clients', (path, stored) => {
+      this.setClient(`clients/${path}`, { user: undefined, clientId: nameOf(path) }, stored);
+    });
+    entities.follow('ips', (path, stored) => this.setAddress(path, stored));
+  }
+
+  private setUser(path: string, stored: Config): void {
+    const [user = '', , client] = path.split('/');
+    // Users are looked up by their sanitized names: a node that is spelled otherwise is nobody's.
+    if (user !== defaultEntity && sanitize(desanitize(user)) !== user) return;
+    const clientId = client === undefined ? undefined : nameOf(client);
+    this.setClient(`users/${path}`, { user: nameOf(user), clientId }, stored);
+  }
+
+  private setClient(path: string, entity: QuotaEntity, stored: Config): void {
+    const { produce, fetch, request, mutation } = this.clients;
+    produce.set(entity, this.limitIn(path, stored, 'producer_byte_rate'));
+    fetch.set(entity, this.limitIn(path, stored, 'consumer_byte_rate'));
+    request.set(entity, this.limitIn(path, stored, 'request_percentage'));
+    mutation.set(entity, this.limitIn(path, stored, 'controller_mutation_rate'));
+  }
+
+  private setAddress(host: string, stored: Config): void {
+    const limit = this.limitIn(`ips/${host}`, stored, 'connection_creation_rate');
+    if (limit === undefined) this.addressQuotas.delete(host);
+    else if (host === defaultEntity) this.addressQuotas.set(host, { limit, addresses: [null] });
+    else if (/^[\d.]+$|:/.test(host)) this.addressQuotas.set(host, { limit, addresses: [host] });
+    else this.addressQuotas.set(host, this.resolving(host, limit));
+    this.applyAddresses();
+  }
+
+  private resolving(host: string, limit: number): AddressQuota {
+    const quota = { limit, addresses: this.addressQuotas.get(host)?.addresses ?? [] };
+    this.env.net.resolve(host).then(
+      (addresses) => {
+        quota.addresses = addresses;
+        this.applyAddresses();
+      },
+      (error: unknown) => {
+        const text = 'a connection_creation_rate is for a host that cannot be found: set it for the address';
+        this.env.log.error(text, { host, error });
+      },
+    );
+    return quota;
+  }
+
+  private applyAddresses(): void {
+    const limits = new Map<string | null, number>();
+    for (const { limit, addresses } of this.addressQuotas.values()) {
+      for (const address of addresses) limits.set(address, limit);
+    }
+    this.rates.setAddressLimits(limits);
+  }
+
+  private limitIn(entity: string, stored: Config, key: string): number | undefined {
+    const text = stored.get(key);
+    if (text === undefined) return undefined;
+    const limit = text.trim() === '' ? Number.NaN : Number(text);
+    if (!Number.isNaN(limit)) return limit === Number.POSITIVE_INFINITY ? undefined : limit;
+    this.env.log.error('a quota is no number and does not hold until it is set anew', { entity, key, text });
+    return undefined;
+  }
+}
+
+function nameOf(pathName: string): string | null {
+  return pathName === defaultEntity ? null : desanitize(pathName);
+}

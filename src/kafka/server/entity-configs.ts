@@ -1,0 +1,34 @@
+export const followedEntityTypes = ['users', 'clients', 'ips'] as const;
+export type FollowedEntityType = (typeof followedEntityTypes)[number];
+
+/**
+ * `entity` is the sanitized path below the type: `alice`, `<default>`, `alice/clients/app%201`. `config` is all that stands
+ * there now; empty when the entity is gone or cannot be read.
+ */
+export type EntityFollower = (entity: string, config: ReadonlyMap<string, string>) => void;
+
+/** What stands in ZooKeeper for users, clients and addresses, for all who go by it: quotas, and credentials of SCRAM. */
+export class EntityConfigs {
+  private readonly configs = byType(() => new Map<string, ReadonlyMap<string, string>>());
+  private readonly followers = byType((): EntityFollower[] => []);
+
+  /** Tells of every entity that there is within the call, and of every change from then on. */
+  follow(type: FollowedEntityType, follower: EntityFollower): void {
+    this.followers[type].push(follower);
+    for (const [entity, config] of this.configs[type]) follower(entity, config);
+  }
+
+  entities(type: FollowedEntityType): Iterable<string> {
+    return this.configs[type].keys();
+  }
+
+  set(type: FollowedEntityType, entity: string, config: ReadonlyMap<string, string>): void {
+    if (config.size > 0) this.configs[type].set(entity, config);
+    else if (!this.configs[type].delete(entity)) return;
+    for (const follower of this.followers[type]) follower(entity, config);
+  }
+}
+
+function byType<T>(create: () => T): Record<FollowedEntityType, T> {
+  return { users: create(), clients: create(), ips: create() };
+}
