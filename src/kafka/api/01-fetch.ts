@@ -17,6 +17,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicSettings } from '../replica/topic-settings.ts';
 import { type Handler, handler, type RequestContext } from './handler.ts';
 import { LeaderHints } from './leader-hints.ts';
+import { bodyBytes } from './quotas/body-bytes.ts';
 
 export interface FetchDependencies {
   readonly env: Pick<Env, 'log' | 'timers'>;
@@ -80,8 +81,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     response: FetchResponse,
     versions: [0, 17],
     handle(request, context) {
-      const { apiVersion: version, connection } = context;
-      const { listenerName } = connection;
+      const { apiVersion: version } = context;
       const replicaId = version >= REPLICA_STATE_VERSION ? request.replicaState.replicaId : request.replicaId;
       const session = sessions.begin(sessionRequest(request, version, replicaId));
       if ('error' in session) {
@@ -100,13 +100,12 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       }));
       const params = fetchParams(request, context, replicaId);
       const finish = (results: readonly PartitionFetched[]): Response | Promise<Response> => {
-        const hints = new LeaderHints(metadata, listenerName, version >= LEADER_HINT_VERSION);
         const answers = merge(targets, results);
         const magic = magicOf(version);
-        if (magic === 2) return respond(session, answers, hints);
+        if (magic === 2) return deliver(session, answers, context, replicaId);
         return pace
           .run(convertAll(answers, magic), () => true)
-          .then((converted = []) => respond(session, converted, hints));
+          .then((converted = []) => deliver(session, converted, context, replicaId));
       };
       const results = replicas.fetch(params, requests);
       return results instanceof Promise ? results.then(finish) : finish(results);
@@ -122,11 +121,13 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
 
   function fetchParams(
     request: Request,
-    { apiVersion: version, connection: { listenerName }, room }: RequestContext,
+    { apiVersion: version, connection: { listenerName }, room, meter }: RequestContext,
     replicaId: number,
   ): FetchParams {
     const isFollower = replicaId >= 0;
-    const maxBytes = isFollower ? request.maxBytes : Math.min(request.maxBytes, dependencies.maxBytes);
+    const maxBytes = isFollower
+      ? request.maxBytes
+      : Math.min(request.maxBytes, dependencies.maxBytes, meter?.maxFetchBytes() ?? request.maxBytes);
     return {
       replicaId,
       replicaEpoch: version >= REPLICA_STATE_VERSION ? request.replicaState.replicaEpoch : -1,
@@ -141,8 +142,34 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     };
   }
 
-  function respond(session: FetchContext, answers: readonly Answer[], hints: LeaderHints): Response {
-    const { sessionId, included, error } = session.finish(answers.map(({ result }) => result));
+  /** A consumer that is beyond a quota gets nothing, and its session stays as it was but for the epoch. */
+  function deliver(
+    session: FetchContext,
+    answers: readonly Answer[],
+    context: RequestContext,
+    replicaId: number,
+  ): Response {
+    const { meter, apiVersion } = context;
+    if (meter !== undefined && replicaId < 0) {
+      const trial = respond(session, answers, context, true);
+      if (!meter.mayDeliver(() => bodyBytes(FetchResponse, apiVersion, trial))) {
+        return { ...trial, responses: [], nodeEndpoints: [] };
+      }
+    }
+    return respond(session, answers, context, false);
+  }
+
+  function respond(
+    session: FetchContext,
+    answers: readonly Answer[],
+    { connection, apiVersion }: RequestContext,
+    isTrial: boolean,
+  ): Response {
+    const hints = new LeaderHints(metadata, connection.listenerName, apiVersion >= LEADER_HINT_VERSION);
+    const { sessionId, included, error } = session.finish(
+      answers.map(({ result }) => result),
+      isTrial,
+    );
     const responses: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
     for (const [index, { target, result }] of answers.entries()) {
       if (!included(index)) continue;

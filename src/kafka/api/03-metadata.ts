@@ -7,6 +7,7 @@ import { zeroUuid } from '../metadata/model.ts';
 import { isInternalTopic, topicNameError } from '../metadata/topic-name.ts';
 import { allClusterOperations, allTopicOperations, operationsNotRequested } from './authorized-operations.ts';
 import { type Handler, handler, type RequestContext } from './handler.ts';
+import { mutationPermit } from './quotas/mutation-permit.ts';
 import type { AutoTopicCreation } from './topics/auto-topic-creation.ts';
 import { reachableBrokers, topicMetadata, type ViewOptions } from './topics/topic-metadata.ts';
 
@@ -34,7 +35,7 @@ export function metadataHandler(parts: MetadataHandlerParts): Handler {
       if (missing.length === 0) return respond(parts, request, context, found);
       const mayCreate = request.allowAutoTopicCreation && parts.autoCreateTopicsEnable();
       if (!mayCreate) return respond(parts, request, context, [...found, ...missing.map(unknownTopic)]);
-      return parts.autoTopicCreation.create(missing).then((errors) => {
+      return parts.autoTopicCreation.create(missing, mutationPermit(context)).then((errors) => {
         const created = [...errors].map(([name, errorCode]) => withoutPartitions(name, errorCode));
         return respond(parts, request, context, [...found, ...created]);
       });

@@ -6,6 +6,7 @@ import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type ApiError, apiError, isApiError, noError } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
+import { mutationPermit } from './quotas/mutation-permit.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
 import { hasLeaders } from './topics/has-leaders.ts';
 import type { CreatedTopic, NewTopic, TopicAdmin } from './topics/topic-admin.ts';
@@ -31,7 +32,8 @@ export function createTopicsHandler(parts: CreateTopicsParts): Handler {
     request: CreateTopicsRequest,
     response: CreateTopicsResponse,
     versions: [0, 7],
-    async handle(request, { apiVersion }) {
+    async handle(request, context) {
+      const { apiVersion } = context;
       const { topics, timeoutMs } = request;
       const validateOnly = apiVersion >= 1 && request.validateOnly;
       if (!parts.isController()) {
@@ -45,7 +47,10 @@ export function createTopicsHandler(parts: CreateTopicsParts): Handler {
       for (const topic of topics) {
         if (results.has(topic.name)) continue;
         const refused = refusal(topic.name, counts.get(topic.name) ?? 1);
-        results.set(topic.name, refused ?? (await parts.admin.create(toNewTopic(topic), validateOnly)));
+        results.set(
+          topic.name,
+          refused ?? (await parts.admin.create(toNewTopic(topic), validateOnly, mutationPermit(context, 6))),
+        );
       }
       const late = validateOnly ? new Set<string>() : await awaitLeaders(parts, results, timeoutMs);
       return {

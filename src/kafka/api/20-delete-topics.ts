@@ -6,6 +6,7 @@ import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import { type ApiError, apiError } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
+import { type MutationPermit, mutationPermit } from './quotas/mutation-permit.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
 import type { TopicAdmin } from './topics/topic-admin.ts';
 
@@ -26,12 +27,13 @@ export function deleteTopicsHandler(parts: DeleteTopicsParts): Handler {
     request: DeleteTopicsRequest,
     response: DeleteTopicsResponse,
     versions: [0, 6],
-    async handle(request, { apiVersion }) {
+    async handle(request, context) {
+      const { apiVersion } = context;
       const wanted = requested(request, apiVersion);
       const refused = refusal(parts, apiVersion);
       if (refused !== null) return { responses: wanted.map((topic) => ({ ...topic, ...refused })) };
       const resolved = wanted.map((topic) => resolve(parts, topic));
-      const errors = await deleteAll(parts, resolved, request.timeoutMs);
+      const errors = await deleteAll(parts, resolved, request.timeoutMs, mutationPermit(context, 5));
       return {
         responses: resolved.map((result) => ({
           ...result,
@@ -79,11 +81,12 @@ async function deleteAll(
   parts: DeleteTopicsParts,
   resolved: readonly TopicResult[],
   timeoutMs: number,
+  permit: MutationPermit,
 ): Promise<Map<string, ApiError>> {
   const errors = new Map<string, ApiError>();
   for (const { name, errorCode } of resolved) {
     if (errorCode !== ErrorCode.NONE || typeof name !== 'string' || errors.has(name)) continue;
-    errors.set(name, await parts.admin.delete(name));
+    errors.set(name, await parts.admin.delete(name, permit));
   }
   const requestedNames = [...errors].filter(([, { errorCode }]) => errorCode === ErrorCode.NONE);
   const remaining = () => requestedNames.filter(([name]) => parts.metadata.image.topic(name) !== undefined);

@@ -9,6 +9,7 @@ import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type ApiError, apiError, isApiError, noError } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
+import { type MutationPermit, mutationPermit } from './quotas/mutation-permit.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
 import { hasLeaders } from './topics/has-leaders.ts';
 import type { TopicAdmin } from './topics/topic-admin.ts';
@@ -29,14 +30,17 @@ export function createPartitionsHandler(parts: CreatePartitionsParts): Handler {
     request: CreatePartitionsRequest,
     response: CreatePartitionsResponse,
     versions: [0, 3],
-    async handle({ topics, timeoutMs, validateOnly }) {
+    async handle({ topics, timeoutMs, validateOnly }, context) {
       const counts = new Map<string, number>();
       for (const { name } of topics) counts.set(name, (counts.get(name) ?? 0) + 1);
       const results = new Map<string, { partitions: number } | ApiError>();
       for (const topic of topics) {
         if (results.has(topic.name)) continue;
         const refused = refusal(parts, topic.name, counts.get(topic.name) ?? 1);
-        results.set(topic.name, refused ?? (await grow(parts, topic, validateOnly)));
+        results.set(
+          topic.name,
+          refused ?? (await grow(parts, topic, validateOnly, mutationPermit(context, 3))),
+        );
       }
       const late = validateOnly ? new Set<string>() : await awaitLeaders(parts, results, timeoutMs);
       return {
@@ -61,8 +65,15 @@ function grow(
   { admin }: CreatePartitionsParts,
   { name, count, assignments }: RequestedTopic,
   validateOnly: boolean,
+  permit: MutationPermit,
 ): Promise<{ partitions: number } | ApiError> {
-  return admin.grow(name, count, assignments?.map(({ brokerIds }) => brokerIds) ?? null, validateOnly);
+  return admin.grow(
+    name,
+    count,
+    assignments?.map(({ brokerIds }) => brokerIds) ?? null,
+    validateOnly,
+    permit,
+  );
 }
 
 /** Returns the topics that have no leaders when the time is up. */

@@ -7,6 +7,7 @@ import { type Fetched, ShareFetch } from '../share/share-fetch.ts';
 import { type Delivery, NO_DELIVERY } from '../share/share-partition.ts';
 import { CLOSING_EPOCH, OPENING_EPOCH, type ShareSession } from '../share/share-sessions.ts';
 import { type ConnectionInfo, type Handler, handler, type RequestContext } from './handler.ts';
+import { bodyBytes } from './quotas/body-bytes.ts';
 import {
   type Acknowledged,
   acknowledge,
@@ -61,16 +62,21 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
       else sessions.update(session, named, epoch === OPENING_EPOCH ? [] : forgottenIn(request));
       // First, so that locks do not run while the answer waits for the coordinator.
       const acknowledged = await acknowledging;
-      const fetched = await fetchIn(api, session, request, context);
+      // Apache's `KafkaApis` (4.3) acquires records first: those of a throttled answer stay locked, and lose an attempt.
+      const mayFetch = context.meter?.mayDeliver(() => 0) ?? true;
+      const fetched = mayFetch ? await fetchIn(api, session, request, context) : [];
       const { shareRecordLockDurationMs } = api.settingsOf(member.groupId);
       const answer = new ShareAnswer<PartitionAnswer>(api.metadata, connection.listenerName);
       fill(answer, fetched, acknowledged);
-      return {
+      const response = {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
         acquisitionLockTimeoutMs: shareRecordLockDurationMs,
         ...answer.body(),
       };
+      if (mayFetch)
+        context.meter?.delivered(() => bodyBytes(ShareFetchResponse, context.apiVersion, response));
+      return response;
     },
   });
 }
@@ -103,7 +109,7 @@ async function fetchIn(
   { env, partitions, sessions, maxBytes: brokerMaxBytes }: ShareDeliveryApi,
   session: ShareSession,
   { maxRecords, batchSize, ...request }: Request,
-  { receivedMs, room, connection }: RequestContext,
+  { receivedMs, room, connection, meter }: RequestContext,
 ): Promise<Fetched[]> {
   if (!session.isOpen) return [];
   const unknown: Fetched[] = [];
@@ -112,7 +118,11 @@ async function fetchIn(
     if (problem !== undefined) unknown.push({ of, problem, delivery: NO_DELIVERY });
   }
   if (unknown.length > MOST_UNKNOWN_PARTITIONS) sessions.close(session);
-  const maxBytes = Math.min(request.maxBytes, brokerMaxBytes);
+  const maxBytes = Math.min(
+    request.maxBytes,
+    brokerMaxBytes,
+    Math.max(1, meter?.maxFetchBytes() ?? brokerMaxBytes),
+  );
   if (request.isRenewAck) return [];
   if (!session.isOpen || maxRecords <= 0 || maxBytes <= 0) return unknown;
   return new ShareFetch(env, partitions, session, {

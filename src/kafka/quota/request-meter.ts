@@ -56,7 +56,6 @@ export class RequestMeter {
   /** Whether an answer may go out with its records. If not, they do not count; `sizeOf` is asked only where they would. */
   mayDeliver(sizeOf: () => number): boolean {
     this.judgeTime();
-    if (this.#quotas.fetch.isEmpty) return this.#throttleMs === 0;
     const nowMs = this.#nowMs();
     const allowance = this.#quotas.fetch.allowanceOf(this.#user, this.#clientId, nowMs);
     if (allowance === undefined) return this.#throttleMs === 0;
@@ -65,6 +64,12 @@ export class RequestMeter {
     this.#throttle(allowance.sensor.excessMs(allowance.limit, nowMs), nowMs);
     if (this.#throttleMs > 0) allowance.sensor.record(-bytes, nowMs);
     return this.#throttleMs === 0;
+  }
+
+  /** Counts an answer that cannot be taken back: it is the next one that waits for it. */
+  delivered(sizeOf: () => number): void {
+    const nowMs = this.#nowMs();
+    this.#quotas.fetch.allowanceOf(this.#user, this.#clientId, nowMs)?.sensor.record(sizeOf(), nowMs);
   }
 
   /** Whether so many partitions may be made or deleted; if so, they count. */

@@ -66,18 +66,21 @@ export interface SessionRequest {
   }[];
 }
 
+/** Which answers go out, under which session id; or an error for the whole fetch. */
+export interface SessionOutcome {
+  readonly sessionId: number;
+  readonly included: (index: number) => boolean;
+  readonly error: ErrorCode;
+}
+
 /** How one fetch is to be carried out and answered. */
 export interface FetchContext {
   readonly partitions: readonly SessionPartition[];
   /**
-   * Takes the answers, in the order of `partitions`, and says which of them go out, under which session id; or an
-   * error for the whole fetch.
+   * Takes the answers, in the order of `partitions`. After a trial the client counts as not having heard them, and no
+   * session is made.
    */
-  finish(answers: readonly SessionAnswer[]): {
-    readonly sessionId: number;
-    readonly included: (index: number) => boolean;
-    readonly error: ErrorCode;
-  };
+  finish(answers: readonly SessionAnswer[], isTrial?: boolean): SessionOutcome;
 }
 
 function keyOf(
@@ -135,8 +138,8 @@ export class FetchSessions {
   private full(request: SessionRequest): FetchContext {
     return {
       partitions: request.partitions,
-      finish: (answers) => ({
-        sessionId: this.create(request, answers),
+      finish: (answers, isTrial) => ({
+        sessionId: isTrial ? NO_SESSION : this.create(request, answers),
         included: () => true,
         error: ErrorCode.NONE,
       }),
@@ -163,13 +166,15 @@ export class FetchSessions {
     const cached = [...session.partitions.values()];
     return {
       partitions: cached.map((entry) => entry.request),
-      finish: (answers) => {
+      finish: (answers, isTrial) => {
         const sessionId = session.id;
         // The client did not wait and sent its next request already.
         if (session.epoch !== expectedEpoch) {
           return { sessionId, included: () => false, error: ErrorCode.INVALID_FETCH_SESSION_EPOCH };
         }
-        const told = answers.map((answer, index) => tell(session, cached[index], answer));
+        const told = answers.map((answer, index) =>
+          isTrial ? isNews(cached[index], answer) : tell(session, cached[index], answer),
+        );
         return { sessionId, included: (index) => told[index] === true, error: ErrorCode.NONE };
       },
     };
@@ -242,17 +247,23 @@ function sessionless(request: SessionRequest): FetchContext {
   };
 }
 
-/** Whether the client must hear of this answer; notes what it hears. */
-function tell(session: Session, cached: Cached | undefined, answer: SessionAnswer): boolean {
-  if (cached === undefined) return true;
-  const failed = answer.error !== ErrorCode.NONE;
-  const changed =
-    failed ||
+function isNews(cached: Cached | undefined, answer: SessionAnswer): boolean {
+  return (
+    cached === undefined ||
+    answer.error !== ErrorCode.NONE ||
     answer.bytes > 0 ||
     answer.divergingEpoch !== undefined ||
     answer.preferredReadReplica >= 0 ||
     cached.highWatermark !== answer.highWatermark ||
-    cached.logStartOffset !== answer.logStartOffset;
+    cached.logStartOffset !== answer.logStartOffset
+  );
+}
+
+/** Whether the client must hear of this answer; notes what it hears. */
+function tell(session: Session, cached: Cached | undefined, answer: SessionAnswer): boolean {
+  if (cached === undefined) return true;
+  const failed = answer.error !== ErrorCode.NONE;
+  const changed = isNews(cached, answer);
   // After an error the partition is told again as soon as it is well.
   cached.highWatermark = failed ? -1 : answer.highWatermark;
   cached.logStartOffset = answer.logStartOffset;

@@ -8,6 +8,7 @@ import {
   transactionStateTopic,
 } from '../../metadata/topic-name.ts';
 import { type ApiError, isApiError } from '../api-error.ts';
+import type { MutationPermit } from '../quotas/mutation-permit.ts';
 import { brokerDefault, type TopicAdmin } from './topic-admin.ts';
 
 /** How an internal topic is created, as the broker's configuration says now. */
@@ -62,12 +63,12 @@ export class AutoTopicCreation {
    * Starts the creation of topics and answers at once: LEADER_NOT_AVAILABLE for what is on its way, so that the
    * client asks again.
    */
-  async create(topics: Iterable<string>): Promise<Map<string, ErrorCode>> {
-    const outcomes = [...topics].map(async (topic) => [topic, await this.#createOne(topic)] as const);
+  async create(topics: Iterable<string>, permit?: MutationPermit): Promise<Map<string, ErrorCode>> {
+    const outcomes = [...topics].map(async (topic) => [topic, await this.#createOne(topic, permit)] as const);
     return new Map(await Promise.all(outcomes));
   }
 
-  async #createOne(topic: string): Promise<ErrorCode> {
+  async #createOne(topic: string, permit: MutationPermit | undefined): Promise<ErrorCode> {
     if (topicNameError(topic) !== null) return ErrorCode.INVALID_TOPIC_EXCEPTION;
     if (this.#inFlight.has(topic)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     this.#inFlight.add(topic);
@@ -76,6 +77,7 @@ export class AutoTopicCreation {
       const result = await this.#admin.create(
         { name: topic, assignments: new Map(), ...this.#settings(topic) },
         false,
+        permit,
       );
       if (!isApiError(result) || result.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) {
         return ErrorCode.LEADER_NOT_AVAILABLE;

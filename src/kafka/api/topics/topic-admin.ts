@@ -9,6 +9,7 @@ import { ControllerMovedError } from '../../zk/guarded.ts';
 import { isZooKeeperError } from '../../zk/port.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { type ApiError, apiError, isApiError, noError } from '../api-error.ts';
+import type { MutationPermit } from '../quotas/mutation-permit.ts';
 import {
   addedPartitionsError,
   newTopicAssignmentError,
@@ -61,7 +62,11 @@ export class TopicAdmin {
   }
 
   /** Creates a topic, or only says whether it could be. */
-  async create(topic: NewTopic, validateOnly: boolean): Promise<CreatedTopic | ApiError> {
+  async create(
+    topic: NewTopic,
+    validateOnly: boolean,
+    permit?: MutationPermit,
+  ): Promise<CreatedTopic | ApiError> {
     const { metadata, stores, random, log } = this.#parts;
     const { name } = topic;
     if (metadata.image.topic(name) !== undefined) return alreadyExists(name);
@@ -76,6 +81,8 @@ export class TopicAdmin {
     if (configError !== null) return apiError(ErrorCode.INVALID_CONFIG, configError);
     const topicId = this.#parts.hasTopicIds() ? randomUuid(random) : null;
     if (validateOnly) return { topicId, replicas, configs };
+    const refused = permit?.(replicas.size);
+    if (refused) return refused;
     return this.#write(name, async () => {
       await stores.topics.create(name, { topicId, partitions: toAssignments(replicas) }, configs);
       log.info('created a topic', { topic: name, topicId, partitions: replicas.size });
@@ -84,8 +91,10 @@ export class TopicAdmin {
   }
 
   /** Asks for a topic's deletion. */
-  async delete(name: string): Promise<ApiError> {
-    const { stores } = this.#parts;
+  async delete(name: string, permit?: MutationPermit): Promise<ApiError> {
+    const { stores, metadata } = this.#parts;
+    const refused = permit?.(metadata.image.topic(name)?.partitions.size ?? 0);
+    if (refused) return refused;
     if (!(await stores.topics.exists(name))) {
       return apiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `Topic \`${name}\` to delete does not exist`);
     }
@@ -103,6 +112,7 @@ export class TopicAdmin {
     count: number,
     assignments: readonly (readonly number[])[] | null,
     validateOnly: boolean,
+    permit?: MutationPermit,
   ): Promise<{ partitions: number } | ApiError> {
     const { stores, random, metadata, log } = this.#parts;
     const existing = topicNameError(name) === null ? await stores.topics.assignment(name) : null;
@@ -151,6 +161,8 @@ export class TopicAdmin {
         : givenPartitions(assignments, old.size, count, like.length, new Set(brokers.map((each) => each.id)));
     if (isApiError(added)) return added;
     if (!validateOnly) {
+      const refused = permit?.(count - old.size);
+      if (refused) return refused;
       const partitions = new Map([...old, ...toAssignments(added.replicas)]);
       const next = { topicId: existing.topicId, partitions };
       if (!(await stores.topics.setAssignment(name, next, existing.zkVersion, null))) {
