@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import type { Env } from '../env/env.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { openTerminal, type Terminal } from '../env/node/terminal.ts';
@@ -6,7 +7,6 @@ import { parsePropertiesFile } from '../storage/properties.ts';
 import { decodedInteger } from '../zookeeper/server/config-values.ts';
 import { unreachableText } from './doctor/addresses.ts';
 import { CliError, runCommand } from './failure.ts';
-import { splitFlags, systemProperties } from './java-flags.ts';
 import { tellingUnreachable } from './unreachable.ts';
 import { Shell } from './zk-shell/shell.ts';
 

@@ -1,4 +1,5 @@
 import { dirname, join, resolve } from 'node:path';
+import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import type { Env } from '../env/env.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { isRunning, listProcesses, startDetached, terminate } from '../env/node/processes.ts';
@@ -8,7 +9,7 @@ import { loadServerConfig, type ServerConfigFile } from '../zookeeper/server/con
 import { SERVER_VERSION } from '../zookeeper/server/version.ts';
 import { CliError, runCommand } from './failure.ts';
 import { fourLetterWord } from './four-letter-word.ts';
-import { type Environment, readEnvironment, splitFlags, systemProperties } from './java-flags.ts';
+import { type Environment, readEnvironment } from './java-flags.ts';
 import { waitUntil } from './wait-until.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from './zookeeper-foreground.ts';
 

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
+import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { loadServerConfig } from '../zookeeper/server/config-file.ts';
 import { startDaemon } from './daemon.ts';
 import { CliError, runCommand } from './failure.ts';
-import { splitFlags, systemProperties } from './java-flags.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from './zookeeper-foreground.ts';
 
 const usage = 'USAGE: zookeeper-server-start.sh [-daemon] zookeeper.properties';

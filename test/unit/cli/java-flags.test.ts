@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { splitFlags, systemProperties } from '../../../src/base/system-properties.ts';
 import { describeFailure } from '../../../src/cli/failure.ts';
-import { readEnvironment, splitFlags, systemProperties } from '../../../src/cli/java-flags.ts';
+import { readEnvironment } from '../../../src/cli/java-flags.ts';
 import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
 
 const clock = { nowMs: () => 0, monotonicMs: () => 0 };

@@ -1,4 +1,4 @@
-import { pbkdf2Sync } from 'node:crypto';
+import { SCRAM, saltPassword, scramMechanism } from '../../../security/sasl/scram-credential.ts';
 import {
   DescribeUserScramCredentialsRequest,
   DescribeUserScramCredentialsResponse,
@@ -12,14 +12,9 @@ import { type AdminCall, keyed, type Outcomes, outcomeOf } from './admin-call.ts
 import type { CallOptions } from './call-options.ts';
 import { type ItemResults, itemResults } from './item-results.ts';
 
-const MECHANISMS = {
-  'SCRAM-SHA-256': { code: 1, digest: 'sha256', keyLength: 32 },
-  'SCRAM-SHA-512': { code: 2, digest: 'sha512', keyLength: 64 },
-} as const;
-
 const SALT_LENGTH = 32;
 
-export type ScramMechanism = keyof typeof MECHANISMS;
+export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
 
 export interface ScramCredential {
   /** UNKNOWN is one that this client does not know. */
@@ -62,7 +57,7 @@ export function describeScramCredentials(
         user,
         outcomeOf(errorCode, `user ${user}`, errorMessage, () =>
           credentialInfos.map(({ mechanism, iterations }) => ({
-            mechanism: mechanismOf(mechanism),
+            mechanism: scramMechanism(mechanism)?.name ?? 'UNKNOWN',
             iterations,
           })),
         ),
@@ -74,11 +69,6 @@ export function describeScramCredentials(
     keyed(users, (user) => user),
     (_, open) => ask([...open.keys()]),
   );
-}
-
-function mechanismOf(code: number): ScramMechanism | 'UNKNOWN' {
-  const names = Object.keys(MECHANISMS) as ScramMechanism[];
-  return names.find((name) => MECHANISMS[name].code === code) ?? 'UNKNOWN';
 }
 
 /** @internal The password itself does not leave this process: brokers get what SCRAM makes of it. */
@@ -129,13 +119,11 @@ function wireAlterations(call: AdminCall, alterations: readonly ScramAlteration[
     request: {
       deletions: allowed
         .filter((alteration) => !('password' in alteration))
-        .map(({ user, mechanism }) => ({ name: user, mechanism: MECHANISMS[mechanism].code })),
+        .map(({ user, mechanism }) => ({ name: user, mechanism: SCRAM[mechanism].type })),
       upsertions: upsertions.map(({ user, mechanism, password, iterations, ...given }) => {
-        const { code, digest, keyLength } = MECHANISMS[mechanism];
         const salt = given.salt ?? call.cluster.env.random.bytes(SALT_LENGTH);
-        // Some milliseconds for each; off this thread they would be time that no clock of `env` knows of.
-        const saltedPassword = pbkdf2Sync(password, salt, iterations, keyLength, digest);
-        return { name: user, mechanism: code, iterations, salt, saltedPassword };
+        const { saltedPassword } = saltPassword(SCRAM[mechanism], password, salt, iterations);
+        return { name: user, mechanism: SCRAM[mechanism].type, iterations, salt, saltedPassword };
       }),
     },
   };

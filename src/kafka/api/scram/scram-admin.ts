@@ -1,18 +1,18 @@
 import type { Log } from '../../../env/log.ts';
+import {
+  credentialText,
+  MAX_ITERATIONS,
+  MIN_ITERATIONS,
+  parseCredential,
+  scramMechanism,
+  scramMechanisms,
+} from '../../../security/sasl/scram-credential.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
 import { type ApiError, apiError } from '../api-error.ts';
 import type { ConfigAlterations } from '../configs/config-alterations.ts';
-import {
-  credentialText,
-  iterationsOf,
-  MAX_ITERATIONS,
-  MIN_ITERATIONS,
-  scramMechanism,
-  scramMechanisms,
-} from './scram-credential.ts';
 
 export interface ScramDeletion {
   readonly name: string;
@@ -72,7 +72,7 @@ export class ScramAdmin {
     for (const { name, type: mechanism } of scramMechanisms) {
       const text = config.get(name);
       if (text === undefined) continue;
-      const iterations = iterationsOf(text);
+      const iterations = parseCredential(text)?.iterations;
       if (iterations === undefined) {
         const error = apiError(
           ErrorCode.UNKNOWN_SERVER_ERROR,

@@ -6,9 +6,9 @@ import { ConfigAlterations } from '../../../../src/kafka/api/configs/config-alte
 import { ScramAdmin } from '../../../../src/kafka/api/scram/scram-admin.ts';
 import {
   credentialText,
-  iterationsOf,
+  parseCredential,
   scramMechanism,
-} from '../../../../src/kafka/api/scram/scram-credential.ts';
+} from '../../../../src/security/sasl/scram-credential.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { callHandler } from '../../../support/kafka/call-handler.ts';
 import { AlterUserScramCredentials } from '../../../support/kafka/pairs.ts';
@@ -28,12 +28,12 @@ test('a credential holds the keys of RFC 5802, and its iterations can be read ba
     text,
     `salt=W22ZaJ0SNY7soEsUEjb6gQ==,stored_key=${storedKey},server_key=${serverKey},iterations=4096`,
   );
-  assert.equal(iterationsOf(text), 4096);
+  assert.equal(parseCredential(text)?.iterations, 4096);
 });
 
 test('what is no credential has no iterations', () => {
   const good = 'salt=YQ==,stored_key=YQ==,server_key=YQ==,iterations=4096';
-  assert.equal(iterationsOf(good), 4096);
+  assert.equal(parseCredential(good)?.iterations, 4096);
   for (const bad of [
     '',
     'nonsense',
@@ -41,7 +41,7 @@ test('what is no credential has no iterations', () => {
     good.replace('4096', 'many'),
     good.replace('YQ==', '!'),
   ]) {
-    assert.equal(iterationsOf(bad), undefined, bad);
+    assert.equal(parseCredential(bad), undefined, bad);
   }
 });
 

@@ -1,0 +1,32 @@
+import { fileURLToPath } from 'node:url';
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import type { Disk } from '../../../env/disk.ts';
+import { textOfFile } from '../../../storage/text-file.ts';
+import { type JaasSections, parseJaasFile } from './parse.ts';
+
+/** The system property that names the file. */
+export const JAAS_FILE_PROPERTY = 'java.security.auth.login.config';
+
+const MOST_BYTES = 16 << 20;
+
+/** The file that system properties name, read at a start; undefined where they name none. */
+export function readJaasFile(disk: Disk, properties: ReadonlyMap<string, string>): JaasSections | undefined {
+  // A second `=` tells Java to read no other file, and none is read here.
+  const named = properties.get(JAAS_FILE_PROPERTY)?.replace(/^=/, '');
+  if (named === undefined) return undefined;
+  let content: Buffer;
+  try {
+    const path = /^file:/i.test(named) ? fileURLToPath(named) : named;
+    const stat = disk.stat(path);
+    if (stat?.kind === 'directory') throw new Error('it is a directory');
+    if ((stat?.size ?? 0) > MOST_BYTES) throw new Error('it is too large to be one');
+    content = disk.readFile(path);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new ConfigError(
+      `JAAS file ${named} cannot be read (${why}): let -D${JAAS_FILE_PROPERTY} name a file that can`,
+      JAAS_FILE_PROPERTY,
+    );
+  }
+  return parseJaasFile(textOfFile(content), named, properties);
+}

@@ -1,0 +1,128 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
+import {
+  type ClientSteps,
+  exchangeOf,
+  failed,
+  NO_BYTES,
+  type SaslClient,
+  type SaslServer,
+  type ServerSteps,
+  shownName,
+} from '../exchange.ts';
+import { escapeName, isSaslName, unescapeName } from '../scram-messages.ts';
+
+/** RFC 7628 as Kafka's OAuthBearerSaslServer and OAuthBearerSaslClient have it. */
+
+const SEPARATOR = '\x01';
+/** Kafka has no bound but the size of a frame; a session keeps its extensions. */
+const MOST_PAIRS = 1000;
+const KEY = /^[A-Za-z]+$/;
+const VALUE = /^[ -~\t\r\n]+$/;
+const TOKEN = /^[\w~+/.-]+=*$/;
+
+/** Gives whom a token is for, or throws a `MalformedError` that says what is wrong with it and quotes nothing of it. */
+export type TokenValidator = (token: string) => { readonly name: string; readonly expiresAtMs: number };
+
+export class InsufficientScope extends MalformedError {
+  readonly required: readonly string[];
+
+  constructor(required: readonly string[]) {
+    super(`it lacks one of the scopes ${required.join(' ')}`);
+    this.required = required;
+  }
+}
+
+function parseFirst(bytes: Buffer) {
+  const [header = '', ...pairs] = bytes.toString('latin1').split(SEPARATOR, MOST_PAIRS + 4);
+  if (pairs.length > MOST_PAIRS + 2 || pairs.pop() !== '' || pairs.pop() !== '') return undefined;
+  const authorizationId = header.slice('n,a='.length, -1);
+  if (header !== 'n,,' && (header !== `n,a=${authorizationId},` || !isSaslName(authorizationId)))
+    return undefined;
+  const extensions = new Map<string, string>();
+  for (const pair of pairs) {
+    const at = pair.indexOf('=');
+    const [key, value] = [pair.slice(0, Math.max(at, 0)), pair.slice(at + 1)];
+    if (!KEY.test(key) || !VALUE.test(value)) return undefined;
+    extensions.set(key, value);
+  }
+  const token = /^bearer +([^ ]+)$/i.exec(extensions.get('auth') ?? '')?.[1] ?? '';
+  extensions.delete('auth');
+  return TOKEN.test(token)
+    ? { authorizationId: unescapeName(authorizationId), token, extensions }
+    : undefined;
+}
+
+export function bearerServer(validate: TokenValidator): SaslServer {
+  return exchangeOf(function* (response): ServerSteps {
+    const first = parseFirst(response);
+    if (first === undefined) return failed('the first message is not one of OAUTHBEARER');
+    const { authorizationId, token, extensions } = first;
+    let holder: ReturnType<TokenValidator>;
+    try {
+      holder = validate(token);
+    } catch (error) {
+      if (!(error instanceof MalformedError)) throw error;
+      const status =
+        error instanceof InsufficientScope
+          ? `{"status":"insufficient_scope", "scope":"[${error.required.join(', ')}]"}`
+          : '{"status":"invalid_token"}';
+      const answer = yield { kind: 'challenge', bytes: Buffer.from(status) };
+      // OAuthBearerSaslServer (3.9.2) takes another token in the place of the acknowledgement: guesses without the delay of a failure.
+      return failed(
+        `the token is refused: ${error.message}`,
+        answer.toString('latin1') === SEPARATOR ? status : undefined,
+      );
+    }
+    if (authorizationId !== '' && authorizationId !== holder.name) {
+      return failed(
+        `${shownName(holder.name)} may not act as ${shownName(authorizationId)}`,
+        `Authentication failed: Client requested an authorization id (${authorizationId}) that is different from the token's principal name (${holder.name})`,
+      );
+    }
+    return { kind: 'done', bytes: NO_BYTES, identity: { isToken: false, extensions, ...holder } };
+  });
+}
+
+/** What a client logs in with. */
+export interface BearerToken {
+  readonly value: string;
+  readonly extensions?: Readonly<Record<string, string>> | undefined;
+  readonly authorizationId?: string | undefined;
+  /** A token that tells its end is used for all connections and renewed in time; any other is asked for at each login. */
+  readonly expiresAtMs?: number | undefined;
+  readonly issuedAtMs?: number | undefined;
+}
+
+/** Why extensions cannot be sent, if so. */
+export function extensionsProblem(extensions: Readonly<Record<string, string>>): string | undefined {
+  for (const [name, value] of Object.entries(extensions)) {
+    if (name === 'auth' || !KEY.test(name)) {
+      return `Extension name ${shownName(name)} is invalid: use letters alone, and not "auth"`;
+    }
+    if (!VALUE.test(value))
+      return `The value of the extension ${name} is invalid: use printable ASCII, one character or more`;
+  }
+  return undefined;
+}
+
+/** Why a token cannot be sent, if so. Programs without types give anything. */
+export function tokenProblem(token: BearerToken | undefined): string | undefined {
+  if (typeof token?.value !== 'string' || !VALUE.test(token.value)) {
+    return 'it has no value of printable ASCII: give { value: "the token" }';
+  }
+  return extensionsProblem(token.extensions ?? {});
+}
+
+export function bearerClient({ value, extensions = {}, authorizationId }: BearerToken): SaslClient {
+  return exchangeOf(function* (): ClientSteps {
+    const header = `n,${authorizationId ? `a=${escapeName(authorizationId)}` : ''},`;
+    const pairs = Object.entries(extensions).map(([name, text]) => `${name}=${text}`);
+    const answer = yield {
+      kind: 'send',
+      bytes: Buffer.from([header, `auth=Bearer ${value}`, ...pairs, '', ''].join(SEPARATOR)),
+    };
+    if (answer.length === 0) return { kind: 'done' };
+    yield { kind: 'send', bytes: Buffer.from(SEPARATOR) };
+    return failed('the server has refused the token');
+  });
+}

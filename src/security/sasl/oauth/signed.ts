@@ -1,0 +1,167 @@
+import { constants, createHmac, createPublicKey, createSecretKey, type KeyObject, verify } from 'node:crypto';
+import type { Clock } from '../../../env/clock.ts';
+import { isSameSecret } from '../../is-same-secret.ts';
+import type { TokenValidator } from './bearer.ts';
+import {
+  type ClaimNames,
+  checkedClaims,
+  type Jwt,
+  type Members,
+  membersOf,
+  parseJwt,
+  parseObject,
+  refuse,
+  timeClaim,
+} from './jwt.ts';
+
+/**
+ * Signed tokens, checked as Kafka's OAuthBearerValidatorCallbackHandler has jose4j do it. The package `jose` verifies by
+ * WebCrypto, on the thread pool: a step could not be synchronous, and would end at a time that the simulation does not know of.
+ */
+
+export interface WebKey {
+  readonly members: Members;
+  readonly key: KeyObject;
+}
+
+interface Algorithm {
+  /** A key of another kind is never used: a public key cannot be made to serve as the secret of an HMAC. */
+  fits(key: KeyObject): boolean;
+  verifies(key: KeyObject, jwt: Jwt): boolean;
+}
+
+function algorithmsWith(bits: number, curve: string): [string, Algorithm][] {
+  const hash = `sha${bits}`;
+  const isRsa = (key: KeyObject) =>
+    key.asymmetricKeyType === 'rsa' && (key.asymmetricKeyDetails?.modulusLength ?? 0) >= 2048;
+  const by =
+    (options: { padding?: number; saltLength?: number; dsaEncoding?: 'ieee-p1363' }) =>
+    (key: KeyObject, jwt: Jwt) =>
+      verify(hash, jwt.signed, { key, ...options }, jwt.signature);
+  const isOnCurve = (key: KeyObject) => key.asymmetricKeyDetails?.namedCurve === curve;
+  return [
+    [`RS${bits}`, { fits: isRsa, verifies: by({}) }],
+    [
+      `PS${bits}`,
+      { fits: isRsa, verifies: by({ padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: bits / 8 }) },
+    ],
+    [`ES${bits}`, { fits: isOnCurve, verifies: by({ dsaEncoding: 'ieee-p1363' }) }],
+    [
+      `HS${bits}`,
+      {
+        fits: (key) => (key.symmetricKeySize ?? 0) >= bits / 8,
+        verifies: (key, jwt) =>
+          isSameSecret(jwt.signature, createHmac(hash, key).update(jwt.signed).digest()),
+      },
+    ],
+  ];
+}
+
+const ALGORITHMS: ReadonlyMap<unknown, Algorithm> = new Map([
+  ...algorithmsWith(256, 'prime256v1'),
+  ...algorithmsWith(384, 'secp384r1'),
+  ...algorithmsWith(512, 'secp521r1'),
+  [
+    'EdDSA',
+    {
+      fits: (key) => key.asymmetricKeyType === 'ed25519' || key.asymmetricKeyType === 'ed448',
+      verifies: (key, jwt) => verify(null, jwt.signed, key, jwt.signature),
+    },
+  ],
+]);
+
+function keyOf(members: Members, takesSecrets: boolean): KeyObject | undefined {
+  const operations = members.get('key_ops');
+  if (
+    (members.get('use') ?? 'sig') !== 'sig' ||
+    (Array.isArray(operations) && !operations.includes('verify'))
+  ) {
+    return undefined;
+  }
+  const secret = members.get('k');
+  try {
+    if (members.get('kty') !== 'oct')
+      return createPublicKey({ key: Object.fromEntries(members), format: 'jwk' });
+    return takesSecrets && typeof secret === 'string' ? createSecretKey(secret, 'base64url') : undefined;
+  } catch {
+    // RFC 7517, section 5: keys that are not understood are left out, and the others serve.
+    return undefined;
+  }
+}
+
+/** The keys for signatures in a JWKS. jose4j (0.9.6) takes secrets from anywhere, also where everybody can fetch them. */
+export function parseJwks(text: string, takesSecrets: boolean): WebKey[] {
+  const listed = parseObject(text)?.get('keys');
+  if (!Array.isArray(listed)) return refuse('it is no JWKS, which is an object of JSON with a list "keys"');
+  return listed.flatMap((item: unknown) => {
+    const members = membersOf(item);
+    const key = members && keyOf(members, takesSecrets);
+    return members && key ? [{ members, key }] : [];
+  });
+}
+
+export interface KeySource {
+  readonly keys: readonly WebKey[];
+  /** A token has named a key that is not among them. */
+  missed(): void;
+}
+
+function checkSignature(jwt: Jwt, source: KeySource): void {
+  const { header } = jwt;
+  const algorithm =
+    ALGORITHMS.get(header.get('alg')) ?? refuse('it is not signed by an algorithm that is accepted');
+  if (header.has('crit')) refuse('it has critical headers');
+  const id = header.get('kid') ?? undefined;
+  const agrees = (members: Members, name: string) =>
+    !header.has(name) || !members.has(name) || members.get(name) === header.get(name);
+  const fitting = source.keys.filter(
+    ({ members, key }) =>
+      (id === undefined || members.get('kid') === id) &&
+      agrees(members, 'x5t') &&
+      agrees(members, 'x5t#S256') &&
+      algorithm.fits(key),
+  );
+  const chosen = fitting.find(({ members }) => members.get('alg') === header.get('alg')) ?? fitting[0];
+  if (chosen === undefined) {
+    if (id !== undefined) source.missed();
+    refuse('the JWKS has no key for its kid and algorithm');
+  }
+  if (!algorithm.verifies(chosen.key, jwt)) refuse('its signature is wrong');
+}
+
+export interface Expectations {
+  readonly issuer: string | undefined;
+  readonly audiences: readonly string[];
+  readonly skewSeconds: number;
+  readonly claimNames: ClaimNames;
+}
+
+function checkParties(claims: Members, { issuer, audiences }: Expectations): void {
+  const noText = ['iss', 'sub', 'jti'].find((name) => typeof (claims.get(name) ?? '') !== 'string');
+  if (noText !== undefined) refuse(`its claim ${noText} is no text`);
+  if (issuer !== undefined && claims.get('iss') !== issuer)
+    refuse('its issuer is not sasl.oauthbearer.expected.issuer');
+  const audience = claims.get('aud') ?? undefined;
+  if (audience === undefined && audiences.length === 0) return;
+  // Also where none is expected: a token that is meant for somebody is not meant for everybody.
+  const named: unknown[] = [audience].flat();
+  if (!named.every((item) => typeof item === 'string') || !audiences.some((item) => named.includes(item))) {
+    refuse('its audience is not in sasl.oauthbearer.expected.audience');
+  }
+}
+
+export function signedValidator(clock: Clock, source: KeySource, expected: Expectations): TokenValidator {
+  return (token) => {
+    const jwt = parseJwt(token);
+    checkSignature(jwt, source);
+    checkParties(jwt.claims, expected);
+    const { name, expiresAtMs, issuedAtMs } = checkedClaims(jwt.claims, expected.claimNames);
+    if (issuedAtMs === undefined) refuse('it has no claim iat');
+    const notBeforeMs = Math.trunc(timeClaim(jwt.claims, 'nbf') ?? 0) * 1000;
+    const [nowMs, skewMs] = [clock.nowMs(), expected.skewSeconds * 1000];
+    if (nowMs - skewMs >= expiresAtMs) refuse('it has expired');
+    if (nowMs + skewMs < notBeforeMs) refuse('it is not valid yet');
+    if (expiresAtMs < Math.max(issuedAtMs, notBeforeMs)) refuse('it expires before it begins');
+    return { name, expiresAtMs };
+  };
+}

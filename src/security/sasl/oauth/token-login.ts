@@ -1,0 +1,100 @@
+import type { Env } from '../../../env/env.ts';
+import type { Timer } from '../../../env/timers.ts';
+import { type ClientLogin, type SaslClient, SaslLoginError } from '../exchange.ts';
+import { type BearerToken, bearerClient, tokenProblem } from './bearer.ts';
+import { textOfError } from './endpoint.ts';
+
+/** `signal` tells that the client is closed. */
+export type TokenProvider = (signal: AbortSignal) => BearerToken | Promise<BearerToken>;
+
+/** Kafka's `sasl.login.refresh.*`. */
+export interface RefreshRule {
+  readonly windowFactor: number;
+  readonly windowJitter: number;
+  readonly minPeriodSeconds: number;
+  readonly bufferSeconds: number;
+}
+
+export const DEFAULT_REFRESH: RefreshRule = {
+  windowFactor: 0.8,
+  windowJitter: 0.05,
+  minPeriodSeconds: 60,
+  bufferSeconds: 300,
+};
+
+const RETRY_MS = 10_000;
+/** A provider that gives the same token until it ends would be asked ever more often. */
+const LEAST_REFRESH_MS = 500;
+const MOST_REFRESH_MS = 2 ** 31 - 1;
+
+type LoginEnv = Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
+
+/** When a token is renewed, as by Kafka's ExpiringCredentialRefreshingLogin. */
+function refreshAtMs(env: LoginEnv, rule: RefreshRule, endMs: number, startMs: number | undefined): number {
+  const nowMs = env.clock.nowMs();
+  if (nowMs >= endMs) return nowMs + RETRY_MS;
+  const share = rule.windowFactor + rule.windowJitter * env.random.float();
+  const [earliestMs, latestMs] = [nowMs + rule.minPeriodSeconds * 1000, endMs - rule.bufferSeconds * 1000];
+  if (earliestMs > latestMs) return nowMs + (endMs - nowMs) * share;
+  const fromMs = startMs ?? nowMs;
+  return Math.max(earliestMs, Math.min(latestMs, fromMs + (endMs - fromMs) * share));
+}
+
+/** OAUTHBEARER with the tokens of a provider, which is first asked when the first connection logs in. */
+export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAULT_REFRESH): ClientLogin {
+  const closing = new AbortController();
+  let kept: BearerToken | undefined;
+  let fetching: Promise<BearerToken> | undefined;
+  let timer: Timer | undefined;
+
+  const usable = () => ((kept?.expiresAtMs ?? 0) > env.clock.nowMs() ? kept : undefined);
+
+  function refreshIn(delayMs: number): void {
+    timer?.cancel();
+    if (closing.signal.aborted) return;
+    const refresh = () =>
+      fetchOnce().catch((error: unknown) => {
+        if (closing.signal.aborted) return;
+        env.log.warn('The token for OAUTHBEARER cannot be renewed', { reason: textOfError(error) });
+        refreshIn(RETRY_MS);
+      });
+    const boundedMs = Math.min(Math.max(delayMs, LEAST_REFRESH_MS), MOST_REFRESH_MS);
+    timer = env.timers.after(boundedMs, () => void refresh(), { inBackground: true });
+  }
+
+  async function fetchToken(): Promise<BearerToken> {
+    let token: BearerToken;
+    try {
+      token = await provider(closing.signal);
+    } catch (cause) {
+      throw new SaslLoginError(`No token for OAUTHBEARER: ${textOfError(cause)}`, { cause });
+    }
+    const problem = tokenProblem(token);
+    if (problem !== undefined)
+      throw new SaslLoginError(`The token for OAUTHBEARER cannot be sent: ${problem}`);
+    kept = token;
+    const { expiresAtMs = Number.NaN, issuedAtMs } = token;
+    if (Number.isFinite(expiresAtMs))
+      refreshIn(refreshAtMs(env, rule, expiresAtMs, issuedAtMs) - env.clock.nowMs());
+    return token;
+  }
+
+  function fetchOnce(): Promise<BearerToken> {
+    fetching ??= fetchToken().finally(() => {
+      fetching = undefined;
+    });
+    return fetching;
+  }
+
+  return {
+    mechanism: 'OAUTHBEARER',
+    start(): SaslClient | Promise<SaslClient> {
+      const token = usable();
+      return token === undefined ? fetchOnce().then(bearerClient) : bearerClient(token);
+    },
+    close() {
+      closing.abort();
+      timer?.cancel();
+    },
+  };
+}

@@ -1,0 +1,158 @@
+import type { Random } from '../../env/random.ts';
+import { isSameSecret } from '../is-same-secret.ts';
+import {
+  type ClientLogin,
+  type ClientSteps,
+  exchangeOf,
+  failed,
+  type ServerMechanism,
+  type ServerSteps,
+  shownName,
+  type UserAndPassword,
+} from './exchange.ts';
+import { OTHER_AUTHORIZATION_ID } from './plain.ts';
+import {
+  clientKeyOf,
+  credentialOf,
+  hmac,
+  MIN_ITERATIONS,
+  type SaltedPassword,
+  type ScramCredential,
+  type ScramMechanism,
+  saltPassword,
+  storedKeyOf,
+} from './scram-credential.ts';
+import {
+  escapeName,
+  parseClientFinal,
+  parseClientFirst,
+  parseServerFinal,
+  parseServerFirst,
+  unescapeName,
+} from './scram-messages.ts';
+
+/** Kafka's ScramSaslClient (3.9.2) has no bound: a server could keep this thread busy for an hour. */
+const MOST_ITERATIONS_OF_A_CLIENT = 100_000;
+/** Each broker salts a delegation token in its own way. */
+const MOST_SALTS_KEPT = 64;
+
+export interface ScramAccount {
+  readonly credential: ScramCredential;
+  /** Of a delegation token: the name of its owner, without which it is refused, and its end. */
+  readonly owner?: string | undefined;
+  readonly expiresAtMs?: number | undefined;
+}
+
+/** `name` is that of a user, or with `isToken` the id of a delegation token. */
+export type ScramLookup = (
+  mechanism: ScramMechanism,
+  name: string,
+  isToken: boolean,
+) => ScramAccount | undefined;
+
+const newNonce = (random: Random): string => BigInt(`0x${random.bytes(17).toString('hex')}`).toString(36);
+const xor = (a: Buffer, b: Buffer): Buffer => Buffer.from(a.map((byte, at) => byte ^ (b[at] ?? 0)));
+
+/** RFC 5802 as Kafka's ScramSaslServer has it. */
+export function scramServer(
+  env: { readonly random: Random },
+  mechanism: ScramMechanism,
+  lookup: ScramLookup,
+  nonceOf: (random: Random) => string = newNonce,
+): ServerMechanism {
+  function* steps(response: Buffer): ServerSteps {
+    const first = parseClientFirst(response);
+    if (first === undefined) return failed('the first message is not one of SCRAM');
+    const tokenauth = first.extensions.get('tokenauth');
+    const isToken = tokenauth?.toLowerCase() === 'true';
+    const who = `${isToken ? 'token' : 'user'} ${shownName(first.name)}`;
+    const account = lookup(mechanism, first.name, isToken);
+    const name = isToken ? account?.owner : first.name;
+    if (account === undefined || name === undefined)
+      return failed(`${who} has no credential for ${mechanism.name}`);
+    // ScramSaslServer (3.9.2) compares the id as it is escaped, and so refuses `a=2Cb` for the user `a,b`.
+    if (first.authorizationId !== '' && unescapeName(first.authorizationId) !== first.name) {
+      return failed(OTHER_AUTHORIZATION_ID, OTHER_AUTHORIZATION_ID);
+    }
+    const { salt, iterations, storedKey, serverKey } = account.credential;
+    if (iterations < MIN_ITERATIONS) {
+      return failed(
+        `the credential of ${who} has ${iterations} iterations: set it anew with ${MIN_ITERATIONS} or more`,
+      );
+    }
+    const nonce = first.nonce + nonceOf(env.random);
+    const challenge = `r=${nonce},s=${salt.toString('base64')},i=${iterations}`;
+
+    const final = parseClientFinal(yield { kind: 'challenge', bytes: Buffer.from(challenge) });
+    if (final === undefined) return failed(`the final message of ${who} is not one of SCRAM`);
+    // Older versions of librdkafka put their own nonce in front once more.
+    if (!final.nonce.endsWith(nonce)) return failed(`${who} answers with another nonce`);
+    const signed = `${first.bare},${challenge},${final.withoutProof}`;
+    const clientKey = xor(final.proof, hmac(mechanism, storedKey, signed));
+    if (!isSameSecret(storedKeyOf(mechanism, clientKey), storedKey))
+      return failed(`wrong password of ${who}`);
+    const extensions = new Map(tokenauth === undefined ? [] : [['tokenauth', tokenauth]]);
+    return {
+      kind: 'done',
+      bytes: Buffer.from(`v=${hmac(mechanism, serverKey, signed).toString('base64')}`),
+      identity: { name, isToken, expiresAtMs: isToken ? account.expiresAtMs : undefined, extensions },
+    };
+  }
+  return { name: mechanism.name, start: () => exchangeOf(steps) };
+}
+
+/** With `isToken`, name and password are the id of a delegation token and its HMAC in base64. */
+export function scramLogin(
+  env: { readonly random: Random },
+  mechanism: ScramMechanism,
+  { username, password, isToken }: UserAndPassword & { readonly isToken?: boolean | undefined },
+  nonceOf: (random: Random) => string = newNonce,
+): ClientLogin {
+  const kept = new Map<string, SaltedPassword>();
+  function salted(salt: Buffer, iterations: number): SaltedPassword {
+    const key = `${iterations} ${salt.toString('base64')}`;
+    const known = kept.get(key);
+    if (known !== undefined) return known;
+    if (kept.size >= MOST_SALTS_KEPT) kept.clear();
+    const made = saltPassword(mechanism, password, salt, iterations);
+    kept.set(key, made);
+    return made;
+  }
+
+  function* steps(): ClientSteps {
+    const nonce = nonceOf(env.random);
+    const bare = `n=${escapeName(username)},r=${nonce}${isToken ? ',tokenauth=true' : ''}`;
+    const challenge = yield { kind: 'send', bytes: Buffer.from(`n,,${bare}`) };
+    const first = parseServerFirst(challenge);
+    if (first === undefined) return failed('Invalid SCRAM server first message format');
+    if (!first.nonce.startsWith(nonce))
+      return failed('Invalid server nonce: does not start with client nonce');
+    const asked = `Requested iterations ${first.iterations}`;
+    if (first.iterations < MIN_ITERATIONS) {
+      return failed(`${asked} is less than the minimum ${MIN_ITERATIONS} for ${mechanism.name}`);
+    }
+    if (first.iterations > MOST_ITERATIONS_OF_A_CLIENT) {
+      return failed(
+        `${asked} is more than the maximum ${MOST_ITERATIONS_OF_A_CLIENT}: set the credential anew with fewer`,
+      );
+    }
+    const secret = salted(first.salt, first.iterations);
+    const { storedKey, serverKey } = credentialOf(mechanism, secret);
+    const withoutProof = `c=biws,r=${first.nonce}`;
+    const signed = `${bare},${challenge.toString()},${withoutProof}`;
+    const proof = xor(clientKeyOf(mechanism, secret.saltedPassword), hmac(mechanism, storedKey, signed));
+
+    const final = parseServerFinal(
+      yield { kind: 'send', bytes: Buffer.from(`${withoutProof},p=${proof.toString('base64')}`) },
+    );
+    if (final === undefined) return failed('Invalid SCRAM server final message format');
+    if ('error' in final) {
+      return failed(
+        `Sasl authentication using ${mechanism.name} failed with error: ${shownName(final.error)}`,
+      );
+    }
+    const isGenuine = isSameSecret(final.signature, hmac(mechanism, serverKey, signed));
+    return isGenuine ? { kind: 'done' } : failed('Invalid server signature in server final message');
+  }
+  return { mechanism: mechanism.name, start: () => exchangeOf(steps) };
+}
