@@ -82,7 +82,10 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   pino: ['env/node'],
   commander: ['cli'],
   // Clients' patterns are RE2's, and JavaScript's own engine takes exponential time for some.
-  re2js: ['kafka/coordinator'],
+  re2js: ['kafka/coordinator', 'security/tls'],
+  // Node reads neither JKS nor the parts of PKCS12, and writes no certificate. Of the libraries that do the whole job
+  // node-forge knows no EC keys and PKI.js works by promises, without 3DES and RC2.
+  asn1js: ['security/tls/der.ts'],
   '@node-rs/crc32': ['base', 'wire', 'kafka/log'],
   snappy: ['wire/kafka/records', 'zookeeper/persistence'],
   'lz4-napi': ['wire/kafka/records'],

@@ -1,0 +1,129 @@
+/** Kafka's `ssl.*`, with the checks and the meaning of `DefaultSslEngineFactory` 3.9. Cheap to import. */
+import type { Env } from '../../env/env.ts';
+import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
+import type { KeyManager, TlsSide } from './choose-key.ts';
+import {
+  blaming,
+  isPem,
+  listOf,
+  loadIdentity,
+  loadTrusted,
+  type Setting,
+  type SettingSource,
+  type StoreSettings,
+  settingError,
+  settingOf,
+} from './store-settings.ts';
+import { versionsOf, versionsOfContext } from './versions.ts';
+
+export interface KafkaTlsOptions {
+  readonly side: TlsSide;
+  /** For errors: how the user has written `ssl.keystore.type` and the like, say with a listener's prefix. */
+  readonly nameOf?: ((name: string) => string) | undefined;
+}
+
+type Settings = (name: string) => Setting;
+
+/** Code of Java cannot be plugged in; these are the names of what is built in. */
+const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
+  'ssl.engine.factory.class': ['org.apache.kafka.common.security.ssl.DefaultSslEngineFactory'],
+  'ssl.provider': ['SunJSSE'],
+  'ssl.keymanager.algorithm': ['SunX509', 'PKIX', 'NewSunX509'],
+  'ssl.trustmanager.algorithm': ['PKIX', 'SunX509', 'SunPKIX', 'X509', 'X.509'],
+};
+
+/** `source` is asked for names such as `ssl.keystore.location`; where it has none, Kafka's default holds. Throws `ConfigError`. */
+export async function kafkaTlsSettings(
+  env: Pick<Env, 'disk' | 'clock'>,
+  source: SettingSource,
+  { side, nameOf = (name) => name }: KafkaTlsOptions,
+): Promise<TlsSettings> {
+  const get: Settings = (name) => settingOf(nameOf(name), source(name));
+  for (const [name, known] of Object.entries(BUILT_IN)) {
+    const { value } = get(name);
+    if (value === undefined || known.some((word) => word.toLowerCase() === value.toLowerCase())) continue;
+    throw settingError(get(name), `is ${value}, which is not supported: remove it`);
+  }
+  const protocol = get('ssl.protocol');
+  versionsOfContext(protocol);
+  const ciphers = listOf(get('ssl.cipher.suites'));
+  // In Java the protocol works by the ciphers that a client has unless it is told others.
+  const isCapped = side === 'client' && ciphers === undefined;
+  const versions = versionsOf(get('ssl.enabled.protocols'), isCapped ? protocol : undefined);
+  const isPkix = (get('ssl.keymanager.algorithm').value ?? 'SunX509').toLowerCase() !== 'sunx509';
+  const manager: KeyManager = isPkix ? { name: 'PKIX', nowMs: env.clock.nowMs(), side } : { name: 'SunX509' };
+  const hasPassword = typeof source('ssl.keystore.password') === 'string';
+  const identity = await identityOf(env, get, manager, hasPassword);
+  return { identity, trusted: await trustedOf(env, get), versions, ciphers };
+}
+
+function storeOf(get: Settings, store: 'keystore' | 'truststore'): StoreSettings {
+  return {
+    location: get(`ssl.${store}.location`),
+    type: get(`ssl.${store}.type`),
+    password: get(`ssl.${store}.password`),
+    keyPassword: get('ssl.key.password'),
+  };
+}
+
+function needs(given: Setting, needed: Setting): void {
+  if (given.value === undefined || needed.value !== undefined) return;
+  throw settingError(given, `is set, but ${needed.name} is not: set both or neither`);
+}
+
+/** What holds for both stores. */
+function checkStore({ location, type, password, keyPassword }: StoreSettings, inline: Setting): void {
+  if (inline.value === undefined && location.value === undefined) {
+    needs(password, location);
+    return;
+  }
+  if (inline.value !== undefined && !isPem(type))
+    throw settingError(inline, `is PEM: set ${type.name} to PEM`);
+  if (inline.value !== undefined && location.value !== undefined) {
+    throw settingError(inline, `and ${location.name} are both set: remove one`);
+  }
+  if (isPem(type) && password.value !== undefined) {
+    throw settingError(
+      password,
+      `does not go with PEM: remove it (an encrypted key takes ${keyPassword.name})`,
+    );
+  }
+}
+
+async function identityOf(
+  { disk }: Pick<Env, 'disk'>,
+  get: Settings,
+  manager: KeyManager,
+  hasPassword: boolean,
+): Promise<TlsIdentity | undefined> {
+  const store = storeOf(get, 'keystore');
+  const [key, chain] = [get('ssl.keystore.key'), get('ssl.keystore.certificate.chain')];
+  needs(key, chain);
+  needs(chain, key);
+  checkStore(store, key);
+  if (key.value !== undefined) {
+    const { readPemIdentity, readPemKey } = await import('./read-stores.ts');
+    const opened = blaming(store, key, () => readPemKey(key.value ?? '', store.keyPassword.value));
+    return blaming(store, chain, () => readPemIdentity(opened, chain.value ?? ''));
+  }
+  if (store.location.value === undefined) return undefined;
+  // The empty password is one.
+  if (!isPem(store.type) && !hasPassword) {
+    throw settingError(
+      store.location,
+      `is set: set ${store.password.name} too, or ${store.type.name} to PEM`,
+    );
+  }
+  return loadIdentity(disk, store, manager);
+}
+
+async function trustedOf({ disk }: Pick<Env, 'disk'>, get: Settings): Promise<string[] | undefined> {
+  const store = storeOf(get, 'truststore');
+  const inline = get('ssl.truststore.certificates');
+  checkStore(store, inline);
+  if (inline.value !== undefined) {
+    const { readPemCertificates } = await import('./read-stores.ts');
+    return blaming(store, inline, () => readPemCertificates(inline.value ?? ''));
+  }
+  return store.location.value === undefined ? undefined : loadTrusted(disk, store, true);
+}

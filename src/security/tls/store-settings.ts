@@ -1,0 +1,109 @@
+/** What Kafka's and ZooKeeper's settings of stores have in common. The readers are loaded when a store is named. */
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import type { Disk } from '../../env/disk.ts';
+import { openAsync, statAsync } from '../../env/off-thread.ts';
+import type { TlsIdentity } from '../../env/tls.ts';
+import type { KeyManager } from './choose-key.ts';
+import { StoreError } from './store.ts';
+
+/** Twenty times the roots that a system believes. */
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+
+/** The value of a setting by its name. A list may be a text with commas. */
+export type SettingSource = (name: string) => string | readonly string[] | boolean | null | undefined;
+
+export interface Setting {
+  /** As the user has written it. */
+  readonly name: string;
+  /** Undefined where it is empty. */
+  readonly value: string | undefined;
+}
+
+export interface StoreSettings {
+  readonly location: Setting;
+  readonly type: Setting;
+  readonly password: Setting;
+  readonly keyPassword: Setting;
+}
+
+export function settingOf(name: string, given: ReturnType<SettingSource>): Setting {
+  return { name, value: String(given ?? '') || undefined };
+}
+
+export function listOf({ value }: Setting): string[] | undefined {
+  const items = (value ?? '').split(',').map((item) => item.trim());
+  return items.some(Boolean) ? items.filter(Boolean) : undefined;
+}
+
+export const settingError = ({ name }: Setting, problem: string): ConfigError =>
+  new ConfigError(`${name} ${problem}`, name);
+
+export function isPem(type: Setting): boolean {
+  const name = (type.value ?? 'JKS').toUpperCase();
+  if (name === 'PEM' || name === 'JKS' || name === 'PKCS12') return name === 'PEM';
+  throw settingError(
+    type,
+    `is ${type.value}, which is not supported: use PKCS12, JKS or PEM (keytool -importkeystore converts stores)`,
+  );
+}
+
+export async function readNamedFile(disk: Disk, location: Setting): Promise<Buffer> {
+  const path = location.value ?? '';
+  const refusal = (problem: string): ConfigError => settingError(location, `names ${path}, which ${problem}`);
+  try {
+    const stat = await statAsync(disk, path);
+    if (stat === undefined) throw refusal('does not exist: correct the path');
+    if (stat.kind !== 'file') throw refusal('is not a file: correct the path');
+    if (stat.size > MAX_FILE_BYTES)
+      throw refusal(`has more than ${MAX_FILE_BYTES} bytes: is it the right file?`);
+    const file = await openAsync(disk, path, 'read');
+    try {
+      const bytes = Buffer.alloc(Math.min(file.size(), MAX_FILE_BYTES));
+      return bytes.subarray(0, await file.readAsync(bytes, 0));
+    } finally {
+      file.close();
+    }
+  } catch (error) {
+    const code = (error as { code?: unknown } | null)?.code;
+    if (typeof code !== 'string') throw error;
+    throw refusal(`cannot be read (${code}): check the path and who may read it`);
+  }
+}
+
+/** Runs a reader, and says its complaint in the names of settings. `source` is the store's location, or an inline text. */
+export function blaming<T>(store: StoreSettings, source: Setting, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    const what = source === store.location ? `${source.name} names ${source.value}, which` : source.name;
+    if (error.fault === 'content') throw new ConfigError(`${what} ${error.message}`, source.name);
+    const { name } = store[error.fault];
+    throw new ConfigError(`${what} ${error.message}: set ${name} to match`, name);
+  }
+}
+
+export async function loadIdentity(
+  disk: Disk,
+  store: StoreSettings,
+  manager: KeyManager,
+): Promise<TlsIdentity> {
+  const pem = isPem(store.type);
+  const bytes = await readNamedFile(disk, store.location);
+  const { readKeyStore, readPemIdentity, readPemKey } = await import('./read-stores.ts');
+  const [password = '', keyPassword] = [store.password.value, store.keyPassword.value];
+  return blaming(store, store.location, () =>
+    pem
+      ? readPemIdentity(readPemKey(bytes, keyPassword), bytes)
+      : readKeyStore(bytes, { password, keyPassword, manager }),
+  );
+}
+
+export async function loadTrusted(disk: Disk, store: StoreSettings, trustsOwn: boolean): Promise<string[]> {
+  const pem = isPem(store.type);
+  const bytes = await readNamedFile(disk, store.location);
+  const { readPemCertificates, readTrustStore } = await import('./read-stores.ts');
+  return blaming(store, store.location, () =>
+    pem ? readPemCertificates(bytes) : readTrustStore(bytes, { password: store.password.value, trustsOwn }),
+  );
+}

@@ -1,0 +1,137 @@
+import { X509Certificate } from 'node:crypto';
+import { dirname } from 'node:path';
+import type { Env } from '../../../src/env/env.ts';
+import type { TlsIdentity } from '../../../src/env/tls.ts';
+import {
+  type CertificateOptions,
+  makeAuthority,
+  makeCertificate,
+} from '../../../src/security/tls/make-certificates.ts';
+import { pkcs12KeyStore, pkcs12TrustStore } from '../../../src/security/tls/write-pkcs12.ts';
+
+export const STORE_PASSWORD = 'store-secret';
+
+const DAY_MS = 86_400_000;
+const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
+/** From 1970 to 2099: good by the simulated clock and by the real one, which OpenSSL goes by. */
+const ALWAYS = { validFromMs: 0, validForMs: Date.UTC(2099, 0) };
+
+type StoreType = 'PEM' | 'PKCS12';
+
+/** The certificate of an identity as a connection shows it. */
+export const derOf = (identity: TlsIdentity): Buffer => new X509Certificate(identity.chain[0] ?? '').raw;
+
+/** An authority, and identities good and bad for either side. Each call makes a new one, in a few milliseconds. */
+export class Pki {
+  readonly authority: TlsIdentity;
+  /** For `TlsSettings.trusted`. */
+  readonly trusted: readonly string[];
+  private readonly env: Pick<Env, 'clock' | 'random' | 'disk'>;
+
+  constructor(env: Pick<Env, 'clock' | 'random' | 'disk'>, subject = 'CN=Test CA') {
+    this.env = env;
+    this.authority = makeAuthority(env, { subject, ...ALWAYS });
+    this.trusted = this.authority.chain;
+  }
+
+  issue(options: CertificateOptions): TlsIdentity {
+    return makeCertificate(this.env, { ...ALWAYS, ...options }, this.authority);
+  }
+
+  /** Good as a client too, as brokers and members of an ensemble need it. */
+  server(hosts: readonly string[] = LOOPBACK, subject = 'CN=server'): TlsIdentity {
+    return this.issue({ subject, hosts });
+  }
+
+  client(subject = 'CN=client'): TlsIdentity {
+    return this.issue({ subject, uses: ['client'] });
+  }
+
+  expired(subject = 'CN=expired'): TlsIdentity {
+    return this.issue({ subject, hosts: LOOPBACK, validFromMs: -2 * DAY_MS, validForMs: DAY_MS });
+  }
+
+  foreign(subject = 'CN=foreign'): TlsIdentity {
+    return new Pki(this.env, 'CN=Foreign CA').server(LOOPBACK, subject);
+  }
+
+  selfSigned(subject = 'CN=self-signed'): TlsIdentity {
+    return makeCertificate(this.env, { subject, hosts: LOOPBACK, ...ALWAYS });
+  }
+
+  wrongHost(): TlsIdentity {
+    return this.server(['elsewhere.invalid'], 'CN=elsewhere.invalid');
+  }
+
+  /** PEM where the path ends in `.pem`, else PKCS12 with {@link STORE_PASSWORD}. Gives the path. */
+  writeKeyStore(path: string, identity: TlsIdentity): string {
+    if (path.endsWith('.pem')) return this.write(path, identity.key + identity.chain.join(''));
+    return this.write(path, pkcs12KeyStore(this.env.random, identity, STORE_PASSWORD));
+  }
+
+  /** As {@link writeKeyStore}. */
+  writeTrustStore(path: string, trusted = this.trusted): string {
+    if (path.endsWith('.pem')) return this.write(path, trusted.join(''));
+    return this.write(path, pkcs12TrustStore(this.env.random, trusted, STORE_PASSWORD));
+  }
+
+  /** Writes `STEM.trust.*` and, with an identity, `STEM.key.*`; gives Kafka's `ssl.*` for them. */
+  kafkaProperties(stem: string, identity?: TlsIdentity, type: StoreType = 'PKCS12'): Record<string, string> {
+    return this.properties(stem, identity, type, 'ssl.keystore', 'ssl.truststore');
+  }
+
+  /** As {@link kafkaProperties}, in ZooKeeper's words behind `prefix`. */
+  zooKeeperProperties(
+    stem: string,
+    identity?: TlsIdentity,
+    type: StoreType = 'PKCS12',
+    prefix = 'ssl.',
+  ): Record<string, string> {
+    return this.properties(stem, identity, type, `${prefix}keyStore`, `${prefix}trustStore`);
+  }
+
+  /** Kafka's `ssl.*` without files. The values have no line breaks. */
+  inlineProperties(identity?: TlsIdentity): Record<string, string> {
+    const line = (pems: readonly string[]): string => pems.join('').replaceAll('\n', ' ').trim();
+    return {
+      'ssl.truststore.type': 'PEM',
+      'ssl.truststore.certificates': line(this.trusted),
+      ...(identity && {
+        'ssl.keystore.type': 'PEM',
+        'ssl.keystore.key': line([identity.key]),
+        'ssl.keystore.certificate.chain': line(identity.chain),
+      }),
+    };
+  }
+
+  /** Makes the directory, and replaces the file. */
+  write(path: string, content: string | Buffer): string {
+    const { disk } = this.env;
+    disk.makeDirectory(dirname(path));
+    const file = disk.open(path, 'write', 0o600);
+    file.truncate(0);
+    file.write([Buffer.from(content)], 0);
+    file.syncNow();
+    file.close();
+    return path;
+  }
+
+  private properties(
+    stem: string,
+    identity: TlsIdentity | undefined,
+    type: StoreType,
+    keyStore: string,
+    trustStore: string,
+  ): Record<string, string> {
+    const ending = type === 'PEM' ? 'pem' : 'p12';
+    const of = (store: string, location: string) => ({
+      [`${store}.type`]: type,
+      [`${store}.location`]: location,
+      ...(type === 'PKCS12' && { [`${store}.password`]: STORE_PASSWORD }),
+    });
+    return {
+      ...of(trustStore, this.writeTrustStore(`${stem}.trust.${ending}`)),
+      ...(identity && of(keyStore, this.writeKeyStore(`${stem}.key.${ending}`, identity))),
+    };
+  }
+}
