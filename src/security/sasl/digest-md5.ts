@@ -146,7 +146,7 @@ export function digestLogin(
   { uri }: DigestService,
   { username, password }: UserAndPassword,
   nonceOf: (random: Random) => string = newNonce,
-): ClientLogin & { start(): SaslClient } {
+): { start(): SaslClient } & ClientLogin {
   function* steps(): ClientSteps {
     const offer = parseDirectives(yield { kind: 'send', bytes: NO_BYTES }, 'server');
     const nonce = offer?.get('nonce');

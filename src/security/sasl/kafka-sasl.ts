@@ -21,7 +21,7 @@ import { type ScramLookup, scramLogin, scramServer } from './scram.ts';
 import { scramMechanism, scramMechanisms } from './scram-credential.ts';
 import { SaslSettings, type SaslSource } from './settings.ts';
 
-/** From Kafka's settings to mechanisms. Everything here throws a `ConfigError` at once, and reads and starts nothing but key stores. */
+/** From Kafka's settings to mechanisms. Making one throws a `ConfigError` at once, and reads and starts nothing. */
 
 export const KAFKA_MECHANISMS: readonly string[] = [
   'PLAIN',

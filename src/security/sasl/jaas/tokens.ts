@@ -29,7 +29,7 @@ function matchAt(pattern: RegExp, source: string, at: number): string {
 
 /**
  * Java's StreamTokenizer as JAAS sets it up: what begins with a digit is a number and no word, a single `/` begins a comment
- * too, and the end of a line ends a quoted text. Each call gives the next token.
+ * too (which swallows the next character, be it the end of the line), and the end of a line ends a quoted text. Each call gives the next token.
  */
 export function tokenizer(source: string, of: 'setting' | 'file'): () => Token {
   let next = 0;
@@ -40,7 +40,7 @@ export function tokenizer(source: string, of: 'setting' | 'file'): () => Token {
       else if (source.startsWith('/*', next)) {
         const end = source.indexOf('*/', next + 2);
         next = end < 0 ? source.length : end + 2;
-      } else if (source[next] === '/') next += matchAt(REST_OF_LINE, source, next).length;
+      } else if (source[next] === '/') next += 2 + matchAt(REST_OF_LINE, source, next + 2).length;
       else return;
     }
   }

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { Env } from '../../../env/env.ts';
 import type { Connection } from '../../../env/net.ts';
+import { openAsync } from '../../../env/off-thread.ts';
 import type { Timer } from '../../../env/timers.ts';
 import type { TlsContext } from '../../../env/tls.ts';
 import { textOfFile } from '../../../storage/text-file.ts';
@@ -9,8 +10,8 @@ import { type HttpAnswer, HttpAnswerReader } from './http-answer.ts';
 /** Where keys or tokens come from: a file, or an identity provider. */
 export interface Endpoint {
   readonly url: URL;
-  /** For https. */
-  readonly tls: TlsContext | undefined;
+  /** For https. Made anew for each fetch, which is seldom, so that renewed stores are seen. */
+  readonly tls: (() => Promise<TlsContext>) | undefined;
   readonly connectTimeoutMs: number;
   /** For the whole answer. */
   readonly readTimeoutMs: number;
@@ -18,6 +19,8 @@ export interface Endpoint {
   /** How long it is tried again. */
   readonly backoffMaxMs: number;
 }
+
+type Target = Omit<Endpoint, 'tls'> & { readonly tls: TlsContext | undefined };
 
 export interface Post {
   readonly authorization: string;
@@ -55,11 +58,12 @@ export async function fetchText(
   post?: Post,
 ): Promise<string> {
   if (endpoint.url.protocol === 'file:') return readFile(env, fileURLToPath(endpoint.url));
+  const tls = await endpoint.tls?.();
   const endMs = env.clock.monotonicMs() + endpoint.backoffMaxMs;
   let first: unknown;
   for (let backoffMs = endpoint.backoffMs; ; backoffMs *= 2) {
     try {
-      return await follow(env, endpoint, signal, post);
+      return await follow(env, { ...endpoint, tls }, signal, post);
     } catch (error) {
       if (error instanceof StatusError && error.isFinal) throw error;
       first ??= error;
@@ -83,7 +87,7 @@ function pause({ timers }: Env, ms: number, signal: AbortSignal): Promise<void> 
 }
 
 async function readFile({ disk }: Env, path: string): Promise<string> {
-  const file = await (disk.openAsync?.(path, 'read') ?? disk.open(path, 'read'));
+  const file = await openAsync(disk, path, 'read');
   try {
     if (file.size() > MOST_FILE_BYTES) throw new Error(`the file has more than ${MOST_FILE_BYTES} bytes`);
     const content = Buffer.alloc(file.size());
@@ -95,7 +99,7 @@ async function readFile({ disk }: Env, path: string): Promise<string> {
 
 async function follow(
   env: Env,
-  endpoint: Endpoint,
+  endpoint: Target,
   signal: AbortSignal,
   post: Post | undefined,
 ): Promise<string> {
@@ -130,7 +134,7 @@ function requestText(url: URL, post: Post | undefined): string {
 
 async function ask(
   env: Env,
-  endpoint: Endpoint,
+  endpoint: Target,
   signal: AbortSignal,
   post: Post | undefined,
 ): Promise<HttpAnswer> {

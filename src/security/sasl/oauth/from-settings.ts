@@ -1,6 +1,7 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
 import { tlsContext } from '../../../env/tls.ts';
+import { kafkaTlsSettings } from '../../tls/kafka-settings.ts';
 import type { ServerMechanism } from '../exchange.ts';
 import type { JaasEntry } from '../jaas/parse.ts';
 import type { SaslSettings } from '../settings.ts';
@@ -47,13 +48,19 @@ function endpointOf(
   retryPrefix: string,
 ): Endpoint {
   const url = urlOf(settings, urlKey);
-  const ssl = [...entry.options.keys()].find((name) => name.startsWith('ssl.'));
-  if (ssl !== undefined) throw new ConfigError(`The JAAS option ${ssl} is not supported: leave it out`);
+  const tls = async () =>
+    tlsContext(
+      env,
+      await kafkaTlsSettings(env, (name) => entry.options.get(name), {
+        side: 'client',
+        nameOf: (name) => `The JAAS option ${name}`,
+      }),
+    );
   const timeoutMs = (key: string) =>
     (urlKey === TOKEN_URL && settings.number(key, 0, 0, LONGEST_MS)) || TIMEOUT_MS;
   return {
     url,
-    tls: url.protocol === 'https:' ? tlsContext(env, {}) : undefined,
+    tls: url.protocol === 'https:' ? tls : undefined,
     connectTimeoutMs: timeoutMs('sasl.login.connect.timeout.ms'),
     readTimeoutMs: timeoutMs('sasl.login.read.timeout.ms'),
     backoffMs: settings.number(`${retryPrefix}.retry.backoff.ms`, 100, 0),

@@ -30,7 +30,7 @@ interface Algorithm {
   verifies(key: KeyObject, jwt: Jwt): boolean;
 }
 
-function algorithmsWith(bits: number, curve: string): [string, Algorithm][] {
+function algorithmsWith(bits: number, curve: string, signatureBytes: number): [string, Algorithm][] {
   const hash = `sha${bits}`;
   const isRsa = (key: KeyObject) =>
     key.asymmetricKeyType === 'rsa' && (key.asymmetricKeyDetails?.modulusLength ?? 0) >= 2048;
@@ -38,6 +38,9 @@ function algorithmsWith(bits: number, curve: string): [string, Algorithm][] {
     (options: { padding?: number; saltLength?: number; dsaEncoding?: 'ieee-p1363' }) =>
     (key: KeyObject, jwt: Jwt) =>
       verify(hash, jwt.signed, { key, ...options }, jwt.signature);
+  // Some versions of Node throw at a signature of another length.
+  const isEcdsa = (key: KeyObject, jwt: Jwt) =>
+    jwt.signature.length === signatureBytes && by({ dsaEncoding: 'ieee-p1363' })(key, jwt);
   const isOnCurve = (key: KeyObject) => key.asymmetricKeyDetails?.namedCurve === curve;
   return [
     [`RS${bits}`, { fits: isRsa, verifies: by({}) }],
@@ -45,7 +48,7 @@ function algorithmsWith(bits: number, curve: string): [string, Algorithm][] {
       `PS${bits}`,
       { fits: isRsa, verifies: by({ padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: bits / 8 }) },
     ],
-    [`ES${bits}`, { fits: isOnCurve, verifies: by({ dsaEncoding: 'ieee-p1363' }) }],
+    [`ES${bits}`, { fits: isOnCurve, verifies: isEcdsa }],
     [
       `HS${bits}`,
       {
@@ -58,9 +61,9 @@ function algorithmsWith(bits: number, curve: string): [string, Algorithm][] {
 }
 
 const ALGORITHMS: ReadonlyMap<unknown, Algorithm> = new Map([
-  ...algorithmsWith(256, 'prime256v1'),
-  ...algorithmsWith(384, 'secp384r1'),
-  ...algorithmsWith(512, 'secp521r1'),
+  ...algorithmsWith(256, 'prime256v1', 64),
+  ...algorithmsWith(384, 'secp384r1', 96),
+  ...algorithmsWith(512, 'secp521r1', 132),
   [
     'EdDSA',
     {
@@ -157,7 +160,8 @@ export function signedValidator(clock: Clock, source: KeySource, expected: Expec
     checkParties(jwt.claims, expected);
     const { name, expiresAtMs, issuedAtMs } = checkedClaims(jwt.claims, expected.claimNames);
     if (issuedAtMs === undefined) refuse('it has no claim iat');
-    const notBeforeMs = Math.trunc(timeClaim(jwt.claims, 'nbf') ?? 0) * 1000;
+    const notBefore = jwt.claims.get('nbf') === null ? undefined : timeClaim(jwt.claims, 'nbf');
+    const notBeforeMs = Math.trunc(notBefore ?? 0) * 1000;
     const [nowMs, skewMs] = [clock.nowMs(), expected.skewSeconds * 1000];
     if (nowMs - skewMs >= expiresAtMs) refuse('it has expired');
     if (nowMs + skewMs < notBeforeMs) refuse('it is not valid yet');

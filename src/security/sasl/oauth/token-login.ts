@@ -23,6 +23,8 @@ export const DEFAULT_REFRESH: RefreshRule = {
 };
 
 const RETRY_MS = 10_000;
+/** A provider that never answers one call must not keep all later logins waiting for that. */
+const MOST_MS_SHARED = 30_000;
 /** A provider that gives the same token until it ends would be asked ever more often. */
 const LEAST_REFRESH_MS = 500;
 const MOST_REFRESH_MS = 2 ** 31 - 1;
@@ -44,7 +46,7 @@ function refreshAtMs(env: LoginEnv, rule: RefreshRule, endMs: number, startMs: n
 export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAULT_REFRESH): ClientLogin {
   const closing = new AbortController();
   let kept: BearerToken | undefined;
-  let fetching: Promise<BearerToken> | undefined;
+  let fetching: { readonly token: Promise<BearerToken>; readonly sinceMs: number } | undefined;
   let timer: Timer | undefined;
 
   const usable = () => ((kept?.expiresAtMs ?? 0) > env.clock.nowMs() ? kept : undefined);
@@ -80,10 +82,13 @@ export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAU
   }
 
   function fetchOnce(): Promise<BearerToken> {
-    fetching ??= fetchToken().finally(() => {
-      fetching = undefined;
+    const nowMs = env.clock.monotonicMs();
+    if (fetching !== undefined && nowMs - fetching.sinceMs < MOST_MS_SHARED) return fetching.token;
+    const token = fetchToken().finally(() => {
+      if (fetching?.token === token) fetching = undefined;
     });
-    return fetching;
+    fetching = { token, sinceMs: nowMs };
+    return token;
   }
 
   return {
