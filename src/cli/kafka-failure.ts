@@ -20,6 +20,7 @@ const CLIENT_ERRORS: Readonly<Record<ClientErrorCode, string>> = {
   INVALID_STATE: 'java.lang.IllegalStateException',
   MALFORMED: `${COMMON}.protocol.types.SchemaException`,
   SERIALIZATION: `${ERRORS}.SerializationException`,
+  SSL_AUTHENTICATION_FAILED: `${ERRORS}.SslAuthenticationException`,
   TIMED_OUT: `${ERRORS}.TimeoutException`,
   TRANSACTION_ABORTED: `${ERRORS}.TransactionAbortedException`,
   UNREACHABLE: `${ERRORS}.TimeoutException`,

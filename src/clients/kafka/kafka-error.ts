@@ -8,6 +8,8 @@ export type ClientErrorCode =
   | 'DISCONNECTED'
   /** Nothing came in the time allowed. */
   | 'TIMED_OUT'
+  /** The TLS handshake has failed: a certificate is not taken, or no version or cipher is common. */
+  | 'SSL_AUTHENTICATION_FAILED'
   /** What the broker sent cannot be read. */
   | 'MALFORMED'
   /** The broker does not serve the API, or no version of it that says what was asked. */

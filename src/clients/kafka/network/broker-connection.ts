@@ -5,6 +5,7 @@ import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Connection } from '../../../env/net.ts';
 import type { Timer } from '../../../env/timers.ts';
+import { TlsError } from '../../../env/tls.ts';
 import { type Api, apis } from '../../../wire/kafka/apis.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { FrameSplitter, frame } from '../../../wire/kafka/frame.ts';
@@ -13,14 +14,22 @@ import { ApiVersionsRequest, ApiVersionsResponse } from '../../../wire/kafka/mes
 import { type Draft, type Infer, type Message, UnencodableError } from '../../../wire/kafka/schema/index.ts';
 import { KafkaError } from '../kafka-error.ts';
 import { askForVersions, type BrokerApiVersions, versionsIn, versionToRetry } from './api-versions.ts';
+import { refusalOfTls } from './authentication-error.ts';
+import type { BrokerSecurity } from './broker-security.ts';
 import { NetworkError, type NetworkErrorKind } from './network-error.ts';
+import { openSocket } from './open-socket.ts';
 import type { ObservedRequest, RequestObserver } from './request-observer.ts';
+import { SaslSession } from './sasl-session.ts';
 
 /** Apache's clients have no limit; memory grows with what has come, not with what was announced. */
 const DEFAULT_MAX_RESPONSE_BYTES = 512 * 1024 * 1024;
 /** Taken at once for an answer that announces so much. */
 const TRUSTED_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
+/** Brokers keep these for long, and read what was sent behind them only then: when the session may have ended. */
+const KEPT_BY_BROKERS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup']);
+/** How an alert of TLS begins. */
+const TLS_ALERT = 0x1503;
 
 export interface BrokerConnectionOptions {
   readonly host: string;
@@ -37,6 +46,8 @@ export interface BrokerConnectionOptions {
   /** Called once, when the connection has gone or was closed. */
   readonly onClose?: (reason: NetworkError) => void;
   readonly observer?: RequestObserver | undefined;
+  /** Without it the bytes travel as they are and nobody logs in. */
+  readonly security?: BrokerSecurity | undefined;
 }
 
 /** An API as it is asked: both messages of the catalog. */
@@ -58,11 +69,20 @@ interface InFlight {
   readonly fail: (error: NetworkError) => void;
 }
 
+/** A request that waits for the session to be renewed. */
+interface Held {
+  readonly chunks: Buffer[];
+  /** Undefined where it gets no answer. */
+  readonly request: InFlight | undefined;
+}
+
 /**
  * One connection to a broker. Requests go out as they are made, as many at a time as the caller likes; answers come
  * in the same order, as the protocol promises. Whatever goes wrong (a late answer, bytes that are no answer, a
  * closed socket) ends the connection and rejects everything under way with a {@link NetworkError}; it never
  * reconnects, that is its owner's.
+ *
+ * A SASL session that is about to end is renewed by the next request, which waits for that with all that follow it.
  *
  * The process does not stay for it while nothing is under way but what was asked for in the background.
  *
@@ -86,6 +106,14 @@ export class BrokerConnection {
   private sentMs: number;
   /** Who waits for the system to take what was sent. */
   private readonly drained: (() => void)[] = [];
+  private session: SaslSession | undefined;
+  /** As the broker told them for the login. */
+  private versions: BrokerApiVersions | undefined;
+  /** Set while a login is under way. */
+  private login: { readonly timer: Timer; readonly fail: (error: NetworkError) => void } | undefined;
+  private readonly held: Held[] = [];
+  /** How far the broker has gone along: it tells what the loss of the connection may mean. */
+  private heard: 'nothing' | 'alert' | 'bytes' | 'versions' | 'more' = 'nothing';
 
   private constructor(env: Env, options: BrokerConnectionOptions, connection: Connection) {
     this.env = env;
@@ -103,20 +131,34 @@ export class BrokerConnection {
       copies: true,
       data: (bytes) => this.receive(bytes),
       drain: () => this.tellDrained(),
-      close: (error) => {
-        this.end('disconnected', error === undefined ? 'the broker closed the connection' : error.message);
-      },
+      close: (error) => this.lost(error),
     });
   }
 
-  /** Rejects with a {@link NetworkError} of kind `unreachable`. */
+  /**
+   * Connects, and shakes hands and logs in as `security` says. Rejects with a {@link NetworkError}; of those an
+   * `AuthenticationError` says that another try will fare no better.
+   */
   static async connect(env: Env, options: BrokerConnectionOptions): Promise<BrokerConnection> {
-    const { host, port, connectTimeoutMs: timeoutMs } = options;
+    const { host, port, connectTimeoutMs: timeoutMs, security } = options;
+    const socket = await openSocket(env, { host, port, timeoutMs }, security?.tls);
+    const connection = new BrokerConnection(env, options, socket);
+    if (security?.login === undefined) return connection;
     try {
-      return new BrokerConnection(env, options, await env.net.connect({ host, port, timeoutMs }));
-    } catch (cause) {
-      const why = cause instanceof Error && 'code' in cause ? cause.code : cause;
-      throw new NetworkError('unreachable', `cannot connect to ${host}:${port}: ${why}`, { cause });
+      const versions = await connection.apiVersions();
+      const session = new SaslSession(env, security.login, security.renewsBeforeEndMs, {
+        host,
+        port,
+        versions,
+        ask: (request, response, version, body) => connection.askForLogin(request, response, version, body),
+      });
+      connection.versions = versions;
+      connection.session = session;
+      await new Promise<void>((resolve, reject) => connection.logIn(session, { resolve, reject }));
+      return connection;
+    } catch (error) {
+      connection.close();
+      throw error;
     }
   }
 
@@ -131,7 +173,7 @@ export class BrokerConnection {
 
   /** Requests sent and not answered. */
   get requestsInFlight(): number {
-    return this.inFlight.length;
+    return this.inFlight.length + this.held.length;
   }
 
   /**
@@ -163,7 +205,9 @@ export class BrokerConnection {
   send<Q extends Message>(request: Q, version: number, body: Draft<Q>): Promise<void> | undefined {
     if (this.reason !== undefined) throw this.reason;
     this.sentMs = this.env.clock.monotonicMs();
-    if (this.connection.write(this.encode(apiOf(request), version, body))) return undefined;
+    const chunks = this.encode(apiOf(request), version, body);
+    if (this.mustHold()) this.hold({ chunks, request: undefined });
+    else if (this.connection.write(chunks)) return undefined;
     return new Promise((resolve) => this.drained.push(resolve));
   }
 
@@ -172,6 +216,7 @@ export class BrokerConnection {
    * Rejects with a {@link NetworkError}.
    */
   async apiVersions(): Promise<BrokerApiVersions> {
+    if (this.versions !== undefined) return this.versions;
     let version = Math.min(ApiVersionsRequest.versions.max, 4);
     for (;;) {
       const response = await this.askVersions(version);
@@ -207,6 +252,7 @@ export class BrokerConnection {
     how: {
       readonly timeoutMs: number | undefined;
       readonly inBackground?: boolean | undefined;
+      readonly isOfLogin?: true;
       readonly read: (reader: ByteReader) => A;
     },
   ): Promise<A> {
@@ -223,7 +269,7 @@ export class BrokerConnection {
       this.sentMs = nowMs;
       const isAwaited = how.inBackground !== true;
       if (isAwaited && this.awaited++ === 0) this.connection.holdProcess?.(true);
-      this.inFlight.push({
+      const asked: InFlight = {
         isAwaited,
         correlationId,
         api,
@@ -232,11 +278,92 @@ export class BrokerConnection {
         sentAtMs: this.options.observer === undefined ? 0 : this.env.clock.nowMs(),
         answer: (reader) => resolve(how.read(reader)),
         fail: reject,
-      });
+      };
       this.watch(deadlineMs);
+      if (how.isOfLogin !== true && this.mustHold()) {
+        this.hold({ chunks, request: asked });
+        return;
+      }
+      this.inFlight.push(asked);
       this.connection.write(chunks);
       this.observeQueue();
     });
+  }
+
+  private askForLogin<Q extends Message, R extends Message>(
+    request: Q,
+    response: R,
+    version: number,
+    body: Draft<Q>,
+  ): Promise<Infer<R>> {
+    return this.ask(request, version, body, {
+      // The login as a whole has a timer.
+      timeoutMs: Number.POSITIVE_INFINITY,
+      inBackground: true,
+      isOfLogin: true,
+      read: (reader) => response.at(version).read(reader) as Infer<R>,
+    });
+  }
+
+  /** `first` waits for the first login. One that fails ends the connection. */
+  private logIn(session: SaslSession, first?: { resolve(): void; reject(error: NetworkError): void }): void {
+    if (this.reason !== undefined) {
+      first?.reject(this.reason);
+      return;
+    }
+    const { security, requestTimeoutMs } = this.options;
+    const timeoutMs = security?.loginTimeoutMs ?? requestTimeoutMs;
+    const late = () => this.end('timed-out', `the SASL login has not ended within ${timeoutMs} ms`);
+    this.login = { timer: this.env.timers.after(timeoutMs, late), fail: (error) => first?.reject(error) };
+    session.logIn().then(
+      () => {
+        this.login?.timer.cancel();
+        this.login = undefined;
+        this.release(true);
+        first?.resolve();
+      },
+      (error: NetworkError) => this.endWith(error),
+    );
+  }
+
+  private mustHold(): boolean {
+    const { session } = this;
+    if (session === undefined) return false;
+    if (this.login !== undefined || this.held.length > 0) return true;
+    return this.env.clock.monotonicMs() >= session.renewAtMs || this.isKeptBeyond(session.renewAtMs);
+  }
+
+  private isKeptBeyond(timeMs: number): boolean {
+    return this.inFlight.some(({ api, deadlineMs }) => deadlineMs > timeMs && KEPT_BY_BROKERS.has(api.name));
+  }
+
+  private hold(held: Held): void {
+    this.held.push(held);
+    this.release(false);
+  }
+
+  /** Sends what need not wait any longer, or begins the login that it waits for. */
+  private release(isJustRenewed: boolean): void {
+    const { session } = this;
+    if (session === undefined || this.login !== undefined || this.held.length === 0) return;
+    if (!isJustRenewed && this.env.clock.monotonicMs() >= session.renewAtMs) {
+      if (this.inFlight.length === 0) this.logIn(session);
+      return;
+    }
+    let hasRoom = true;
+    while (!this.isKeptBeyond(session.renewAtMs)) {
+      const next = this.held.shift();
+      if (next === undefined) break;
+      if (next.request !== undefined) this.inFlight.push(next.request);
+      hasRoom = this.connection.write(next.chunks);
+    }
+    if (hasRoom) this.tellDrained();
+    this.observeQueue();
+  }
+
+  private unanswered(): InFlight[] {
+    if (this.held.length === 0) return this.inFlight;
+    return [...this.inFlight, ...this.held.flatMap(({ request }) => request ?? [])];
   }
 
   /** The frame of the next request. */
@@ -261,6 +388,9 @@ export class BrokerConnection {
 
   private receive(bytes: Buffer): void {
     if (this.reason !== undefined) return;
+    if (this.heard === 'nothing') {
+      this.heard = bytes.length >= 2 && bytes.readUInt16BE(0) === TLS_ALERT ? 'alert' : 'bytes';
+    }
     try {
       for (const answer of this.splitter.push(bytes)) {
         // An earlier answer of the same bytes may have ended it.
@@ -287,6 +417,8 @@ export class BrokerConnection {
     request.answer(reader);
     this.inFlight.shift();
     if (request.isAwaited && --this.awaited === 0) this.connection.holdProcess?.(false);
+    if (this.heard !== 'more') this.heard = api.request === ApiVersionsRequest ? 'versions' : 'more';
+    if (this.held.length > 0) this.release(false);
     const { observer } = this.options;
     if (observer === undefined) return;
     const durationMs = this.env.clock.nowMs() - request.sentAtMs;
@@ -307,7 +439,7 @@ export class BrokerConnection {
     this.timerAtMs = Number.POSITIVE_INFINITY;
     const nowMs = this.env.clock.monotonicMs();
     let next = Number.POSITIVE_INFINITY;
-    for (const request of this.inFlight) {
+    for (const request of this.unanswered()) {
       const { api, deadlineMs } = request;
       if (deadlineMs <= nowMs) {
         this.options.observer?.onTimeout(this.observed(request));
@@ -320,6 +452,7 @@ export class BrokerConnection {
   }
 
   private tellDrained(): void {
+    if (this.held.some(({ request }) => request === undefined)) return;
     for (const action of this.drained.splice(0)) action();
   }
 
@@ -340,15 +473,42 @@ export class BrokerConnection {
     observer?.onQueueSize(`${this.host}:${this.port}`, clientId, this.inFlight.length);
   }
 
+  private lost(error: Error | undefined): void {
+    // Under TLS 1.3 a client hears only after its handshake that its certificate is not taken.
+    const isRefusal = error instanceof TlsError && this.heard === 'nothing';
+    const refusal = isRefusal ? refusalOfTls(`${this.host}:${this.port}`, error) : undefined;
+    if (refusal !== undefined) this.endWith(refusal);
+    else this.end('disconnected', (error?.message ?? 'the broker closed the connection') + this.suspicion());
+  }
+
+  /** Brokers close without a word on who speaks another security protocol. */
+  private suspicion(): string {
+    const { tls, login } = this.options.security ?? {};
+    if (this.inFlight.length === 0) return '';
+    if (tls === undefined && this.heard === 'alert') return '; this port speaks TLS (ssl, security.protocol)';
+    if (tls === undefined && this.heard === 'nothing' && this.inFlight[0]?.api.request === ApiVersionsRequest)
+      return '; this port may speak TLS (ssl, security.protocol)';
+    if (login === undefined && this.heard === 'versions')
+      return '; this port may want a SASL login (sasl, security.protocol)';
+    return '';
+  }
+
   private end(kind: NetworkErrorKind, why: string): void {
+    if (this.reason === undefined) this.endWith(new NetworkError(kind, `${this.host}:${this.port}: ${why}`));
+  }
+
+  private endWith(reason: NetworkError): void {
     if (this.reason !== undefined) return;
-    const reason = new NetworkError(kind, `${this.host}:${this.port}: ${why}`);
     this.reason = reason;
     this.timer?.cancel();
     // Requests without an answer may have been sent in this very turn.
-    if (kind === 'disconnected' && this.connection.pendingBytes > 0) this.connection.end();
+    if (reason.kind === 'disconnected' && this.connection.pendingBytes > 0) this.connection.end();
     else this.connection.destroy();
-    for (const { fail } of this.inFlight.splice(0)) fail(reason);
+    this.login?.timer.cancel();
+    this.login?.fail(reason);
+    for (const { fail } of this.unanswered().splice(0)) fail(reason);
+    this.inFlight.length = 0;
+    this.held.length = 0;
     this.tellDrained();
     this.options.onClose?.(reason);
   }

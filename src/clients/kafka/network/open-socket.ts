@@ -1,0 +1,33 @@
+import type { Env } from '../../../env/env.ts';
+import type { Connection } from '../../../env/net.ts';
+import { TlsError } from '../../../env/tls.ts';
+import { refusalOfTls } from './authentication-error.ts';
+import type { BrokerSecurity } from './broker-security.ts';
+import { NetworkError } from './network-error.ts';
+
+/** A connection that has not been started, behind its TLS handshake. Rejects with a {@link NetworkError}. */
+export async function openSocket(
+  env: Env,
+  to: { readonly host: string; readonly port: number; readonly timeoutMs: number },
+  tls: BrokerSecurity['tls'],
+): Promise<Connection> {
+  const { host, port, timeoutMs } = to;
+  const unreachable = (why: unknown, cause: unknown) =>
+    new NetworkError('unreachable', `cannot connect to ${host}:${port}: ${why}`, { cause });
+  let connection: Connection;
+  try {
+    connection = await env.net.connect(to);
+  } catch (cause) {
+    throw unreachable(cause instanceof Error && 'code' in cause ? cause.code : cause, cause);
+  }
+  if (tls === undefined) return connection;
+  try {
+    return await tls.context.connect(connection, { host, timeoutMs, verifies: tls.verifies });
+  } catch (cause) {
+    if (!(cause instanceof TlsError)) throw cause;
+    throw (
+      refusalOfTls(`${host}:${port}`, cause) ??
+      unreachable(`${cause.message}; this port may speak no TLS (ssl, security.protocol)`, cause)
+    );
+  }
+}
