@@ -8,12 +8,17 @@ export interface TlsIdentity {
 
 export interface TlsSettings {
   readonly identity?: TlsIdentity | undefined;
-  /** Certificates (PEM) that are believed, be they roots or not, as in a trust store of Java. Without any: those of the system. */
+  /** Certificates (PEM) that are believed, be they roots or not, as in a trust store of Java. Absent: those of the system. Empty: none. */
   readonly trusted?: readonly string[] | undefined;
-  /** Without any: 1.2 and 1.3. */
+  /** Without any: 1.2 and 1.3. Older ones are passed over, as by JDK 17. */
   readonly versions?: readonly TlsVersion[] | undefined;
   /** By the names of IANA, which are Java's, the most wanted first. Without any: those of the system. */
   readonly ciphers?: readonly string[] | undefined;
+  /**
+   * Options of Node's `tls.connect`, for clients whose users write those. They win over the settings above, and the server's
+   * certificate is judged by Node's rules and by them (`rejectUnauthorized`, `checkServerIdentity`), whatever `verifies` says.
+   */
+  readonly nodeOptions?: object | undefined;
 }
 
 export interface TlsAcceptOptions {

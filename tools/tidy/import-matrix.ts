@@ -10,9 +10,10 @@ const ZOOKEEPER_WIRE = ['wire/jute', 'wire/zookeeper'];
 export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   base: [],
   env: [],
-  'env/node': [],
+  'env/handshake': [],
+  'env/node': ['env/handshake'],
   'env/memory': [],
-  'env/sim': ['env/memory'],
+  'env/sim': ['env/memory', 'env/handshake'],
   'wire/jute': [],
   'wire/zookeeper': ['wire/jute'],
   'wire/kafka': [],

@@ -6,6 +6,7 @@ import { createNodeLog } from './node-log.ts';
 import { NodeNet } from './node-net.ts';
 import { nodeRandom } from './node-random.ts';
 import { nodeTimers } from './node-timers.ts';
+import { nodeTls } from './node-tls.ts';
 
 export interface NodeEnvOptions {
   /** The least severe level that is logged; `silent` logs nothing. Default `info`. */
@@ -21,6 +22,7 @@ export function createNodeEnv(options: NodeEnvOptions = {}): Env {
     timers: nodeTimers,
     random: nodeRandom,
     net: new NodeNet(),
+    tls: nodeTls,
     disk: new NodeDisk(),
     log: createNodeLog({
       ...(options.logLevel === undefined ? {} : { level: options.logLevel }),

@@ -10,12 +10,19 @@ const shared = Buffer.allocUnsafeSlow(READ_BYTES);
 export class Inlet {
   private readonly early: Buffer[] = [];
   private take: ((bytes: Buffer) => void) | undefined;
+  /** Hears of bytes that nobody takes yet. */
+  onWaiting: (() => void) | undefined;
   /** For the socket to be made; it emits no `data` then. */
   readonly onread: net.OnReadOpts = { buffer: shared, callback: (count) => this.receive(count) };
 
   /** What came before, in order. */
   get waiting(): readonly Buffer[] {
     return this.early;
+  }
+
+  /** Takes away what came before. */
+  removeWaiting(): Buffer {
+    return Buffer.concat(this.early.splice(0));
   }
 
   /** From now on bytes go to `take`; their memory is used anew after the call. */
@@ -28,6 +35,7 @@ export class Inlet {
     const bytes = shared.subarray(0, count);
     if (this.take === undefined) {
       this.early.push(Buffer.from(bytes));
+      this.onWaiting?.();
       return false;
     }
     this.take(bytes);

@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import type { Connection, ConnectOptions, Listener, Net } from '../net.ts';
 import { Inlet } from './inlet.ts';
 import { NodeConnection } from './node-connection.ts';
+import { LINGER_MS } from './socket-connection.ts';
 
 const DEFAULT_BACKLOG = 511;
 
@@ -19,9 +20,6 @@ class SystemError extends Error {
 function codeOf(error: Error): string {
   return 'code' in error && typeof error.code === 'string' ? error.code : 'EIO';
 }
-
-/** Long enough for an answer to be read, short for a descriptor that nobody needs. */
-const LINGER_MS = 2000;
 
 /** TCP of this machine, Nagle's delay off. */
 export class NodeNet implements Net {

@@ -7,6 +7,7 @@ import { SimMachine } from './sim-machine.ts';
 import { SimNet } from './sim-net.ts';
 import type { SimNetwork } from './sim-network.ts';
 import { type ProcessWorld, SimProcess } from './sim-process.ts';
+import { simTls } from './sim-tls.ts';
 
 /** What hosts need of the simulation that they are part of. */
 export interface HostWorld extends ProcessWorld, LogKeeper {
@@ -84,6 +85,7 @@ function envOf(process: SimProcess, world: HostWorld): Env {
     timers,
     random: world.random.fork(),
     net: new SimNet(world.network, process),
+    tls: simTls({ clock, timers }),
     disk: new SimDiskView(host.disk, process),
     log: createSimLog(world, host.name),
   };

@@ -1,0 +1,66 @@
+import { TlsError } from '../tls.ts';
+import type { Role } from './certificates.ts';
+import { ALERT } from './records.ts';
+
+// Each function says why a handshake with the `peer` has failed, and what helps.
+
+const ALERTS_ON_CERTIFICATES = new Map([
+  [42, 'bad_certificate'],
+  [43, 'unsupported_certificate'],
+  [44, 'certificate_revoked'],
+  [45, 'certificate_expired'],
+  [46, 'certificate_unknown'],
+  [48, 'unknown_ca'],
+  [116, 'certificate_required'],
+]);
+
+export function noIdentity(): TlsError {
+  return new TlsError('settings', 'a server needs a private key and its certificate for TLS: give it both');
+}
+
+export function noCertificate(peer: Role): TlsError {
+  return new TlsError(
+    'certificate',
+    `the ${peer} has shown no certificate: give it one that is signed by something trusted here`,
+  );
+}
+
+export function speaksNoTls(peer: Role): TlsError {
+  const remedy = peer === 'client' ? 'switch TLS on there' : 'connect to its port for TLS, or without TLS';
+  return new TlsError('mismatch', `the ${peer} speaks no TLS: ${remedy}`);
+}
+
+export function nothingCommon(peer: Role, what: 'version' | 'cipher'): TlsError {
+  const remedy =
+    what === 'version'
+      ? 'allow TLSv1.2 or TLSv1.3 on both sides'
+      : "allow one on both sides that suits the server's key";
+  return new TlsError('mismatch', `no ${what} of TLS is common with the ${peer}: ${remedy}`);
+}
+
+/** `isFirst`: the alert is all that the peer has sent, so it has not seen a certificate yet. */
+export function alerted(peer: Role, alert: number, isFirst: boolean): TlsError {
+  if (alert === ALERT.protocolVersion) return nothingCommon(peer, 'version');
+  const isFailure = alert === ALERT.handshakeFailure;
+  if (isFailure && isFirst) return nothingCommon(peer, 'cipher');
+  const name = isFailure ? 'handshake_failure' : ALERTS_ON_CERTIFICATES.get(alert);
+  const remedy =
+    name === undefined
+      ? 'its log says why'
+      : 'it wants a certificate that is valid and signed by something that it trusts';
+  return new TlsError('refused', `the ${peer} has refused TLS with the alert ${name ?? alert}: ${remedy}`);
+}
+
+function hintAtSilence(peer: Role, isSilent: boolean): string {
+  return peer === 'server' && isSilent ? ': check that this port is one for TLS' : '';
+}
+
+export function closedEarly(peer: Role, isSilent: boolean, cause?: Error): TlsError {
+  const message = `the connection to the ${peer} was closed during the TLS handshake${hintAtSilence(peer, isSilent)}`;
+  return new TlsError('closed', message, cause && { cause });
+}
+
+export function timedOut(peer: Role, timeoutMs: number): TlsError {
+  const message = `the ${peer} has not finished the TLS handshake within ${timeoutMs} ms${hintAtSilence(peer, true)}`;
+  return new TlsError('timeout', message);
+}

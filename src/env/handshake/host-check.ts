@@ -1,0 +1,72 @@
+import type { X509Certificate } from 'node:crypto';
+import type { TlsError } from '../tls.ts';
+import { badCertificate, printable } from './certificates.ts';
+
+const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
+
+/** Without the brackets and zone of an address, and the last dot of a name. */
+function bare(host: string): string {
+  return host.replace(/^\[(.*)\]$/, '$1').replace(/%.*$|\.$/, '');
+}
+
+function isAddress(host: string): boolean {
+  return IPV4.test(host) || (/^[\da-f:.]+$/i.test(host) && URL.canParse(`tcp://[${host}]`));
+}
+
+/** What a server is told of how it was asked for (SNI): names alone. */
+export function serverNameOf(host: string): string | undefined {
+  const name = bare(host);
+  return name === '' || isAddress(name) ? undefined : name;
+}
+
+/**
+ * As HostnameChecker of JDK 17: an address has to be among the alternative names; a name too, and only where there is no
+ * name among them the common name counts.
+ */
+export function faultOfHost(certificate: X509Certificate, asked: string): TlsError | undefined {
+  const host = bare(asked);
+  // Node quotes a value that has a comma, and escapes the comma.
+  const alternatives = certificate.subjectAltName?.split(', ') ?? [];
+  const ofKind = (prefix: string): string[] =>
+    alternatives.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length));
+  const dnsNames = ofKind('DNS:');
+  const names = dnsNames.length > 0 ? dnsNames : commonNames(certificate).slice(-1);
+  const isNamed = isAddress(host)
+    ? certificate.checkIP(host) !== undefined
+    : names.some((name) => matches(name.toLowerCase(), host.toLowerCase()));
+  if (isNamed) return undefined;
+  const named = printable([...names, ...ofKind('IP Address:')].join(', ')) || 'no host';
+  const entry = `${isAddress(host) ? 'IP' : 'DNS'}:${host}`;
+  return badCertificate(
+    'server',
+    certificate,
+    `names ${named} but not ${host}: connect by a name that it has, or have one made with the alternative name ${entry}`,
+  );
+}
+
+function commonNames(certificate: X509Certificate): string[] {
+  const names: string | string[] | undefined = certificate.toLegacyObject().subject?.CN;
+  return [names ?? []].flat();
+}
+
+/** A star stands for any part of one label, but not in the last. */
+function matches(template: string, host: string): boolean {
+  const wanted = template.split('.');
+  const labels = host.split('.');
+  if (wanted.length !== labels.length || labels.includes('') || wanted.at(-1)?.includes('*')) return false;
+  return wanted.every((label, at) => matchesLabel(label, labels[at] ?? ''));
+}
+
+function matchesLabel(template: string, label: string): boolean {
+  const [head = '', ...parts] = template.split('*');
+  const tail = parts.pop();
+  if (tail === undefined) return template === label;
+  if (!label.startsWith(head)) return false;
+  let at = head.length;
+  for (const part of parts) {
+    const found = label.indexOf(part, at);
+    if (found < 0) return false;
+    at = found + part.length;
+  }
+  return label.slice(at).endsWith(tail);
+}

@@ -1,0 +1,143 @@
+import type { Socket } from 'node:net';
+import { assert } from '../../base/assert.ts';
+import type { Connection, ConnectionHandler } from '../net.ts';
+
+/** `write` asks its caller to stop when more than this is waiting. */
+const FULL_BYTES = 256 * 1024;
+/** A turn's chunks up to this much are cheaper to copy together than to hand over one by one. */
+const JOIN_BYTES = 16 * 1024;
+/** Long enough for an answer to be read, short for a descriptor that nobody needs. */
+export const LINGER_MS = 2000;
+
+/** Its reactions cost a fraction of `queueMicrotask`, which makes an asynchronous resource for each call. */
+const settled = Promise.resolve();
+
+/** Runs `action` after the callback under way and all promise reactions that it sets off, before any other event. */
+export function atEndOfTurn(action: () => void): void {
+  // Ticks run before promise reactions, a tick set by a reaction after all of them.
+  void settled.then(() => process.nextTick(action));
+}
+
+type Addresses = Pick<Connection, 'remoteHost' | 'remotePort' | 'localHost' | 'localPort'>;
+
+/** The promises of a connection, kept upon a socket of Node, be it plain or of TLS. */
+export abstract class SocketConnection implements Connection {
+  readonly remoteHost: string;
+  readonly remotePort: number;
+  readonly localHost: string;
+  readonly localPort: number;
+  protected readonly socket: Socket;
+  protected queue: Buffer[] = [];
+  protected queuedBytes = 0;
+  protected owesDrain = false;
+  protected ending = false;
+  protected error: Error | undefined;
+  protected closed = false;
+  protected readonly taken = (): void => this.tellDrained();
+  private readonly flush = (): void => this.flushQueue();
+  private readonly lingerMs: number;
+  private handler: ConnectionHandler | undefined;
+
+  /** After `end` the other side has `lingerMs` to close, too. */
+  constructor(socket: Socket, addresses: Addresses, lingerMs: number) {
+    this.socket = socket;
+    this.lingerMs = lingerMs;
+    this.remoteHost = addresses.remoteHost;
+    this.remotePort = addresses.remotePort;
+    this.localHost = addresses.localHost;
+    this.localPort = addresses.localPort;
+    socket.on('close', () => {
+      this.closed = true;
+      this.handler?.close(this.error);
+    });
+  }
+
+  /** From now on what comes is for `handler`. */
+  protected abstract deliverTo(handler: ConnectionHandler): void;
+
+  /** Sees to it that the queue is sent; at once and all of it when the connection is `ending`. */
+  protected abstract flushQueue(): void;
+
+  get pendingBytes(): number {
+    return this.queuedBytes + this.socket.writableLength;
+  }
+
+  start(handler: ConnectionHandler): void {
+    assert(this.handler === undefined, 'connection started twice');
+    this.handler = handler;
+    if (this.closed) {
+      atEndOfTurn(() => handler.close(this.error));
+      return;
+    }
+    this.deliverTo(handler);
+    if (this.owesDrain) atEndOfTurn(this.taken);
+    this.socket.resume();
+  }
+
+  write(chunks: readonly Buffer[], waits = false, isLast = false): boolean {
+    if (this.ending || this.socket.destroyed) return false;
+    if (this.queue.length === 0 && !isLast) atEndOfTurn(this.flush);
+    for (const chunk of chunks) {
+      this.queue.push(chunk);
+      this.queuedBytes += chunk.length;
+    }
+    if (waits || this.pendingBytes > FULL_BYTES) this.owesDrain = true;
+    if (isLast) this.flushQueue();
+    return !this.owesDrain;
+  }
+
+  pause(): void {
+    this.socket.pause();
+  }
+
+  resume(): void {
+    if (this.handler !== undefined) this.socket.resume();
+  }
+
+  end(): void {
+    if (this.ending) return;
+    this.ending = true;
+    this.flushQueue();
+    // The end of the other side is only heard by reading up to it.
+    this.resume();
+    this.socket.end(() => destroyAfter(this.socket, this.lingerMs));
+  }
+
+  destroy(): void {
+    this.ending = true;
+    this.queue = [];
+    this.queuedBytes = 0;
+    this.socket.destroy();
+  }
+
+  /** One write of the socket for `total` bytes. */
+  protected send(chunks: readonly Buffer[], total: number, taken: (() => void) | undefined): void {
+    if (this.socket.destroyed || this.socket.writableEnded) return;
+    const only = chunks[0];
+    if (chunks.length === 1 && only !== undefined) {
+      this.socket.write(only, taken);
+    } else if (total <= JOIN_BYTES) {
+      this.socket.write(Buffer.concat(chunks, total), taken);
+    } else {
+      this.socket.cork();
+      for (const [at, chunk] of chunks.entries())
+        this.socket.write(chunk, at === chunks.length - 1 ? taken : undefined);
+      this.socket.uncork();
+    }
+  }
+
+  /** Keeps the promise of a `write` that returned false, once nothing waits any more. */
+  private tellDrained(): void {
+    if (!this.owesDrain || this.pendingBytes > 0 || this.handler === undefined) return;
+    if (this.ending || this.socket.destroyed) return;
+    this.owesDrain = false;
+    this.handler.drain?.();
+  }
+}
+
+/** Unless it has closed by then. */
+export function destroyAfter(socket: Socket, delayMs: number): void {
+  const timer = setTimeout(() => socket.destroy(), delayMs);
+  timer.unref();
+  socket.once('close', () => clearTimeout(timer));
+}

@@ -1,0 +1,38 @@
+import type { TLSSocket } from 'node:tls';
+import type { Role } from '../handshake/certificates.ts';
+import { alerted, noCertificate, nothingCommon, speaksNoTls } from '../handshake/failures.ts';
+import { TlsError } from '../tls.ts';
+
+/** A socket that no `tls.Server` has made tells of bad records by an event of its own, and stays open. */
+export function onTlsError(socket: TLSSocket, listener: (error: Error) => void): void {
+  socket.on('error', listener).on('_tlsError', listener);
+}
+
+/** OpenSSL's reason, without its numbers and the place in its sources. */
+export function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  if ('reason' in error && typeof error.reason === 'string') return error.reason;
+  return /:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1] ?? error.message;
+}
+
+/**
+ * A certificate whose signature is wrong leaves an error behind in OpenSSL, which goes on and sends no alert. Node finds it
+ * there if the rest of the handshake has not come yet, and gives up.
+ */
+export function isOfSignature(error: Error): boolean {
+  return 'library' in error && !error.message.includes(':SSL routines:');
+}
+
+/** Undefined for what is no error of TLS, but of the connection below. `isFirst` is that of {@link alerted}. */
+export function translate(error: Error, peer: Role, isFirst: boolean): TlsError | undefined {
+  const alert = /SSL alert number (\d+)/.exec(error.message)?.[1];
+  if (alert !== undefined) return alerted(peer, Number(alert), isFirst);
+  if (!('library' in error) && !error.message.includes(':SSL routines:')) return undefined;
+  const reason = reasonOf(error);
+  if (/did not return a certificate/.test(reason)) return noCertificate(peer);
+  if (/unsupported protocol|version too low/.test(reason)) return nothingCommon(peer, 'version');
+  if (/no shared|no suitable/.test(reason)) return nothingCommon(peer, 'cipher');
+  if (/wrong version number|packet length too long|unknown protocol|http request/.test(reason))
+    return speaksNoTls(peer);
+  return new TlsError('mismatch', `TLS with the ${peer} has failed: ${reason}`, { cause: error });
+}

@@ -1,0 +1,123 @@
+import type { Role } from '../handshake/certificates.ts';
+import { alerted, closedEarly, speaksNoTls } from '../handshake/failures.ts';
+import { PLAIN_ALERT_BYTES, plainAlert, RECORD } from '../handshake/records.ts';
+import type { Prelude, Relay } from '../handshake/relay.ts';
+import type { Connection, TlsSession } from '../net.ts';
+import type { TlsError } from '../tls.ts';
+
+/** What one side says in a pretended handshake. A client offers, a server names its choice alone. */
+export interface Flight {
+  readonly versions?: readonly string[];
+  readonly ciphers?: readonly string[];
+  /** DER in Base64. */
+  readonly chain?: readonly string[];
+  readonly asksForCertificate?: boolean;
+}
+
+/** Why a side ends the handshake, and the alert that tells the other. */
+export interface Objection {
+  readonly error: TlsError;
+  readonly alert?: number;
+}
+
+type Step = (flight: Flight) => Objection | undefined;
+
+/** Type and version as in a record of TLS, then the length of the JSON that follows. */
+const HEAD_BYTES = 7;
+const LONGEST_FLIGHT_BYTES = 256 * 1024;
+
+/** One side of a pretended handshake: flights and alerts in, flights and alerts out, until the stream is its owner's. */
+export class SimHandshake implements Prelude {
+  readonly outcome: Promise<Connection>;
+  private readonly relay: Relay;
+  private readonly peer: Role;
+  private resolve: (connection: Connection) => void = () => undefined;
+  private reject: (error: TlsError) => void = () => undefined;
+  private next: Step | undefined;
+  private unread: Buffer = Buffer.alloc(0);
+  private isSilent = true;
+  private hasFailed = false;
+
+  constructor(relay: Relay, peer: Role) {
+    this.relay = relay;
+    this.peer = peer;
+    this.outcome = new Promise((resolve, reject) => {
+      this.resolve = resolve;
+      this.reject = reject;
+    });
+  }
+
+  send(flight: Flight): void {
+    const body = Buffer.from(JSON.stringify(flight));
+    const head = Buffer.of(RECORD.handshake, 3, 3, 0, 0, 0, 0);
+    head.writeUInt32BE(body.length, 3);
+    this.relay.write([head, body]);
+  }
+
+  /** The next flight goes to `step`. When a step expects none, what follows is the owner's. */
+  expect(step: Step): void {
+    this.next = step;
+  }
+
+  succeed(session: TlsSession): void {
+    this.relay.tls = session;
+    this.resolve(this.relay);
+  }
+
+  private fail({ error, alert }: Objection): void {
+    this.hasFailed = true;
+    this.reject(error);
+    if (alert === undefined) {
+      this.relay.destroy(error);
+    } else {
+      this.relay.write([plainAlert(alert)]);
+      this.relay.end();
+    }
+  }
+
+  data(bytes: Buffer): Buffer | undefined {
+    if (this.hasFailed) return undefined;
+    this.unread = Buffer.concat([this.unread, bytes]);
+    while (this.next !== undefined) {
+      const step = this.next;
+      const flight = this.takeFlight();
+      if (flight === undefined) return undefined;
+      this.next = undefined;
+      const objection = step(flight);
+      if (objection !== undefined) this.fail(objection);
+    }
+    return this.hasFailed ? undefined : this.unread;
+  }
+
+  close(error?: Error): void {
+    this.reject(closedEarly(this.peer, this.isSilent, error));
+  }
+
+  /** Undefined where none is complete, or something else has come, which ends the handshake. */
+  private takeFlight(): Flight | undefined {
+    const { unread, peer } = this;
+    if (unread.length < HEAD_BYTES) return undefined;
+    if (unread[0] === RECORD.alert) {
+      this.fail({ error: alerted(peer, unread.readUInt8(PLAIN_ALERT_BYTES - 1), this.isSilent) });
+      return undefined;
+    }
+    const end = HEAD_BYTES + unread.readUInt32BE(3);
+    const isFlight = unread[0] === RECORD.handshake && end <= LONGEST_FLIGHT_BYTES;
+    if (isFlight && unread.length < end) return undefined;
+    const flight = isFlight ? parseFlight(unread.toString('utf8', HEAD_BYTES, end)) : undefined;
+    if (flight === undefined) this.fail({ error: speaksNoTls(peer) });
+    this.unread = unread.subarray(end);
+    this.isSilent = false;
+    return flight;
+  }
+}
+
+function parseFlight(text: string): Flight | undefined {
+  try {
+    const flight: Flight = JSON.parse(text);
+    const lists = [flight.versions ?? [], flight.ciphers ?? [], flight.chain ?? []];
+    return lists.every((list) => list.every((entry) => typeof entry === 'string')) ? flight : undefined;
+  } catch {
+    return undefined;
+  }
+}
