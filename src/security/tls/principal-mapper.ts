@@ -15,6 +15,7 @@ export function principalMapper(
   name = 'ssl.principal.mapping.rules',
 ): PrincipalMapper {
   const mappers: PrincipalMapper[] = [];
+  const hasPatterns = rules?.includes('RULE:') === true;
   for (let rest = (rules ?? 'DEFAULT').trim(); rest !== ''; rest = rest.trimStart().slice(1).trimStart()) {
     RULE.lastIndex = 0;
     const parts = RULE.exec(rest);
@@ -33,6 +34,7 @@ export function principalMapper(
     rest = rest.slice(text.length);
   }
   return (subject) => {
+    if (hasPatterns && subject.length > MAX_SUBJECT_LENGTH) return undefined;
     for (const mapper of mappers) {
       const user = mapper(subject);
       if (user !== undefined) return user;
@@ -52,7 +54,7 @@ function ruleOf(
   const replace = (match: Matcher): string =>
     parts.map((part) => (typeof part === 'string' ? part : (match.group(part) ?? ''))).join('');
   return (subject) => {
-    if (subject.length > MAX_SUBJECT_LENGTH || !pattern.matcher(subject).matches()) return undefined;
+    if (!pattern.matcher(subject).matches()) return undefined;
     // All matches are replaced, as by Java's `replaceAll`: `.*` has a second one, at the end.
     let [user, end] = ['', 0];
     for (const match = pattern.matcher(subject); match.find(); end = match.end()) {
