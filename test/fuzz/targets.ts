@@ -2,6 +2,7 @@ import { electionMessages } from './election-messages.ts';
 import type { FuzzTarget } from './fuzz-target.ts';
 import { kafkaMessages } from './kafka-messages.ts';
 import { saslMessages } from './sasl.ts';
+import { certificateNames, tlsStores } from './tls-stores.ts';
 
 /** Every fuzz target; loading its seeds may take a moment. */
-export const fuzzTargets: readonly (() => FuzzTarget)[] = [kafkaMessages, electionMessages, saslMessages];
+export const fuzzTargets: readonly (() => FuzzTarget)[] = [kafkaMessages, electionMessages, saslMessages, tlsStores, certificateNames];
