@@ -31,6 +31,8 @@ export class SeededNumbers {
 /** Something that takes hostile input. Add new ones to `targets.ts`. */
 export interface FuzzTarget {
   readonly name: string;
+  /** How many attempts `npm test` makes, where each is slow. */
+  readonly smokeAttempts?: number;
   /** One attempt; throws when the code under test misbehaves. */
   attempt(numbers: SeededNumbers): void;
 }

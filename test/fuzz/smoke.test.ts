@@ -8,7 +8,7 @@ describe('fuzz smoke', () => {
   for (const makeTarget of fuzzTargets) {
     const target = makeTarget();
     test(target.name, () => {
-      for (let seed = 0; seed < ATTEMPTS; seed++) {
+      for (let seed = 0; seed < (target.smokeAttempts ?? ATTEMPTS); seed++) {
         try {
           target.attempt(new SeededNumbers(seed));
         } catch (error) {

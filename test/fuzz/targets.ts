@@ -5,4 +5,10 @@ import { saslMessages } from './sasl.ts';
 import { certificateNames, tlsStores } from './tls-stores.ts';
 
 /** Every fuzz target; loading its seeds may take a moment. */
-export const fuzzTargets: readonly (() => FuzzTarget)[] = [kafkaMessages, electionMessages, saslMessages, tlsStores, certificateNames];
+export const fuzzTargets: readonly (() => FuzzTarget)[] = [
+  kafkaMessages,
+  electionMessages,
+  saslMessages,
+  tlsStores,
+  certificateNames,
+];

@@ -8,7 +8,7 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createNodeEnv } from '../../dist/src/env/node/create-node-env.js';
 import { Der, element, oid, sequence, TAG } from '../../dist/src/security/tls/der.js';
-import { Pki, STORE_PASSWORD as PASSWORD } from '../../dist/test/support/security/pki.js';
+import { STORE_PASSWORD as PASSWORD, Pki } from '../../dist/test/support/security/pki.js';
 
 const [jar, directory] = process.argv.slice(2).map((path) => resolve(path));
 mkdirSync(directory, { recursive: true });
@@ -27,12 +27,16 @@ function askKey(file, password = PASSWORD, keyPassword = password, manager = 'Su
 }
 
 function askTrust(file, ...password) {
-  ask(['trust', file, ...password], (trusted) => answers.trust.push({ file, password: password[0], trusted }));
+  ask(['trust', file, ...password], (trusted) =>
+    answers.trust.push({ file, password: password[0], trusted }),
+  );
 }
 
 function opensslStores() {
   const request = (name, kind, more = '') =>
-    openssl(`req -x509 -newkey ${kind} -nodes -days 36500 -subj /CN=${name} -keyout ${name}.key -out ${name}.crt${more}`);
+    openssl(
+      `req -x509 -newkey ${kind} -nodes -days 36500 -subj /CN=${name} -keyout ${name}.key -out ${name}.crt${more}`,
+    );
   const curve = 'ec -pkeyopt ec_paramgen_curve:P-256';
   request('root', curve);
   request('middle', curve, ' -CA root.crt -CAkey root.key');
@@ -70,13 +74,17 @@ function opensslStores() {
 }
 
 function keytoolStores() {
-  const into = (file) => `-keystore ${file} -storetype ${file.split('.')[1].replace('p12', 'pkcs12')} -storepass ${PASSWORD}`;
+  const into = (file) =>
+    `-keystore ${file} -storetype ${file.split('.')[1].replace('p12', 'pkcs12')} -storepass ${PASSWORD}`;
   const copy = (key, file, keyPassword = PASSWORD) => {
     const from = `-srckeystore openssl3-${key}.p12 -srcstorepass ${PASSWORD} -srcalias key`;
-    keytool(`-importkeystore ${from} ${into(file).replaceAll(/-(?=keyst|store)/g, '-dest')} -destkeypass ${keyPassword}`);
+    keytool(
+      `-importkeystore ${from} ${into(file).replaceAll(/-(?=keyst|store)/g, '-dest')} -destkeypass ${keyPassword}`,
+    );
   };
   const trust = (file) => {
-    for (const name of ['root', 'middle']) keytool(`-importcert -alias ${name} -file ${name}.crt ${into(file)}`);
+    for (const name of ['root', 'middle'])
+      keytool(`-importcert -alias ${name} -file ${name}.crt ${into(file)}`);
   };
   const both = (stem, key, ending, keyPassword) => {
     copy(key, `${stem}.${ending}`, keyPassword);
@@ -92,16 +100,19 @@ function keytoolStores() {
   copy('ec', 'keytool.jceks');
   both('keytool17', 'ec', 'p12');
   // keytool 11 has the algorithms of 8 with more rounds, or since 11.0.12 those of 17.
-  for (const name of ['certPbeIterationCount', 'keyPbeIterationCount', 'macIterationCount']) set(name, '1024');
+  for (const name of ['certPbeIterationCount', 'keyPbeIterationCount', 'macIterationCount'])
+    set(name, '1024');
   set('certProtectionAlgorithm', 'PBEWithSHA1AndRC2_40');
   set('keyProtectionAlgorithm', 'PBEWithSHA1AndDESede');
   set('macAlgorithm', 'HmacPBESHA1');
   both('keytool8', 'rsa', 'p12');
   for (const file of ['several.jks', 'several.p12']) {
-    const add = (alias, flags) => keytool(`-genkeypair -alias ${alias} -dname CN=${alias} ${flags} ${into(file)} -keypass ${PASSWORD}`);
+    const add = (alias, flags) =>
+      keytool(`-genkeypair -alias ${alias} -dname CN=${alias} ${flags} ${into(file)} -keypass ${PASSWORD}`);
     add('a-edwards', '-keyalg Ed25519 -validity 36500');
     add('old', '-keyalg EC -startdate 2001/01/01 -validity 1');
-    for (const alias of ['broker', 'localhost', 'kafka', 'zoo']) add(alias, '-keyalg EC -startdate 2001/01/01 -validity 36500');
+    for (const alias of ['broker', 'localhost', 'kafka', 'zoo'])
+      add(alias, '-keyalg EC -startdate 2001/01/01 -validity 36500');
     for (const manager of ['SunX509', 'PKIX']) askKey(file, PASSWORD, PASSWORD, manager);
   }
   set('certProtectionAlgorithm', 'NONE');
@@ -124,11 +135,24 @@ function names(pki) {
   const name = (...parts) => sequence(...parts.map((part) => element(TAG.set, ...[part].flat())));
   const askName = (der) => {
     const certificate = der.toString('base64');
-    ask(['name', certificate], ([subject, ...others]) => answers.names.push({ certificate, subject, others }));
+    ask(['name', certificate], ([subject, ...others]) =>
+      answers.names.push({ certificate, subject, others }),
+    );
   };
   const model = Der.parse(new X509Certificate(pki.client().chain[0]).raw);
   const bytesOf = (der) => der.items.map((item) => item.bytes);
-  const texts = ['a,b+c"d\\e<f>g;h=i#j', '#x', '  x y  ', '   ', '', '\rx\r', 'a\0b', 'a\nb', 'Zoë 世界 😀', 'x\\ '];
+  const texts = [
+    'a,b+c"d\\e<f>g;h=i#j',
+    '#x',
+    '  x y  ',
+    '   ',
+    '',
+    '\rx\r',
+    'a\0b',
+    'a\nb',
+    'Zoë 世界 😀',
+    'x\\ ',
+  ];
   for (const subject of [
     ...texts.map((value) => name(cn(value))),
     name(...[3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 42].map((arc) => text(`2.5.4.${arc}`, 'DE', TAG.printable))),
@@ -138,12 +162,26 @@ function names(pki) {
     name([text('2.5.4.11', 'longer'), cn('a')]),
     name(cn([0x5a, 0x6f, 0xeb], TAG.teletex)),
     name(cn([0, 0x5a, 0, 0xeb, 0x4e, 0x16], TAG.bmp)),
-    name(cn([0, 0, 0, 0x5a], 0x1c), cn('123', 0x12), cn('v', 0x1a), cn('g', TAG.general), cn([1], TAG.integer)),
+    name(
+      cn([0, 0, 0, 0x5a], 0x1c),
+      cn('123', 0x12),
+      cn('v', 0x1a),
+      cn('g', TAG.general),
+      cn([1], TAG.integer),
+    ),
     name(text('2.25.329800735698586629295641978511506172918', 'big')),
   ]) {
     askName(sequence(sequence(...bytesOf(model.at(0)).with(5, subject)), ...bytesOf(model).slice(1)));
   }
-  const hosts = ['localhost', '*.example.org', '10.0.0.1', '::1', 'fe80::', '2001:db8::a:1', 'bücher.example'];
+  const hosts = [
+    'localhost',
+    '*.example.org',
+    '10.0.0.1',
+    '::1',
+    'fe80::',
+    '2001:db8::a:1',
+    'bücher.example',
+  ];
   askName(new X509Certificate(pki.server(hosts, 'CN=a b,O=Example\\, Inc.,DC=org,C=DE').chain[0]).raw);
   const others = 'email:a@example.org,URI:spiffe://example.org/a,RID:1.2.3,IP:::ffff:1.2.3.4,DNS:A.example';
   askName(openssl(`req -x509 -key ec.key -subj /CN=others -addext subjectAltName=${others} -outform DER`));
@@ -175,7 +213,9 @@ DEFAULT DEFAULT
     .replace('@{', '$' + '{')
     .split('\n')) {
     for (const subject of subjects) {
-      ask(['map', rule, subject.replace('\r', '<CR>')], (answer) => answers.rules.push([rule, subject, answer]));
+      ask(['map', rule, subject.replace('\r', '<CR>')], (answer) =>
+        answers.rules.push([rule, subject, answer]),
+      );
     }
   }
 }

@@ -11,7 +11,10 @@ test('the names in certificates are those that Java prints', () => {
   for (const { certificate, subject, others } of java.names) {
     const der = Buffer.from(certificate, 'base64');
     assert.equal(subjectOf(der), subject);
-    assert.deepEqual(alternativeNamesOf(der).map(({ kind, value }) => `${kind} ${value}`), others);
+    assert.deepEqual(
+      alternativeNamesOf(der).map(({ kind, value }) => `${kind} ${value}`),
+      others,
+    );
   }
 });
 

@@ -24,7 +24,8 @@ const java = javaAnswers();
 
 const golden = (name: string): string => pki.write(`/${name}`, goldenStore(name));
 const text = (...names: string[]): string => names.map(goldenStore).join('');
-const subjects = (pems: readonly string[] = []): string[] => pems.map((pem) => subjectOf(new X509Certificate(pem).raw));
+const subjects = (pems: readonly string[] = []): string[] =>
+  pems.map((pem) => subjectOf(new X509Certificate(pem).raw));
 const kafka = (values: Values, side: 'server' | 'client' = 'server'): Promise<TlsSettings> =>
   kafkaTlsSettings(env, (name) => values[name], { side });
 const zooKeeper = (values: Values): Promise<TlsSettings> =>
@@ -96,7 +97,10 @@ describe('stores of keytool and openssl', () => {
         keyStore(pki.write('/16.pem', Buffer.from(windows, 'utf16le')), undefined, 'PEM'),
       ]) {
         const { identity } = await kafka({ ...values, 'ssl.key.password': 'key-secret' });
-        assert.deepEqual(identity, { key: text(`${kind}.key`), chain: [text(`${kind}.crt`), text('middle.crt')] });
+        assert.deepEqual(identity, {
+          key: text(`${kind}.key`),
+          chain: [text(`${kind}.crt`), text('middle.crt')],
+        });
       }
     });
   }
@@ -113,7 +117,11 @@ describe("Kafka's settings", () => {
     [keyStore(p12, 'wrong-secret'), 'keystore.password', /names \/openssl3-ec.p12, which does not open/],
     [keyStore(jks, 'wrong-secret'), 'keystore.password', /does not open with this password/],
     [keyStore(jks, STORE_PASSWORD), 'key.password', /private key that does not open/],
-    [{ ...keyStore(p12, STORE_PASSWORD), 'ssl.key.password': 'x' }, 'key.password', /private key that does not/],
+    [
+      { ...keyStore(p12, STORE_PASSWORD), 'ssl.key.password': 'x' },
+      'key.password',
+      /private key that does not/,
+    ],
     [keyStore(p12), 'keystore.location', /set ssl.keystore.password too/],
     [keyStore('', 'a-secret'), 'keystore.password', /ssl.keystore.location is not/],
     [keyStore('/none', 'x'), 'keystore.location', /\/none, which does not exist/],
@@ -191,7 +199,11 @@ describe("ZooKeeper's settings", () => {
   });
 
   test('what cannot be served is refused by name', async () => {
-    await assertRefused(zooKeeper({ 'ssl.keyStore.location': '/a.key' }), 'ssl.keyStore.type', /ends in none/);
+    await assertRefused(
+      zooKeeper({ 'ssl.keyStore.location': '/a.key' }),
+      'ssl.keyStore.type',
+      /ends in none/,
+    );
     await assertRefused(zooKeeper({ 'ssl.keyStore.location': '/a.bcfks' }), 'ssl.keyStore.type', /BCFKS/);
     await assertRefused(zooKeeper({ 'ssl.ocsp': 'true' }), 'ssl.ocsp', /revoked/);
     const onlyKey = { 'ssl.trustStore.location': golden('keytool.jks') };
@@ -215,10 +227,17 @@ describe('certificates of our own', () => {
   test('have the names, times and uses asked for, and the signature of their issuer', () => {
     const middle = makeAuthority(env, { subject: 'CN=middle' }, pki.authority);
     const subject = 'CN=Zoë,O=Example\\, Inc.,C=DE';
-    const identity = makeCertificate(env, { subject, hosts: ['a.example', '1::2'], uses: ['server'] }, middle);
+    const identity = makeCertificate(
+      env,
+      { subject, hosts: ['a.example', '1::2'], uses: ['server'] },
+      middle,
+    );
     const [own, issuer] = [new X509Certificate(derOf(identity)), new X509Certificate(derOf(middle))];
     assert.deepEqual(subjects(identity.chain), [subject, 'CN=middle', 'CN=Test CA']);
-    assert.deepEqual(alternativeNamesOf(own.raw).map(({ value }) => value), ['a.example', '1:0:0:0:0:0:0:2']);
+    assert.deepEqual(
+      alternativeNamesOf(own.raw).map(({ value }) => value),
+      ['a.example', '1:0:0:0:0:0:0:2'],
+    );
     assert.deepEqual([own.ca, issuer.ca, own.keyUsage], [false, true, ['1.3.6.1.5.5.7.3.1']]);
     assert.equal(Date.parse(own.validFrom), NOW_MS - 3_600_000);
     assert(own.checkIssued(issuer) && own.verify(issuer.publicKey));
@@ -232,6 +251,7 @@ describe('certificates of our own', () => {
 
   test('are not made for what is no name', () => {
     assert.throws(() => pki.client('alice'), /alice is no subject/);
-    for (const host of ['', 'a b', '1.2.3.999', ':::']) assert.throws(() => pki.server([host]), /neither the name/);
+    for (const host of ['', 'a b', '1.2.3.999', ':::'])
+      assert.throws(() => pki.server([host]), /neither the name/);
   });
 });
