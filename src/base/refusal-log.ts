@@ -26,6 +26,15 @@ export class RefusalLog {
 
   /** `text` is the same for each refusal of a kind; `fields` name the client, and the setting that it met. */
   warn(text: string, fields: LogFields): void {
+    this.write('warn', text, fields);
+  }
+
+  /** Likewise, of what is refused because the operator wants it so. */
+  info(text: string, fields: LogFields): void {
+    this.write('info', text, fields);
+  }
+
+  private write(level: 'info' | 'warn', text: string, fields: LogFields): void {
     const nowMs = this.env.clock.monotonicMs();
     let window = this.windows.get(text);
     let untold = 0;
@@ -39,6 +48,6 @@ export class RefusalLog {
       return;
     }
     window.lines += 1;
-    this.env.log.warn(text, untold === 0 ? fields : { ...fields, othersSinceLastLine: untold });
+    this.env.log[level](text, untold === 0 ? fields : { ...fields, othersSinceLastLine: untold });
   }
 }

@@ -9,6 +9,7 @@ import {
   TRANSACTIONAL_BIT,
 } from '../../wire/kafka/records/batch.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { may } from '../authorizer/access.ts';
 import type { ProducerIdentity } from '../coordinator/transaction/transaction.ts';
 import type { ProtocolRequest } from '../coordinator/transaction/verdicts.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
@@ -48,7 +49,7 @@ const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.NOT_COORDINATOR,
 ]);
-/** Apache lets this client id write to internal topics (`AuthorizationUtils.AdminUtils.AdminClientId`). */
+/** Apache lets this client id write to internal topics, where ACLs do (`AuthorizationUtils.AdminUtils.AdminClientId`). */
 const ADMIN_CLIENT_ID = '__admin_client';
 
 /** One partition of a request, with its place in the response. */
@@ -79,12 +80,15 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
       const entries: Entry[] = [];
       const accepted: Accepted[] = [];
       const producer = transactionalProducer(request);
-      const whole = refusalOfWhole(request, producer);
+      const whole = refusalOfWhole(request, context, producer);
       for (const { name: topic, partitionData } of request.topicData) {
+        const denied =
+          whole ??
+          (may(context, 'WRITE', 'TOPIC', topic) ? undefined : failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED));
         for (const { index, records } of partitionData) {
           const known = metadata.image.partition(topic, index) !== undefined;
           const unknown = known ? undefined : failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-          const result = whole ?? unknown ?? refuse(request, context, topic, records);
+          const result = denied ?? unknown ?? refuse(request, context, topic, records);
           const entry: Entry = { topic, index, result };
           entries.push(entry);
           if (entry.result !== undefined || records === null) continue;
@@ -153,11 +157,13 @@ function transactionalProducer(request: Request): ProducerIdentity | 'several' |
 
 /** Records of a transaction need a transactional id, and are those of one producer in one epoch: the coordinator is asked of no other. */
 function refusalOfWhole(
-  request: Request,
+  { transactionalId }: Request,
+  context: RequestContext,
   producer: ProducerIdentity | 'several' | undefined,
 ): PartitionAppended | undefined {
   if (producer === undefined) return undefined;
-  if (request.transactionalId === null) return failure(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  if (transactionalId === null || !may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId))
+    return failure(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   if (producer !== 'several') return undefined;
   return failure(
     ErrorCode.INVALID_PRODUCER_ID_MAPPING,

@@ -1,3 +1,4 @@
+import { getOrPut } from '../../base/get-or-put.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { Pace } from '../../base/pace.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -9,6 +10,7 @@ import { downConvert } from '../../wire/kafka/records/convert.ts';
 import { UnsupportedCompressionError } from '../../wire/kafka/records/errors.ts';
 import type { LegacyMagic } from '../../wire/kafka/records/legacy.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { may, mayOnCluster } from '../authorizer/access.ts';
 import type { ReadIsolation } from '../log/log-types.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type FetchParams, failedFetch, type PartitionFetched } from '../replica/fetch.ts';
@@ -50,6 +52,7 @@ const ZSTD_VERSION = 10;
 const UNREAD_ERRORS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
 ]);
 /** With these `KafkaApis.maybeConvertFetchedData` gives null for the records. */
@@ -87,7 +90,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       if ('error' in session) {
         return { errorCode: session.error, responses: [] };
       }
-      const targets = session.partitions.map((asked) => resolveTarget(asked, version));
+      const targets = resolveTargets(session.partitions, context, replicaId);
       const readable = targets.filter(({ refused }) => refused === undefined);
       const requests = readable.map(({ asked, topic = '' }) => ({
         topicPartition: { topic, partition: asked.partition },
@@ -111,6 +114,27 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       return results instanceof Promise ? results.then(finish) : finish(results);
     },
   });
+
+  /** All partitions of a session are asked about at every fetch: what was allowed when it began may no longer be. */
+  function resolveTargets(
+    partitions: readonly SessionPartition[],
+    context: RequestContext,
+    replicaId: number,
+  ): Target[] {
+    const targets = partitions.map((asked) => resolveTarget(asked, context.apiVersion));
+    if (context.authorizer === undefined) return targets;
+    const denied = ({ asked, topic }: Target): Target => ({
+      asked,
+      topic,
+      refused: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    });
+    if (replicaId >= 0) return mayOnCluster(context, 'CLUSTER_ACTION') ? targets : targets.map(denied);
+    const verdicts = new Map<string, boolean>();
+    const mayRead = (topic: string) => getOrPut(verdicts, topic, () => may(context, 'READ', 'TOPIC', topic));
+    return targets.map((target) =>
+      target.topic === undefined || mayRead(target.topic) ? target : denied(target),
+    );
+  }
 
   function resolveTarget(asked: SessionPartition, version: number): Target {
     const topic = version >= TOPIC_ID_VERSION ? metadata.image.topicById(asked.topicId)?.name : asked.topic;

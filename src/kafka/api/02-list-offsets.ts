@@ -2,12 +2,14 @@ import type { Int64 } from '../../base/int64.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { byAccess } from '../authorizer/access.ts';
 import { LogError } from '../log/log-error.ts';
 import { ListOffsetsTimestamp } from '../log/log-types.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import { isRefused } from '../replica/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { type Handler, handler } from './handler.ts';
+import { refusedTopics } from './refused-topics.ts';
 
 type Request = Infer<typeof ListOffsetsRequest>;
 type PartitionRequest = Request['topics'][number]['partitions'][number];
@@ -34,10 +36,17 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
     request: ListOffsetsRequest,
     response: ListOffsetsResponse,
     versions: [0, 9],
-    async handle(request, { apiVersion }) {
+    async handle(request, context) {
+      const { apiVersion } = context;
+      const { allowed, denied } = byAccess(
+        context,
+        ['DESCRIBE', 'TOPIC'],
+        request.topics,
+        ({ name }) => name,
+      );
       const duplicates = duplicatesOf(request);
       const topics = await Promise.all(
-        request.topics.map(async ({ name, partitions }) => ({
+        allowed.map(async ({ name, partitions }) => ({
           name,
           partitions: await Promise.all(
             partitions.map(async (partition): Promise<PartitionResponse> => {
@@ -55,7 +64,7 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
           ),
         })),
       );
-      return { topics };
+      return { topics: topics.concat(refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED)) };
     },
   });
 

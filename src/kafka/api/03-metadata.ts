@@ -1,11 +1,12 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { MetadataRequest, MetadataResponse } from '../../wire/kafka/messages/03-metadata.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { byAccess, may, mayOnCluster } from '../authorizer/access.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import { isInternalTopic, topicNameError } from '../metadata/topic-name.ts';
-import { allClusterOperations, allTopicOperations, operationsNotRequested } from './authorized-operations.ts';
+import { authorizedOperations, clusterOperations } from './authorized-operations.ts';
 import { type Handler, handler, type RequestContext } from './handler.ts';
 import { mutationPermit } from './quotas/mutation-permit.ts';
 import type { AutoTopicCreation } from './topics/auto-topic-creation.ts';
@@ -13,6 +14,9 @@ import { reachableBrokers, topicMetadata, type ViewOptions } from './topics/topi
 
 type Request = Infer<typeof MetadataRequest>;
 type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
+
+/** The same whether the topic exists or not. */
+const HIDDEN = { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, isInternal: false, partitions: [] };
 
 export interface MetadataHandlerParts {
   metadata: MetadataCache;
@@ -31,14 +35,17 @@ export function metadataHandler(parts: MetadataHandlerParts): Handler {
     handle(request, context) {
       if (isMalformed(request, context.apiVersion)) return refusal(request);
       const { image } = parts.metadata;
-      const { found, missing } = lookUp(image, request, context);
-      if (missing.length === 0) return respond(parts, request, context, found);
-      const mayCreate = request.allowAutoTopicCreation && parts.autoCreateTopicsEnable();
-      if (!mayCreate) return respond(parts, request, context, [...found, ...missing.map(unknownTopic)]);
-      return parts.autoTopicCreation.create(missing, mutationPermit(context)).then((errors) => {
-        const created = [...errors].map(([name, errorCode]) => withoutPartitions(name, errorCode));
-        return respond(parts, request, context, [...found, ...created]);
-      });
+      const { found, missing, refused } = lookUp(image, request, context);
+      const answer = (more: TopicDraft[]) => respond(parts, request, context, [...found, ...more], refused);
+      const creates = missing.length > 0 && request.allowAutoTopicCreation && parts.autoCreateTopicsEnable();
+      if (!creates) return answer(missing.map(unknownTopic));
+      const { allowed, denied } = mayOnCluster(context, 'CREATE', 'allowed')
+        ? { allowed: missing, denied: [] }
+        : byAccess(context, ['CREATE', 'TOPIC'], missing, (name) => name);
+      for (const name of denied) refused.push(withoutPartitions(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
+      return parts.autoTopicCreation
+        .create(allowed, mutationPermit(context))
+        .then((errors) => answer([...errors].map(([name, errorCode]) => withoutPartitions(name, errorCode))));
     },
   });
 }
@@ -64,41 +71,55 @@ function lookUp(
   image: ClusterImage,
   request: Request,
   context: RequestContext,
-): { found: TopicDraft[]; missing: string[] } {
+): { found: TopicDraft[]; missing: string[]; refused: TopicDraft[] } {
   const options: ViewOptions = {
     listenerName: context.connection.listenerName,
     errorUnavailableEndpoints: context.apiVersion === 0,
     errorUnavailableListeners: context.apiVersion >= 6,
   };
   const { topics } = request;
+  const [found, missing, refused]: [TopicDraft[], string[], TopicDraft[]] = [[], [], []];
   if (topics === null || (context.apiVersion === 0 && topics.length === 0)) {
-    return { found: [...image.topics()].map((topic) => topicMetadata(image, topic, options)), missing: [] };
+    for (const topic of image.topics()) {
+      if (may(context, 'DESCRIBE', 'TOPIC', topic.name, 'allowed'))
+        found.push(topicMetadata(image, topic, options));
+    }
+    return { found, missing, refused };
   }
-  const found: TopicDraft[] = [];
   const ids = new Set(topics.map((topic) => topic.topicId).filter((id) => id !== zeroUuid));
-  for (const id of ids) {
-    const topic = image.topicById(id);
-    if (topic !== undefined) found.push(topicMetadata(image, topic, options));
-    else found.push({ ...withoutPartitions(null, ErrorCode.UNKNOWN_TOPIC_ID), topicId: id });
+  for (const topicId of ids) {
+    const topic = image.topicById(topicId);
+    if (topic === undefined)
+      refused.push({ topicId, ...withoutPartitions(null, ErrorCode.UNKNOWN_TOPIC_ID) });
+    else if (may(context, 'DESCRIBE', 'TOPIC', topic.name)) found.push(topicMetadata(image, topic, options));
+    else refused.push({ ...HIDDEN, name: null, topicId });
   }
-  if (ids.size > 0) return { found, missing: [] };
-  const missing: string[] = [];
+  if (ids.size > 0) return { found, missing, refused };
   for (const name of new Set(topics.map((topic) => topic.name ?? ''))) {
     const topic = image.topic(name);
-    if (topic !== undefined) found.push(topicMetadata(image, topic, options));
+    if (!may(context, 'DESCRIBE', 'TOPIC', name)) refused.push({ ...HIDDEN, name });
+    else if (topic !== undefined) found.push(topicMetadata(image, topic, options));
     else missing.push(name);
   }
-  return { found, missing };
+  return { found, missing, refused };
 }
 
 function respond(
   { metadata, clusterId }: MetadataHandlerParts,
   request: Request,
-  { apiVersion, connection }: RequestContext,
+  context: RequestContext,
   topics: TopicDraft[],
+  refused: readonly TopicDraft[],
 ): Draft<typeof MetadataResponse> {
+  const { apiVersion, connection } = context;
   const { image } = metadata;
   const withOperations = apiVersion >= 8 && request.includeTopicAuthorizedOperations;
+  const described = withOperations
+    ? topics.map((topic) => ({
+        topicAuthorizedOperations: authorizedOperations(context, 'TOPIC', topic.name ?? ''),
+        ...topic,
+      }))
+    : topics;
   return {
     brokers: reachableBrokers(image, connection.listenerName).map(({ broker, endpoint }) => ({
       nodeId: broker.id,
@@ -108,12 +129,8 @@ function respond(
     })),
     clusterId,
     controllerId: image.controllerId ?? -1,
-    topics: withOperations
-      ? topics.map((topic) => ({ ...topic, topicAuthorizedOperations: allTopicOperations }))
-      : topics,
-    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-      ? allClusterOperations
-      : operationsNotRequested,
+    topics: described.concat(refused),
+    clusterAuthorizedOperations: clusterOperations(context, request.includeClusterAuthorizedOperations),
   };
 }
 

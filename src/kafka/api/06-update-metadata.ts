@@ -1,7 +1,9 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   UpdateMetadataRequest,
   UpdateMetadataResponse,
 } from '../../wire/kafka/messages/06-update-metadata.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import { decodeUpdateMetadata } from '../metadata/command-codec.ts';
 import type { CommandTarget } from '../metadata/controller-commands.ts';
 import type { CommandOrder } from './command-order.ts';
@@ -20,6 +22,8 @@ export function updateMetadataHandler({
     response: UpdateMetadataResponse,
     versions: [0, 8],
     async handle(request, context) {
+      if (!mayOnCluster(context, 'CLUSTER_ACTION'))
+        return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED };
       const command = decodeUpdateMetadata(request, context.apiVersion);
       if (order.isLate(command, context)) return closeConnection;
       const { errorCode } = await commands.updateMetadata(command);

@@ -1,7 +1,9 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   ControlledShutdownRequest,
   ControlledShutdownResponse,
 } from '../../wire/kafka/messages/07-controlled-shutdown.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -13,7 +15,9 @@ export function controlledShutdownHandler(parts: {
     request: ControlledShutdownRequest,
     response: ControlledShutdownResponse,
     versions: [0, 3],
-    async handle({ brokerId, brokerEpoch }) {
+    async handle({ brokerId, brokerEpoch }, context) {
+      if (!mayOnCluster(context, 'CLUSTER_ACTION'))
+        return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, remainingPartitions: [] };
       const { errorCode, remaining } = await parts.controller.controlledShutdown(brokerId, brokerEpoch);
       return {
         errorCode,

@@ -2,10 +2,12 @@ import type { Int64 } from '../../base/int64.ts';
 import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetCommitRequest, OffsetCommitResponse } from '../../wire/kafka/messages/08-offset-commit.ts';
+import { may } from '../authorizer/access.ts';
 import type { OffsetToCommit } from '../coordinator/group/results.ts';
 import { commitExisting } from './commit-existing.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
+import { refusedTopics } from './refused-topics.ts';
 
 /** Where offsets of version 0 live: `/consumers/<group>/offsets/<topic>/<partition>` in ZooKeeper. */
 export interface ZooKeeperOffsetWriter {
@@ -30,7 +32,10 @@ export function offsetCommitHandler(api: OffsetCommitApi): Handler {
     request: OffsetCommitRequest,
     response: OffsetCommitResponse,
     versions: [0, 9],
-    async handle(request, { apiVersion }) {
+    async handle(request, context) {
+      const { apiVersion } = context;
+      if (!may(context, 'READ', 'GROUP', request.groupId))
+        return { topics: refusedTopics(request.topics, ErrorCode.GROUP_AUTHORIZATION_FAILED) };
       const commit: CommitAll =
         apiVersion === 0
           ? (offsets) => Promise.all(offsets.map((each) => commitToZooKeeper(api, request.groupId, each)))
@@ -44,7 +49,7 @@ export function offsetCommitHandler(api: OffsetCommitApi): Handler {
                 offsets,
                 knowsEpochs: apiVersion >= EPOCHS_VERSION,
               });
-      return { topics: await commitExisting(api.image(), request.topics, commit) };
+      return { topics: await commitExisting(context, api.image(), request.topics, commit) };
     },
   });
 }

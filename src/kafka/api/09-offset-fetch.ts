@@ -3,6 +3,7 @@ import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetFetchRequest, OffsetFetchResponse } from '../../wire/kafka/messages/09-offset-fetch.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { type Asker, byAccess, may } from '../authorizer/access.ts';
 import type {
   FetchedOffset,
   FetchingMember,
@@ -10,7 +11,7 @@ import type {
   TopicPartitions,
 } from '../coordinator/group/results.ts';
 import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler, type RequestContext } from './handler.ts';
 
 /** Where offsets of version 0 live. */
 export interface ZooKeeperOffsetReader {
@@ -42,33 +43,43 @@ export function offsetFetchHandler(api: OffsetFetchApi): Handler {
     request: OffsetFetchRequest,
     response: OffsetFetchResponse,
     versions: [0, 9],
-    async handle(request, { apiVersion }) {
-      if (apiVersion === 0) return { topics: (await fetchFromZooKeeper(api, request)).map(topicDraft) };
-      if (apiVersion >= 8) return batchResponse(api, request);
-      return singleResponse(api, request, apiVersion);
+    async handle(request, context) {
+      if (context.apiVersion >= 8) return batchResponse(api, context, request);
+      if (context.apiVersion > 0) return singleResponse(api, context, request);
+      const { groupId, topics } = request;
+      if (!may(context, 'DESCRIBE', 'GROUP', groupId))
+        return { topics: refusedWith(ErrorCode.GROUP_AUTHORIZATION_FAILED, topics ?? []).map(topicDraft) };
+      const { allowed, denied } = byAccess(context, ['DESCRIBE', 'TOPIC'], topics ?? [], ({ name }) => name);
+      const fetched = await fetchFromZooKeeper(api, groupId, allowed);
+      return {
+        topics: [...fetched, ...refusedWith(ErrorCode.TOPIC_AUTHORIZATION_FAILED, denied)].map(topicDraft),
+      };
     },
   });
 }
 
-function batchResponse(api: OffsetFetchApi, request: Request): Response {
+function batchResponse(api: OffsetFetchApi, asker: Asker, { groups, requireStable }: Request): Response {
   return {
-    groups: request.groups.map(({ groupId, topics, memberId, memberEpoch }) => {
-      const result = fetchGroup(api, groupId, topics, request.requireStable, { memberId, memberEpoch });
+    groups: groups.map(({ groupId, topics, memberId, memberEpoch }) => {
+      const result = fetchGroup(api, asker, { groupId, topics, requireStable }, { memberId, memberEpoch });
       return { groupId, errorCode: result.error, topics: result.topics.map(topicDraft) };
     }),
   };
 }
 
-function singleResponse(api: OffsetFetchApi, request: Request, apiVersion: number): Response {
-  const { error, topics } = fetchGroup(api, request.groupId, request.topics, request.requireStable);
-  if (apiVersion >= 2 || error === ErrorCode.NONE)
+function singleResponse(api: OffsetFetchApi, context: RequestContext, request: Request): Response {
+  const { error, topics } = fetchGroup(api, context, request);
+  if (context.apiVersion >= 2 || error === ErrorCode.NONE)
     return { errorCode: error, topics: topics.map(topicDraft) };
   // Version 1 has no error of its own: every partition carries it.
-  return {
-    topics: asked(request.topics ?? []).map(({ topic, partitions }) =>
-      topicDraft({ topic, partitions: partitions.map((partition) => ({ partition, error, ...NOTHING })) }),
-    ),
-  };
+  return { topics: refusedWith(error, request.topics ?? []).map(topicDraft) };
+}
+
+function refusedWith(error: number, topics: readonly AskedTopic[]): OffsetFetchResult['topics'] {
+  return topics.map(({ name, partitionIndexes }) => ({
+    topic: name,
+    partitions: partitionIndexes.map((partition) => ({ partition, error, ...NOTHING })),
+  }));
 }
 
 function asked(topics: readonly AskedTopic[]): TopicPartitions[] {
@@ -76,13 +87,27 @@ function asked(topics: readonly AskedTopic[]): TopicPartitions[] {
 }
 
 function fetchGroup(
-  api: OffsetFetchApi,
-  groupId: string,
-  topics: readonly AskedTopic[] | null,
-  requireStable: boolean,
+  { coordinator }: OffsetFetchApi,
+  asker: Asker,
+  { groupId, topics, requireStable }: Pick<Request, 'groupId' | 'topics' | 'requireStable'>,
   member?: FetchingMember,
 ): OffsetFetchResult {
-  return api.coordinator.fetchOffsets(groupId, topics === null ? null : asked(topics), requireStable, member);
+  if (!may(asker, 'DESCRIBE', 'GROUP', groupId))
+    return { error: ErrorCode.GROUP_AUTHORIZATION_FAILED, topics: [] };
+  if (topics === null) {
+    const all = coordinator.fetchOffsets(groupId, null, requireStable, member);
+    return {
+      error: all.error,
+      topics: all.topics.filter(({ topic }) => may(asker, 'DESCRIBE', 'TOPIC', topic)),
+    };
+  }
+  const { allowed, denied } = byAccess(asker, ['DESCRIBE', 'TOPIC'], topics, ({ name }) => name);
+  const result = coordinator.fetchOffsets(groupId, asked(allowed), requireStable, member);
+  if (result.error !== ErrorCode.NONE) return result;
+  return {
+    error: result.error,
+    topics: result.topics.concat(refusedWith(ErrorCode.TOPIC_AUTHORIZATION_FAILED, denied)),
+  };
 }
 
 function topicDraft({ topic, partitions }: OffsetFetchResult['topics'][number]) {
@@ -100,13 +125,14 @@ function topicDraft({ topic, partitions }: OffsetFetchResult['topics'][number]) 
 
 async function fetchFromZooKeeper(
   api: OffsetFetchApi,
-  request: Request,
+  groupId: string,
+  topics: readonly AskedTopic[],
 ): Promise<OffsetFetchResult['topics']> {
   return Promise.all(
-    asked(request.topics ?? []).map(async ({ topic, partitions }) => ({
+    asked(topics).map(async ({ topic, partitions }) => ({
       topic,
       partitions: await Promise.all(
-        partitions.map((partition) => fetchOneFromZooKeeper(api, request.groupId, topic, partition)),
+        partitions.map((partition) => fetchOneFromZooKeeper(api, groupId, topic, partition)),
       ),
     })),
   );

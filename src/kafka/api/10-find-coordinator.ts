@@ -3,10 +3,11 @@ import {
   FindCoordinatorRequest,
   FindCoordinatorResponse,
 } from '../../wire/kafka/messages/10-find-coordinator.ts';
+import { may, mayOnCluster } from '../authorizer/access.ts';
 import { parseShareKey, type ShareKey } from '../coordinator/share/state-requests.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import { shareGroupStateTopic } from '../metadata/topic-name.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler, type RequestContext } from './handler.ts';
 
 /** Kinds of coordinators (`CoordinatorType`). */
 const GROUP = 0;
@@ -43,8 +44,10 @@ export function findCoordinatorHandler(api: FindCoordinatorApi): Handler {
     request: FindCoordinatorRequest,
     response: FindCoordinatorResponse,
     versions: [0, 6],
-    handle(request, { apiVersion, connection }) {
+    handle(request, context) {
+      const { apiVersion, connection } = context;
       const find = (key: string): Found =>
+        denial(context, request.keyType, key) ??
         locate(api, request.keyType, key, apiVersion, connection.listenerName);
       if (apiVersion >= 4) {
         return {
@@ -62,6 +65,16 @@ export function findCoordinatorHandler(api: FindCoordinatorApi): Handler {
       return { errorCode: error, errorMessage, ...node };
     },
   });
+}
+
+function denial(context: RequestContext, keyType: number, key: string): Found | undefined {
+  if (keyType === GROUP && !may(context, 'DESCRIBE', 'GROUP', key))
+    return notFound(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  if (keyType === TRANSACTION && !may(context, 'DESCRIBE', 'TRANSACTIONAL_ID', key))
+    return notFound(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  if (keyType === SHARE && context.apiVersion >= 6 && !mayOnCluster(context, 'CLUSTER_ACTION'))
+    return notFound(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+  return undefined;
 }
 
 function locate(

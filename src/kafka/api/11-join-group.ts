@@ -1,4 +1,7 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { JoinGroupRequest, JoinGroupResponse } from '../../wire/kafka/messages/11-join-group.ts';
+import { may } from '../authorizer/access.ts';
+import { joinError } from '../coordinator/group/results.ts';
 import { type GroupApi, javaHostText } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -8,23 +11,29 @@ export function joinGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>)
     request: JoinGroupRequest,
     response: JoinGroupResponse,
     versions: [0, 9],
-    async handle(request, { apiVersion, clientId, connection }) {
-      const result = await coordinator.join({
-        groupId: request.groupId,
-        memberId: request.memberId,
-        groupInstanceId: request.groupInstanceId,
-        requireKnownMemberId: apiVersion >= 4 && request.groupInstanceId === null,
-        supportsSkippingAssignment: apiVersion >= 9,
-        clientId: clientId ?? '',
-        clientHost: javaHostText(connection.clientHost),
-        // Version 0 knows one timeout for both.
-        rebalanceTimeoutMs: apiVersion === 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
-        sessionTimeoutMs: request.sessionTimeoutMs,
-        protocolType: request.protocolType,
-        // Copied, as the group keeps them: slices would keep the whole receive buffer.
-        protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
-        reason: request.reason,
-      });
+    async handle(request, context) {
+      const { apiVersion, clientId, connection } = context;
+      const result = !may(context, 'READ', 'GROUP', request.groupId)
+        ? joinError('', ErrorCode.GROUP_AUTHORIZATION_FAILED)
+        : await coordinator.join({
+            groupId: request.groupId,
+            memberId: request.memberId,
+            groupInstanceId: request.groupInstanceId,
+            requireKnownMemberId: apiVersion >= 4 && request.groupInstanceId === null,
+            supportsSkippingAssignment: apiVersion >= 9,
+            clientId: clientId ?? '',
+            clientHost: javaHostText(connection.clientHost),
+            // Version 0 knows one timeout for both.
+            rebalanceTimeoutMs: apiVersion === 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
+            sessionTimeoutMs: request.sessionTimeoutMs,
+            protocolType: request.protocolType,
+            // Copied, as the group keeps them: slices would keep the whole receive buffer.
+            protocols: request.protocols.map(({ name, metadata }) => ({
+              name,
+              metadata: Buffer.from(metadata),
+            })),
+            reason: request.reason,
+          });
       return {
         errorCode: result.error,
         generationId: result.generation,

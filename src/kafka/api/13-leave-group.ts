@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { LeaveGroupRequest, LeaveGroupResponse } from '../../wire/kafka/messages/13-leave-group.ts';
+import { may } from '../authorizer/access.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -9,8 +10,10 @@ export function leaveGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>
     request: LeaveGroupRequest,
     response: LeaveGroupResponse,
     versions: [0, 5],
-    async handle(request, { apiVersion }) {
-      const batched = apiVersion >= 3;
+    async handle(request, context) {
+      if (!may(context, 'READ', 'GROUP', request.groupId))
+        return { errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
+      const batched = context.apiVersion >= 3;
       const leaving = batched
         ? request.members
         : [{ memberId: request.memberId, groupInstanceId: null, reason: null }];

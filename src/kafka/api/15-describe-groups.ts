@@ -3,8 +3,9 @@ import {
   DescribeGroupsRequest,
   DescribeGroupsResponse,
 } from '../../wire/kafka/messages/15-describe-groups.ts';
+import { type Asker, byAccess } from '../authorizer/access.ts';
 import type { DescribedGroup } from '../coordinator/group/results.ts';
-import { allGroupOperations } from './authorized-operations.ts';
+import { authorizedOperations } from './authorized-operations.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -13,17 +14,26 @@ export function describeGroupsHandler({ coordinator }: Pick<GroupApi, 'coordinat
     request: DescribeGroupsRequest,
     response: DescribeGroupsResponse,
     versions: [0, 5],
-    handle(request) {
-      return {
-        groups: request.groups.map((groupId) =>
-          draft(coordinator.describe(groupId), request.includeAuthorizedOperations),
-        ),
-      };
+    handle(request, context) {
+      const { allowed, denied } = byAccess(context, ['DESCRIBE', 'GROUP'], request.groups, (id) => id);
+      const groups = [...denied.map(hidden), ...allowed.map((groupId) => coordinator.describe(groupId))];
+      return { groups: groups.map((group) => draft(context, group, request.includeAuthorizedOperations)) };
     },
   });
 }
 
-function draft(group: DescribedGroup, includeOperations: boolean) {
+function hidden(groupId: string): DescribedGroup {
+  return {
+    error: ErrorCode.GROUP_AUTHORIZATION_FAILED,
+    groupId,
+    state: '',
+    protocolType: '',
+    protocol: '',
+    members: [],
+  };
+}
+
+function draft(asker: Asker, group: DescribedGroup, includeOperations: boolean) {
   const tell = includeOperations && group.error === ErrorCode.NONE;
   return {
     errorCode: group.error,
@@ -39,6 +49,6 @@ function draft(group: DescribedGroup, includeOperations: boolean) {
       memberMetadata: member.metadata,
       memberAssignment: member.assignment,
     })),
-    ...(tell ? { authorizedOperations: allGroupOperations } : {}),
+    ...(tell ? { authorizedOperations: authorizedOperations(asker, 'GROUP', group.groupId) } : {}),
   };
 }

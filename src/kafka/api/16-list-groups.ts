@@ -1,4 +1,5 @@
 import { ListGroupsRequest, ListGroupsResponse } from '../../wire/kafka/messages/16-list-groups.ts';
+import { may, mayOnCluster } from '../authorizer/access.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -8,11 +9,14 @@ export function listGroupsHandler({ coordinator }: Pick<GroupApi, 'coordinator'>
     request: ListGroupsRequest,
     response: ListGroupsResponse,
     versions: [0, 5],
-    handle({ statesFilter, typesFilter }) {
+    handle({ statesFilter, typesFilter }, context) {
       const { error, groups } = coordinator.list(statesFilter, typesFilter);
+      const shown = mayOnCluster(context, 'DESCRIBE', 'allowed')
+        ? groups
+        : groups.filter(({ groupId }) => may(context, 'DESCRIBE', 'GROUP', groupId, 'allowed'));
       return {
         errorCode: error,
-        groups: groups.map(({ groupId, protocolType, state, groupType }) => ({
+        groups: shown.map(({ groupId, protocolType, state, groupType }) => ({
           groupId,
           protocolType,
           groupState: state,

@@ -3,6 +3,7 @@ import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { CreateTopicsRequest, CreateTopicsResponse } from '../../wire/kafka/messages/19-create-topics.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { may, mayOnCluster } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type ApiError, apiError, isApiError, noError } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
@@ -25,6 +26,7 @@ export interface CreateTopicsParts {
 }
 
 const clusterMetadataTopic = '__cluster_metadata';
+const DENIED = apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.');
 
 /** CreateTopics: answers when every new partition has a leader, or the client's time is up. */
 export function createTopicsHandler(parts: CreateTopicsParts): Handler {
@@ -43,10 +45,16 @@ export function createTopicsHandler(parts: CreateTopicsParts): Handler {
       }
       const counts = new Map<string, number>();
       for (const { name } of topics) counts.set(name, (counts.get(name) ?? 0) + 1);
+      const mayCreateAny = mayOnCluster(context, 'CREATE', 'allowed');
+      const denial = (name: string) =>
+        mayCreateAny || may(context, 'CREATE', 'TOPIC', name) ? null : DENIED;
+      const refusals = new Map(
+        Array.from(counts, ([name, count]) => [name, refusal(name, count) ?? denial(name)]),
+      );
       const results = new Map<string, CreatedTopic | ApiError>();
       for (const topic of topics) {
         if (results.has(topic.name)) continue;
-        const refused = refusal(topic.name, counts.get(topic.name) ?? 1);
+        const refused = refusals.get(topic.name);
         results.set(
           topic.name,
           refused ?? (await parts.admin.create(toNewTopic(topic), validateOnly, mutationPermit(context, 6))),
@@ -55,9 +63,16 @@ export function createTopicsHandler(parts: CreateTopicsParts): Handler {
       const late = validateOnly ? new Set<string>() : await awaitLeaders(parts, results, timeoutMs);
       return {
         // A topic that is named twice is answered twice.
-        topics: topics.map(({ name }) =>
-          toResult(parts, name, { result: results.get(name), isLate: late.has(name), validateOnly }),
-        ),
+        topics: topics.map(({ name }) => {
+          const result = toResult(parts, name, {
+            result: results.get(name),
+            isLate: late.has(name),
+            validateOnly,
+          });
+          const isShown =
+            name === clusterMetadataTopic || may(context, 'DESCRIBE_CONFIGS', 'TOPIC', name, 'allowed');
+          return isShown ? result : withoutDetails(result, refusals.get(name) !== null);
+        }),
       };
     },
   });
@@ -68,6 +83,13 @@ function refusal(name: string, count: number): ApiError | null {
     return apiError(ErrorCode.INVALID_REQUEST, `Creation of internal topic ${name} is prohibited.`);
   }
   return count > 1 ? apiError(ErrorCode.INVALID_REQUEST, 'Found multiple entries for this topic.') : null;
+}
+
+/** For who may not describe its configuration. Of a topic that was tried and has failed nothing is held back, so nothing says so. */
+function withoutDetails({ name, errorCode, errorMessage }: TopicResult, isRefused: boolean): TopicResult {
+  const isHeldBack = isRefused || errorCode === ErrorCode.NONE;
+  const topicConfigErrorCode = isHeldBack ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.NONE;
+  return { name, errorCode, errorMessage: errorMessage ?? null, topicConfigErrorCode, configs: [] };
 }
 
 function toNewTopic(topic: RequestedTopic): NewTopic {

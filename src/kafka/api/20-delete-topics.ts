@@ -2,6 +2,7 @@ import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteTopicsRequest, DeleteTopicsResponse } from '../../wire/kafka/messages/20-delete-topics.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { type Asker, may } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import { type ApiError, apiError } from './api-error.ts';
@@ -32,7 +33,7 @@ export function deleteTopicsHandler(parts: DeleteTopicsParts): Handler {
       const wanted = requested(request, apiVersion);
       const refused = refusal(parts, apiVersion);
       if (refused !== null) return { responses: wanted.map((topic) => ({ ...topic, ...refused })) };
-      const resolved = wanted.map((topic) => resolve(parts, topic));
+      const resolved = wanted.map((topic) => resolve(parts, context, topic));
       const errors = await deleteAll(parts, resolved, request.timeoutMs, mutationPermit(context, 5));
       return {
         responses: resolved.map((result) => ({
@@ -59,19 +60,26 @@ function refusal(parts: DeleteTopicsParts, apiVersion: number): ApiError | null 
 
 function resolve(
   { metadata }: DeleteTopicsParts,
+  asker: Asker,
   { name, topicId }: { name: string | null; topicId: string },
 ): TopicResult {
   const { image } = metadata;
   if (topicId !== zeroUuid && name !== null) return { name, topicId, ...apiError(ErrorCode.INVALID_REQUEST) };
+  const denied = (shown: string | null) => ({
+    name: shown,
+    topicId,
+    ...apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED),
+  });
   // `KafkaApis.handleDeleteTopicsRequest` takes a topic without a name for one that the client may not see.
-  if (topicId === zeroUuid && name === null) {
-    return { name, topicId, ...apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED) };
-  }
+  if (topicId === zeroUuid && name === null) return denied(null);
   if (topicId !== zeroUuid) {
     const topic = image.topicById(topicId);
     if (topic === undefined) return { name: null, topicId, ...apiError(ErrorCode.UNKNOWN_TOPIC_ID) };
+    if (!may(asker, 'DESCRIBE', 'TOPIC', topic.name)) return denied(null);
+    if (!may(asker, 'DELETE', 'TOPIC', topic.name)) return denied(topic.name);
     return { name: topic.name, topicId, ...apiError(ErrorCode.NONE) };
   }
+  if (!may(asker, 'DELETE', 'TOPIC', name ?? '')) return denied(name);
   const known = image.topic(name ?? '') !== undefined;
   return { name, topicId, ...apiError(known ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) };
 }

@@ -1,6 +1,7 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteRecordsRequest, DeleteRecordsResponse } from '../../wire/kafka/messages/21-delete-records.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
+import { may } from '../authorizer/access.ts';
 import type { TopicPartition } from '../log/topic-partition.ts';
 import { isInternalTopic } from '../metadata/topic-name.ts';
 import type { PartitionDelete, PartitionDeleted } from '../replica/delayed-delete.ts';
@@ -23,12 +24,15 @@ export function deleteRecordsHandler({
     request: DeleteRecordsRequest,
     response: DeleteRecordsResponse,
     versions: [0, 2],
-    handle(request) {
-      const entries = request.topics.flatMap(({ name, partitions }) =>
-        partitions.map(({ partitionIndex, offset }) =>
-          entryOf({ topic: name, partition: partitionIndex }, offset),
-        ),
-      );
+    handle(request, context) {
+      const entries = request.topics.flatMap(({ name, partitions }) => {
+        const isAllowed = may(context, 'DELETE', 'TOPIC', name);
+        return partitions.map(({ partitionIndex, offset }): Entry => {
+          const topicPartition = { topic: name, partition: partitionIndex };
+          if (isAllowed) return entryOf(topicPartition, offset);
+          return { topicPartition, offset, result: refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED) };
+        });
+      });
       const accepted = entries.filter(({ result }) => result === undefined);
       const finish = (results: readonly PartitionDeleted[]): Draft<typeof DeleteRecordsResponse> => {
         for (const [at, entry] of accepted.entries()) entry.result = results[at];

@@ -3,6 +3,7 @@ import {
   InitProducerIdRequest,
   InitProducerIdResponse,
 } from '../../wire/kafka/messages/22-init-producer-id.ts';
+import { type Asker, may, mayOnCluster, mayOnSome } from '../authorizer/access.ts';
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts';
 import { fencedAs } from './fenced-as.ts';
 import { type Handler, handler } from './handler.ts';
@@ -20,7 +21,9 @@ export function initProducerIdHandler(parts: {
     request: InitProducerIdRequest,
     response: InitProducerIdResponse,
     versions: [0, 5],
-    async handle({ transactionalId, transactionTimeoutMs, producerId, producerEpoch }, { apiVersion }) {
+    async handle({ transactionalId, transactionTimeoutMs, producerId, producerEpoch }, context) {
+      const denied = denial(context, transactionalId);
+      if (denied !== undefined) return { throttleTimeMs: 0, errorCode: denied, producerEpoch: -1 };
       if ((producerId === -1n) !== (producerEpoch === -1))
         return { throttleTimeMs: 0, errorCode: ErrorCode.INVALID_REQUEST, producerEpoch: -1 };
       if (transactionalId === null) {
@@ -37,7 +40,22 @@ export function initProducerIdHandler(parts: {
         timeoutMs: transactionTimeoutMs,
         expected,
       });
-      return { throttleTimeMs: 0, errorCode: fencedAs(error, apiVersion >= FENCED_VERSION), ...producer };
+      return {
+        throttleTimeMs: 0,
+        errorCode: fencedAs(error, context.apiVersion >= FENCED_VERSION),
+        ...producer,
+      };
     },
   });
+}
+
+function denial(asker: Asker, transactionalId: string | null): ErrorCode | undefined {
+  if (transactionalId !== null)
+    return may(asker, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
+      ? undefined
+      : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+  // Who may write to any topic may do so idempotently (KIP-679).
+  if (mayOnCluster(asker, 'IDEMPOTENT_WRITE', 'allowed') || mayOnSome(asker, 'WRITE', 'TOPIC'))
+    return undefined;
+  return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
 }

@@ -3,6 +3,7 @@ import {
   OffsetForLeaderEpochRequest,
   OffsetForLeaderEpochResponse,
 } from '../../wire/kafka/messages/23-offset-for-leader-epoch.ts';
+import { may, mayOnCluster } from '../authorizer/access.ts';
 import { isRefused } from '../replica/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { type Handler, handler } from './handler.ts';
@@ -17,15 +18,22 @@ export function offsetForLeaderEpochHandler({
     request: OffsetForLeaderEpochRequest,
     response: OffsetForLeaderEpochResponse,
     versions: [0, 4],
-    handle: (request) => ({
-      topics: request.topics.map(({ topic, partitions }) => ({
-        topic,
-        partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => ({
-          partition,
-          ...endOf(topic, partition, currentLeaderEpoch, leaderEpoch),
-        })),
-      })),
-    }),
+    handle(request, context) {
+      const isBroker = mayOnCluster(context, 'CLUSTER_ACTION', 'allowed');
+      const topics = request.topics.map(({ topic, partitions }) => {
+        const isAllowed = isBroker || may(context, 'DESCRIBE', 'TOPIC', topic);
+        return {
+          topic,
+          partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => ({
+            partition,
+            ...(isAllowed
+              ? endOf(topic, partition, currentLeaderEpoch, leaderEpoch)
+              : { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }),
+          })),
+        };
+      });
+      return { topics };
+    },
   });
 
   function endOf(topic: string, index: number, currentLeaderEpoch: number, leaderEpoch: number) {

@@ -4,7 +4,9 @@ import {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from '../../wire/kafka/messages/24-add-partitions-to-txn.ts';
+import { type Asker, may, mayOnCluster } from '../authorizer/access.ts';
 import type { ProtocolRequest, TransactionRequest } from '../coordinator/transaction/verdicts.ts';
+import { isInternalTopic } from '../metadata/topic-name.ts';
 import { fencedAs } from './fenced-as.ts';
 import { type Handler, handler } from './handler.ts';
 import type { TransactionApi } from './transaction-api.ts';
@@ -27,7 +29,8 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
     request: AddPartitionsToTxnRequest,
     response: AddPartitionsToTxnResponse,
     versions: [0, 5],
-    async handle(request, { apiVersion }) {
+    async handle(request, context) {
+      const { apiVersion } = context;
       if (apiVersion < BATCH_VERSION) {
         const transaction = {
           transactionalId: request.v3AndBelowTransactionalId,
@@ -36,9 +39,13 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
           protocol: 1,
         } as const;
         const topics = request.v3AndBelowTopics;
-        const errorOf = await add(api, transaction, topics, apiVersion >= FENCED_VERSION);
+        const errorOf =
+          denialOf(api, context, transaction, topics) ??
+          (await add(api, transaction, topics, apiVersion >= FENCED_VERSION));
         return { throttleTimeMs: 0, resultsByTopicV3AndBelow: results(topics, errorOf) };
       }
+      if (!mayOnCluster(context, 'CLUSTER_ACTION'))
+        return { throttleTimeMs: 0, errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED };
       const resultsByTransaction = await Promise.all(
         request.transactions.map(async ({ topics, verifyOnly, ...transaction }) => {
           const errorOf = verifyOnly
@@ -50,6 +57,25 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
       return { throttleTimeMs: 0, resultsByTransaction };
     },
   });
+}
+
+/** Internal topics are no producer's to add, whatever ACLs say and without any. */
+function denialOf(
+  api: TransactionApi,
+  asker: Asker,
+  { transactionalId }: TransactionRequest,
+  topics: readonly Topic[],
+): ErrorOf | undefined {
+  if (!may(asker, 'WRITE', 'TRANSACTIONAL_ID', transactionalId))
+    return () => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+  const names = topics.filter(({ partitions }) => partitions.length > 0).map(({ name }) => name);
+  const denied = new Set(
+    names.filter((name) => isInternalTopic(name) || !may(asker, 'WRITE', 'TOPIC', name)),
+  );
+  if (denied.size === 0) return undefined;
+  const otherwise = unknownIn(api, topics) ?? (() => ErrorCode.OPERATION_NOT_ATTEMPTED);
+  return (topic, partition) =>
+    denied.has(topic) ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : otherwise(topic, partition);
 }
 
 async function add(

@@ -1,7 +1,9 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   AddOffsetsToTxnRequest,
   AddOffsetsToTxnResponse,
 } from '../../wire/kafka/messages/25-add-offsets-to-txn.ts';
+import { may } from '../authorizer/access.ts';
 import { groupMetadataTopic } from '../metadata/topic-name.ts';
 import { fencedAs } from './fenced-as.ts';
 import { type Handler, handler } from './handler.ts';
@@ -15,10 +17,14 @@ export function addOffsetsToTxnHandler({ coordinator, groupPartition }: Transact
     request: AddOffsetsToTxnRequest,
     response: AddOffsetsToTxnResponse,
     versions: [0, 4],
-    async handle({ groupId, ...transaction }, { apiVersion }) {
+    async handle({ groupId, ...transaction }, context) {
+      if (!may(context, 'WRITE', 'TRANSACTIONAL_ID', transaction.transactionalId))
+        return { throttleTimeMs: 0, errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
+      if (!may(context, 'READ', 'GROUP', groupId))
+        return { throttleTimeMs: 0, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
       const partitions = new Map([[groupMetadataTopic, new Set([groupPartition(groupId)])]]);
       const error = await coordinator.addPartitions({ protocol: 1, ...transaction }, partitions);
-      return { throttleTimeMs: 0, errorCode: fencedAs(error, apiVersion >= FENCED_VERSION) };
+      return { throttleTimeMs: 0, errorCode: fencedAs(error, context.apiVersion >= FENCED_VERSION) };
     },
   });
 }

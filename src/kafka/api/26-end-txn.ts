@@ -1,4 +1,6 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { EndTxnRequest, EndTxnResponse } from '../../wire/kafka/messages/26-end-txn.ts';
+import { may } from '../authorizer/access.ts';
 import { fencedAs } from './fenced-as.ts';
 import { type Handler, handler } from './handler.ts';
 import type { TransactionApi } from './transaction-api.ts';
@@ -13,7 +15,10 @@ export function endTxnHandler({ coordinator, servesProtocol2 }: TransactionApi):
     request: EndTxnRequest,
     response: EndTxnResponse,
     versions: [0, servesProtocol2 ? PROTOCOL_2_VERSION : 4],
-    async handle({ committed: isCommit, ...transaction }, { apiVersion }) {
+    async handle({ committed: isCommit, ...transaction }, context) {
+      if (!may(context, 'WRITE', 'TRANSACTIONAL_ID', transaction.transactionalId))
+        return { throttleTimeMs: 0, errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
+      const { apiVersion } = context;
       const protocol = apiVersion >= PROTOCOL_2_VERSION ? 2 : 1;
       const { error, ...producer } = await coordinator.end({ isCommit, protocol, ...transaction });
       return { throttleTimeMs: 0, errorCode: fencedAs(error, apiVersion >= FENCED_VERSION), ...producer };

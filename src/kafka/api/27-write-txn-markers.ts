@@ -3,6 +3,7 @@ import {
   WriteTxnMarkersRequest,
   WriteTxnMarkersResponse,
 } from '../../wire/kafka/messages/27-write-txn-markers.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { TransactionEnd } from '../coordinator/shard.ts';
 import type { TransactionProtocol } from '../coordinator/transaction/transaction.ts';
 import { type TopicPartition, topicPartitionKey } from '../log/topic-partition.ts';
@@ -29,16 +30,19 @@ export function writeTxnMarkersHandler({
     request: WriteTxnMarkersRequest,
     response: WriteTxnMarkersResponse,
     versions: [0, servesProtocol2 ? 2 : 1],
-    async handle(request) {
+    async handle(request, context) {
+      // Operators abort hanging transactions with it.
+      const isAllowed = mayOnCluster(context, 'ALTER', 'allowed') || mayOnCluster(context, 'CLUSTER_ACTION');
       const markers = request.markers.map(
         async ({ transactionResult: committed, transactionVersion, topics, ...end }) => {
           const partitions = topics.flatMap(({ name: topic, partitionIndexes }) =>
             partitionIndexes.map((partition) => ({ topic, partition })),
           );
-          const errors = await ends.write(
-            { committed, protocol: transactionVersion >= 2 ? 2 : 1, ...end },
-            partitions,
-          );
+          const errors = isAllowed
+            ? await ends.write({ committed, protocol: transactionVersion >= 2 ? 2 : 1, ...end }, partitions)
+            : new Map(
+                partitions.map((each) => [topicPartitionKey(each), ErrorCode.CLUSTER_AUTHORIZATION_FAILED]),
+              );
           return {
             producerId: end.producerId,
             topics: topics.map(({ name, partitionIndexes }) => ({

@@ -4,12 +4,14 @@ import {
   TxnOffsetCommitResponse,
 } from '../../wire/kafka/messages/28-txn-offset-commit.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { may } from '../authorizer/access.ts';
 import { offsetWriteError } from '../coordinator/group/append-errors.ts';
 import type { OffsetToCommit } from '../coordinator/group/results.ts';
 import { groupMetadataTopic } from '../metadata/topic-name.ts';
 import { commitExisting } from './commit-existing.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
+import { refusedTopics } from './refused-topics.ts';
 import type { TransactionGate } from './transaction-gate.ts';
 
 /** From here on producers know that a coordinator may be loading. */
@@ -31,8 +33,17 @@ export function txnOffsetCommitHandler(api: TxnOffsetCommitApi): Handler {
     request: TxnOffsetCommitRequest,
     response: TxnOffsetCommitResponse,
     versions: [0, api.gate.servesProtocol2 ? PROTOCOL_2_VERSION : ABORTABLE_VERSION],
-    async handle(request, { apiVersion }) {
-      const topics = await commitExisting(api.image(), request.topics, (offsets) =>
+    async handle(request, context) {
+      const { apiVersion } = context;
+      const refused = (error: ErrorCode) => ({
+        throttleTimeMs: 0,
+        topics: refusedTopics(request.topics, error),
+      });
+      if (!may(context, 'WRITE', 'TRANSACTIONAL_ID', request.transactionalId))
+        return refused(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+      if (!may(context, 'READ', 'GROUP', request.groupId))
+        return refused(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+      const topics = await commitExisting(context, api.image(), request.topics, (offsets) =>
         commit(api, request, offsets, apiVersion),
       );
       const isUnknown = (error: number): boolean =>

@@ -4,7 +4,8 @@ import {
   DescribeConfigsResponse,
 } from '../../wire/kafka/messages/32-describe-configs.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
-import { isApiError } from './api-error.ts';
+import { isApiError, withText } from './api-error.ts';
+import { configDenial } from './configs/config-access.ts';
 import type { ConfigAdmin } from './configs/config-admin.ts';
 import type { ConfigEntry } from './configs/config-rules.ts';
 import { type Handler, handler } from './handler.ts';
@@ -19,13 +20,15 @@ export function describeConfigsHandler(parts: { configAdmin: Pick<ConfigAdmin, '
     request: DescribeConfigsRequest,
     response: DescribeConfigsResponse,
     versions: [0, 4],
-    async handle({ resources, includeSynonyms, includeDocumentation }, { apiVersion }) {
+    async handle({ resources, includeSynonyms, includeDocumentation }, context) {
       const results = resources.map(async ({ resourceType, resourceName, configurationKeys }) => {
         const resource = { resourceType, resourceName };
         const options = { keys: configurationKeys, includeSynonyms, includeDocumentation };
-        const found = await parts.configAdmin.describe(resource, options);
+        const denied = configDenial(context, 'DESCRIBE_CONFIGS', resource);
+        const found =
+          denied !== undefined ? withText(denied) : await parts.configAdmin.describe(resource, options);
         if (isApiError(found)) return { ...resource, ...found, configs: [] } satisfies Result;
-        const configs = apiVersion === 0 ? found.map(versionZero) : found;
+        const configs = context.apiVersion === 0 ? found.map(versionZero) : found;
         return { ...resource, errorCode: ErrorCode.NONE, errorMessage: '', configs } satisfies Result;
       });
       return { throttleTimeMs: 0, results: await Promise.all(results) };

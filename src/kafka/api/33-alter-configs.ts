@@ -9,8 +9,8 @@ export function alterConfigsHandler(parts: { configAdmin: Pick<ConfigAdmin, 'rep
     request: AlterConfigsRequest,
     response: AlterConfigsResponse,
     versions: [0, 2],
-    async handle({ resources, validateOnly }) {
-      const responses = await eachResourceOnce(resources, (resource) =>
+    async handle({ resources, validateOnly }, context) {
+      const responses = await eachResourceOnce(context, resources, (resource) =>
         parts.configAdmin.replace(resource, resource.configs, validateOnly),
       );
       return { throttleTimeMs: 0, responses };

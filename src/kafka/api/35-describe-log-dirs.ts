@@ -4,6 +4,7 @@ import {
   DescribeLogDirsResponse,
 } from '../../wire/kafka/messages/35-describe-log-dirs.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { LogDirDescription, LogManager } from '../log/log-manager.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import { type Handler, handler } from './handler.ts';
@@ -23,7 +24,9 @@ export function describeLogDirsHandler({ logs }: { logs: Pick<LogManager, 'descr
     request: DescribeLogDirsRequest,
     response: DescribeLogDirsResponse,
     versions: [0, 4],
-    handle(request) {
+    handle(request, context) {
+      if (!mayOnCluster(context, 'DESCRIBE'))
+        return { throttleTimeMs: 0, errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, results: [] };
       const wanted = wantedPartitions(request.topics);
       return {
         throttleTimeMs: 0,

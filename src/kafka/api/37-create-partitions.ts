@@ -5,6 +5,7 @@ import {
   CreatePartitionsResponse,
 } from '../../wire/kafka/messages/37-create-partitions.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { type Asker, may } from '../authorizer/access.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type ApiError, apiError, isApiError, noError } from './api-error.ts';
@@ -36,7 +37,7 @@ export function createPartitionsHandler(parts: CreatePartitionsParts): Handler {
       const results = new Map<string, { partitions: number } | ApiError>();
       for (const topic of topics) {
         if (results.has(topic.name)) continue;
-        const refused = refusal(parts, topic.name, counts.get(topic.name) ?? 1);
+        const refused = refusal(parts, context, topic.name, counts.get(topic.name) ?? 1);
         results.set(
           topic.name,
           refused ?? (await grow(parts, topic, validateOnly, mutationPermit(context, 3))),
@@ -54,9 +55,11 @@ export function createPartitionsHandler(parts: CreatePartitionsParts): Handler {
   });
 }
 
-function refusal(parts: CreatePartitionsParts, name: string, count: number): ApiError | null {
+function refusal(parts: CreatePartitionsParts, asker: Asker, name: string, count: number): ApiError | null {
   if (!parts.isController()) return apiError(ErrorCode.NOT_CONTROLLER);
   if (count > 1) return apiError(ErrorCode.INVALID_REQUEST, 'Duplicate topic in request.');
+  if (!may(asker, 'ALTER', 'TOPIC', name))
+    return apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'The topic authorization is failed.');
   if (!parts.isTopicQueuedForDeletion(name)) return null;
   return apiError(ErrorCode.INVALID_TOPIC_EXCEPTION, 'The topic is queued for deletion.');
 }

@@ -1,4 +1,6 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../wire/kafka/messages/42-delete-groups.ts';
+import { byAccess } from '../authorizer/access.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -7,8 +9,10 @@ export function deleteGroupsHandler({ coordinator }: Pick<GroupApi, 'coordinator
     request: DeleteGroupsRequest,
     response: DeleteGroupsResponse,
     versions: [0, 2],
-    async handle({ groupsNames }) {
-      const errors = await coordinator.deleteGroups(groupsNames);
+    async handle({ groupsNames }, context) {
+      const { allowed, denied } = byAccess(context, ['DELETE', 'GROUP'], groupsNames, (id) => id);
+      const errors = new Map(await coordinator.deleteGroups(allowed));
+      for (const groupId of denied) errors.set(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED);
       return {
         throttleTimeMs: 0,
         results: [...errors].map(([groupId, errorCode]) => ({ groupId, errorCode })),

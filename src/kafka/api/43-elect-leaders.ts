@@ -2,10 +2,12 @@ import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ElectLeadersRequest, ElectLeadersResponse } from '../../wire/kafka/messages/43-elect-leaders.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ElectionOutcome } from '../controller/leader-elections.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
+import { apiError } from './api-error.ts';
 import { byTopic } from './by-topic.ts';
 import { closeConnection, type Handler, handler } from './handler.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
@@ -25,9 +27,10 @@ export function electLeadersHandler(parts: ElectLeadersParts): Handler {
     request: ElectLeadersRequest,
     response: ElectLeadersResponse,
     versions: [0, 2],
-    async handle(request, { apiVersion }) {
+    async handle(request, context) {
+      if (!mayOnCluster(context, 'ALTER')) return denied(request, context.apiVersion, parts.metadata.image);
       // Version 0 knows preferred elections only.
-      const type = apiVersion === 0 ? PREFERRED : request.electionType;
+      const type = context.apiVersion === 0 ? PREFERRED : request.electionType;
       if (type !== PREFERRED && type !== UNCLEAN) return closeConnection;
       const asked = requested(request, parts.metadata.image);
       const outcomes = await parts.controller.electLeaders(
@@ -60,6 +63,20 @@ export function electLeadersHandler(parts: ElectLeadersParts): Handler {
       };
     },
   });
+}
+
+function denied(request: Infer<typeof ElectLeadersRequest>, version: number, image: ClusterImage) {
+  const error = apiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+  const named = request.topicPartitions === null ? [] : requested(request, image);
+  return {
+    throttleTimeMs: 0,
+    // Version 0 has no error of its own.
+    errorCode: version === 0 ? ErrorCode.NONE : error.errorCode,
+    replicaElectionResults: Array.from(byTopic(named), ([topic, partitions]) => ({
+      topic,
+      partitionResult: partitions.map(({ partition }) => ({ partitionId: partition, ...error })),
+    })),
+  };
 }
 
 function requested(

@@ -12,8 +12,8 @@ export function incrementalAlterConfigsHandler(parts: { configAdmin: Pick<Config
     request: IncrementalAlterConfigsRequest,
     response: IncrementalAlterConfigsResponse,
     versions: [0, 1],
-    async handle({ resources, validateOnly }) {
-      const responses = await eachResourceOnce(resources, (resource) =>
+    async handle({ resources, validateOnly }, context) {
+      const responses = await eachResourceOnce(context, resources, (resource) =>
         parts.configAdmin.alter(
           resource,
           resource.configs.map(({ name, value, configOperation }) => ({

@@ -3,9 +3,10 @@ import {
   AlterPartitionReassignmentsRequest,
   AlterPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/45-alter-partition-reassignments.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ReassignmentRequest } from '../controller/reassignments.ts';
-import { apiError } from './api-error.ts';
+import { apiError, lacksOnCluster } from './api-error.ts';
 import { byTopic } from './by-topic.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -17,7 +18,15 @@ export function alterPartitionReassignmentsHandler(parts: {
     request: AlterPartitionReassignmentsRequest,
     response: AlterPartitionReassignmentsResponse,
     versions: [0, 0],
-    async handle({ topics }) {
+    async handle({ topics }, context) {
+      if (!mayOnCluster(context, 'ALTER')) {
+        const error = lacksOnCluster('ALTER');
+        const responses = topics.map(({ name, partitions }) => ({
+          name,
+          partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...error })),
+        }));
+        return { throttleTimeMs: 0, responses, ...error };
+      }
       const requests = new Map<string, ReassignmentRequest>();
       for (const { name, partitions } of topics) {
         for (const { partitionIndex, replicas } of partitions) {

@@ -3,10 +3,13 @@ import {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/46-list-partition-reassignments.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
-import { apiError } from './api-error.ts';
+import { apiError, lacksOnCluster } from './api-error.ts';
 import { byTopic } from './by-topic.ts';
 import { type Handler, handler } from './handler.ts';
+
+const NO_MOVE = { replicas: [], addingReplicas: [], removingReplicas: [] };
 
 /** ListPartitionReassignments: moves of replicas that are under way (KIP-455). */
 export function listPartitionReassignmentsHandler(parts: {
@@ -16,7 +19,14 @@ export function listPartitionReassignmentsHandler(parts: {
     request: ListPartitionReassignmentsRequest,
     response: ListPartitionReassignmentsResponse,
     versions: [0, 0],
-    async handle({ topics }) {
+    async handle({ topics }, context) {
+      if (!mayOnCluster(context, 'DESCRIBE')) {
+        const named = (topics ?? []).map(({ name, partitionIndexes }) => ({
+          name,
+          partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...NO_MOVE })),
+        }));
+        return { throttleTimeMs: 0, topics: named, ...lacksOnCluster('DESCRIBE') };
+      }
       const asked =
         topics?.flatMap(({ name, partitionIndexes }) =>
           [...new Set(partitionIndexes)].map((partition) => ({ topic: name, partition })),

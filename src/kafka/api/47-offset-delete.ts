@@ -1,7 +1,9 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../wire/kafka/messages/47-offset-delete.ts';
+import { byAccess, may } from '../authorizer/access.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
+import { refusedTopics } from './refused-topics.ts';
 
 /** OffsetDelete (KIP-496): not of topics that the group reads. */
 export function offsetDeleteHandler({ coordinator, image }: GroupApi): Handler {
@@ -9,13 +11,16 @@ export function offsetDeleteHandler({ coordinator, image }: GroupApi): Handler {
     request: OffsetDeleteRequest,
     response: OffsetDeleteResponse,
     versions: [0, 0],
-    async handle(request) {
+    async handle(request, context) {
+      if (!may(context, 'DELETE', 'GROUP', request.groupId))
+        return { errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED, throttleTimeMs: 0, topics: [] };
+      const { allowed, denied } = byAccess(context, ['READ', 'TOPIC'], request.topics, ({ name }) => name);
       const cluster = image();
       const exists = (topic: string, partition: number): boolean =>
         cluster.partition(topic, partition) !== undefined;
       const { error, topics } = await coordinator.deleteOffsets(
         request.groupId,
-        request.topics.map(({ name, partitions }) => ({
+        allowed.map(({ name, partitions }) => ({
           topic: name,
           partitions: partitions.map((each) => each.partitionIndex).filter((index) => exists(name, index)),
         })),
@@ -25,16 +30,18 @@ export function offsetDeleteHandler({ coordinator, image }: GroupApi): Handler {
         errorCode: ErrorCode.NONE,
         throttleTimeMs: 0,
         // The answer names the topics in the order of the request.
-        topics: request.topics.map(({ name, partitions }, i) => {
-          const errors = new Map(topics[i]?.partitions.map((each) => [each.partition, each.error]));
-          return {
-            name,
-            partitions: partitions.map(({ partitionIndex }) => ({
-              partitionIndex,
-              errorCode: errors.get(partitionIndex) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-            })),
-          };
-        }),
+        topics: refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED).concat(
+          allowed.map(({ name, partitions }, i) => {
+            const errors = new Map(topics[i]?.partitions.map((each) => [each.partition, each.error]));
+            return {
+              name,
+              partitions: partitions.map(({ partitionIndex }) => ({
+                partitionIndex,
+                errorCode: errors.get(partitionIndex) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+              })),
+            };
+          }),
+        ),
       };
     },
   });

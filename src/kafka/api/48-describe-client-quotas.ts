@@ -3,7 +3,8 @@ import {
   DescribeClientQuotasRequest,
   DescribeClientQuotasResponse,
 } from '../../wire/kafka/messages/48-describe-client-quotas.ts';
-import { isApiError } from './api-error.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
+import { isApiError, apiError } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
 import type { ClientQuotaAdmin } from './quotas/client-quota-admin.ts';
 import { readFilter } from './quotas/quota-filter.ts';
@@ -14,7 +15,9 @@ export function describeClientQuotasHandler(parts: { quotas: Pick<ClientQuotaAdm
     request: DescribeClientQuotasRequest,
     response: DescribeClientQuotasResponse,
     versions: [0, 1],
-    async handle({ components, strict }) {
+    async handle({ components, strict }, context) {
+      if (!mayOnCluster(context, 'DESCRIBE_CONFIGS'))
+        return { throttleTimeMs: 0, entries: null, ...apiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED) };
       const filter = readFilter(components, strict);
       const found = isApiError(filter) ? filter : await parts.quotas.describe(filter);
       if (isApiError(found)) return { throttleTimeMs: 0, ...found, entries: null };

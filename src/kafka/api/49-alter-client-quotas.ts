@@ -1,8 +1,11 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   AlterClientQuotasRequest,
   AlterClientQuotasResponse,
 } from '../../wire/kafka/messages/49-alter-client-quotas.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
+import { withText } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
 import type { ClientQuotaAdmin } from './quotas/client-quota-admin.ts';
 
@@ -14,7 +17,11 @@ export function alterClientQuotasHandler(parts: { quotas: Pick<ClientQuotaAdmin,
     request: AlterClientQuotasRequest,
     response: AlterClientQuotasResponse,
     versions: [0, 1],
-    async handle({ entries, validateOnly }) {
+    async handle({ entries, validateOnly }, context) {
+      if (!mayOnCluster(context, 'ALTER_CONFIGS')) {
+        const error = withText(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+        return { throttleTimeMs: 0, entries: entries.map(({ entity }) => ({ entity, ...error })) };
+      }
       // An entity that is named more than once is altered each time, and answered once.
       const results = new Map<string, Entry>();
       for (const { entity, ops } of entries) {

@@ -3,6 +3,7 @@ import {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsResponse,
 } from '../../wire/kafka/messages/51-alter-user-scram-credentials.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import { apiError } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
 import type { ScramAdmin } from './scram/scram-admin.ts';
@@ -21,10 +22,12 @@ export function alterUserScramCredentialsHandler({
     request: AlterUserScramCredentialsRequest,
     response: AlterUserScramCredentialsResponse,
     versions: [0, 0],
-    async handle({ deletions, upsertions }) {
-      if (!isController()) {
+    async handle({ deletions, upsertions }, context) {
+      if (!isController() || !mayOnCluster(context, 'ALTER')) {
         const users = new Set([...deletions, ...upsertions].map(({ name }) => name));
-        const error = apiError(ErrorCode.NOT_CONTROLLER);
+        const error = apiError(
+          isController() ? ErrorCode.CLUSTER_AUTHORIZATION_FAILED : ErrorCode.NOT_CONTROLLER,
+        );
         return { throttleTimeMs: 0, results: [...users].sort().map((user) => ({ user, ...error })) };
       }
       const results = await scram.alter(deletions, upsertions);

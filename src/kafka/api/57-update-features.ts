@@ -1,8 +1,9 @@
-import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
 import {
   UpdateFeaturesRequest,
   UpdateFeaturesResponse,
 } from '../../wire/kafka/messages/57-update-features.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { FeatureChange } from '../controller/feature-updates.ts';
 import { apiError, noError } from './api-error.ts';
@@ -23,7 +24,13 @@ export function updateFeaturesHandler(parts: UpdateFeaturesParts): Handler {
     request: UpdateFeaturesRequest,
     response: UpdateFeaturesResponse,
     versions: [0, 1],
-    async handle({ featureUpdates }, { apiVersion }) {
+    async handle({ featureUpdates }, context) {
+      if (!mayOnCluster(context, 'ALTER'))
+        return refused(
+          ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+          errorOf(ErrorCode.CLUSTER_AUTHORIZATION_FAILED).text,
+        );
+      const { apiVersion } = context;
       const updates = featureUpdates.map(
         ({ feature, maxVersionLevel, allowDowngrade, upgradeType }) =>
           ({

@@ -4,7 +4,7 @@ import {
   DescribeClusterResponse,
 } from '../../wire/kafka/messages/60-describe-cluster.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { allClusterOperations, operationsNotRequested } from './authorized-operations.ts';
+import { clusterOperations } from './authorized-operations.ts';
 import { type Handler, handler } from './handler.ts';
 import { reachableBrokers } from './topics/topic-metadata.ts';
 
@@ -18,7 +18,7 @@ export function describeClusterHandler(parts: { metadata: MetadataCache; cluster
     request: DescribeClusterRequest,
     response: DescribeClusterResponse,
     versions: [0, 1],
-    handle({ endpointType, includeClusterAuthorizedOperations }, { connection }) {
+    handle({ endpointType, includeClusterAuthorizedOperations }, context) {
       const { clusterId } = parts;
       if (endpointType === controllerEndpoint) {
         return {
@@ -45,15 +45,13 @@ export function describeClusterHandler(parts: { metadata: MetadataCache; cluster
         errorCode: ErrorCode.NONE,
         clusterId,
         controllerId: image.controllerId ?? -1,
-        brokers: reachableBrokers(image, connection.listenerName).map(({ broker, endpoint }) => ({
+        brokers: reachableBrokers(image, context.connection.listenerName).map(({ broker, endpoint }) => ({
           brokerId: broker.id,
           host: endpoint.host,
           port: endpoint.port,
           rack: broker.rack,
         })),
-        clusterAuthorizedOperations: includeClusterAuthorizedOperations
-          ? allClusterOperations
-          : operationsNotRequested,
+        clusterAuthorizedOperations: clusterOperations(context, includeClusterAuthorizedOperations),
       };
     },
   });

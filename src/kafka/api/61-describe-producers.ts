@@ -1,14 +1,15 @@
-import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   DescribeProducersRequest,
   DescribeProducersResponse,
 } from '../../wire/kafka/messages/61-describe-producers.ts';
+import { type Asker, may } from '../authorizer/access.ts';
 import type { TopicPartition } from '../log/topic-partition.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { topicNameError } from '../metadata/topic-name.ts';
 import { isRefused } from '../replica/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import { type ApiError, apiError, noError } from './api-error.ts';
+import { type ApiError, apiError, noError, withText } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
 
 export interface DescribeProducersParts {
@@ -18,12 +19,12 @@ export interface DescribeProducersParts {
 
 /** DescribeProducers: what the replicas here, followers included, know of idempotent and transactional producers. */
 export function describeProducersHandler({ metadata, replicas }: DescribeProducersParts): Handler {
-  const topicError = (topic: string): ApiError => {
+  const topicError = (asker: Asker, topic: string): ApiError => {
     const nameError = topicNameError(topic);
     if (nameError !== null) return apiError(ErrorCode.INVALID_TOPIC_EXCEPTION, nameError);
+    if (!may(asker, 'READ', 'TOPIC', topic)) return withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     if (metadata.image.topic(topic) !== undefined) return noError;
-    const unknown = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    return apiError(unknown, errorOf(unknown).text);
+    return withText(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   };
   const describe = (topicPartition: TopicPartition) => {
     const partition = replicas.lookup(topicPartition);
@@ -36,10 +37,10 @@ export function describeProducersHandler({ metadata, replicas }: DescribeProduce
     request: DescribeProducersRequest,
     response: DescribeProducersResponse,
     versions: [0, 0],
-    handle: ({ topics }) => ({
+    handle: ({ topics }, context) => ({
       throttleTimeMs: 0,
       topics: topics.map(({ name, partitionIndexes }) => {
-        const error = topicError(name);
+        const error = topicError(context, name);
         return {
           name,
           partitions: partitionIndexes.map((partition) => ({

@@ -1,7 +1,9 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   DescribeTransactionsRequest,
   DescribeTransactionsResponse,
 } from '../../wire/kafka/messages/65-describe-transactions.ts';
+import { type Asker, may } from '../authorizer/access.ts';
 import type { DescribedTransaction } from '../coordinator/transaction/transaction-coordinator.ts';
 import { type Handler, handler } from './handler.ts';
 import type { TransactionApi } from './transaction-api.ts';
@@ -12,14 +14,25 @@ export function describeTransactionsHandler({ coordinator }: Pick<TransactionApi
     request: DescribeTransactionsRequest,
     response: DescribeTransactionsResponse,
     versions: [0, 0],
-    handle: ({ transactionalIds }) => ({
+    handle: ({ transactionalIds }, context) => ({
       throttleTimeMs: 0,
-      transactionStates: transactionalIds.map((id) => draft(coordinator.describe(id))),
+      transactionStates: transactionalIds.map((id) =>
+        draft(
+          context,
+          may(context, 'DESCRIBE', 'TRANSACTIONAL_ID', id)
+            ? coordinator.describe(id)
+            : {
+                error: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+                transactionalId: id,
+                transaction: undefined,
+              },
+        ),
+      ),
     }),
   });
 }
 
-function draft({ error, transactionalId, transaction }: DescribedTransaction) {
+function draft(asker: Asker, { error, transactionalId, transaction }: DescribedTransaction) {
   return {
     errorCode: error,
     transactionalId,
@@ -31,6 +44,6 @@ function draft({ error, transactionalId, transaction }: DescribedTransaction) {
     topics: Array.from(transaction?.partitions ?? [], ([topic, partitions]) => ({
       topic,
       partitions: [...partitions],
-    })),
+    })).filter(({ topic }) => may(asker, 'DESCRIBE', 'TOPIC', topic)),
   };
 }

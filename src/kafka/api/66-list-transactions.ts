@@ -2,6 +2,7 @@ import {
   ListTransactionsRequest,
   ListTransactionsResponse,
 } from '../../wire/kafka/messages/66-list-transactions.ts';
+import { byAccess } from '../authorizer/access.ts';
 import { type Handler, handler } from './handler.ts';
 import type { TransactionApi } from './transaction-api.ts';
 
@@ -11,13 +12,19 @@ export function listTransactionsHandler({ coordinator }: Pick<TransactionApi, 'c
     request: ListTransactionsRequest,
     response: ListTransactionsResponse,
     versions: [0, 1],
-    handle({ stateFilters: states, producerIdFilters: producerIds, durationFilter: longerThanMs }) {
+    handle({ stateFilters: states, producerIdFilters: producerIds, durationFilter: longerThanMs }, context) {
       const { error, unknownStates, transactions } = coordinator.list({ states, producerIds, longerThanMs });
+      const { allowed } = byAccess(
+        context,
+        ['DESCRIBE', 'TRANSACTIONAL_ID'],
+        transactions,
+        (each) => each.transactionalId,
+      );
       return {
         throttleTimeMs: 0,
         errorCode: error,
         unknownStateFilters: [...unknownStates],
-        transactionStates: transactions.map(({ transactionalId, producerId, state }) => ({
+        transactionStates: allowed.map(({ transactionalId, producerId, state }) => ({
           transactionalId,
           producerId,
           transactionState: state,

@@ -1,7 +1,9 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   AllocateProducerIdsRequest,
   AllocateProducerIdsResponse,
 } from '../../wire/kafka/messages/67-allocate-producer-ids.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -13,7 +15,14 @@ export function allocateProducerIdsHandler(parts: {
     request: AllocateProducerIdsRequest,
     response: AllocateProducerIdsResponse,
     versions: [0, 0],
-    async handle({ brokerId, brokerEpoch }) {
+    async handle({ brokerId, brokerEpoch }, context) {
+      if (!mayOnCluster(context, 'CLUSTER_ACTION'))
+        return {
+          throttleTimeMs: 0,
+          errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+          producerIdStart: 0n,
+          producerIdLen: 0,
+        };
       const { errorCode, first, count } = await parts.controller.allocateProducerIds(brokerId, brokerEpoch);
       return { throttleTimeMs: 0, errorCode, producerIdStart: first, producerIdLen: count };
     },

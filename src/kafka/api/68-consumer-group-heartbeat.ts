@@ -3,8 +3,9 @@ import {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
 } from '../../wire/kafka/messages/68-consumer-group-heartbeat.ts';
-import { Refusal } from '../coordinator/group/epoch/requests.ts';
-import { heartbeatResponse, senderOf } from './epoch-groups.ts';
+import { type Asker, may } from '../authorizer/access.ts';
+import { Refusal, type Sight } from '../coordinator/group/epoch/requests.ts';
+import { heartbeatDenial, heartbeatResponse, senderOf } from './epoch-groups.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -17,11 +18,25 @@ export function consumerGroupHeartbeatHandler({ coordinator: { epochs } }: Group
     versions: [0, isServed ? 1 : 0],
     async handle(request, context) {
       if (!isServed) return heartbeatResponse(new Refusal(ErrorCode.UNSUPPORTED_VERSION));
+      const denied = heartbeatDenial(context, request);
+      if (denied !== undefined) return heartbeatResponse(denied);
       const { clientId, clientHost } = senderOf(context);
       const mayLackMemberId = context.apiVersion === 0;
       return heartbeatResponse(
-        await epochs.consumerHeartbeat({ clientId, clientHost, mayLackMemberId, ...request }),
+        await epochs.consumerHeartbeat({
+          clientId,
+          clientHost,
+          mayLackMemberId,
+          sight: sightOf(context),
+          ...request,
+        }),
       );
     },
   });
+}
+
+function sightOf(asker: Asker): Sight | undefined {
+  if (asker.authorizer === undefined) return undefined;
+  const { revision } = asker.authorizer;
+  return { revision, shows: (topic) => may(asker, 'DESCRIBE', 'TOPIC', topic, 'allowed') };
 }

@@ -15,12 +15,17 @@ export function consumerGroupDescribeHandler(api: GroupApi): Handler {
     request: ConsumerGroupDescribeRequest,
     response: ConsumerGroupDescribeResponse,
     versions: [0, api.coordinator.epochs.serves('consumer') ? 1 : 0],
-    handle: (request) =>
-      describeEpochGroups(api, 'consumer', request, (group, memberId, { instanceId, pattern, classic }) => ({
-        instanceId,
-        subscribedTopicRegex: pattern,
-        targetAssignment: namedPartitions(api.image(), group.targetOf(memberId)),
-        memberType: classic === null ? CONSUMER_MEMBER : CLASSIC_MEMBER,
-      })),
+    handle: (request, context) =>
+      describeEpochGroups(
+        api,
+        'consumer',
+        { asker: context, ...request },
+        (group, memberId, { instanceId, pattern, classic }) => ({
+          instanceId,
+          subscribedTopicRegex: pattern,
+          targetAssignment: namedPartitions(api.image(), group.targetOf(memberId)),
+          memberType: classic === null ? CONSUMER_MEMBER : CLASSIC_MEMBER,
+        }),
+      ),
   });
 }

@@ -3,6 +3,7 @@ import {
   ListConfigResourcesRequest,
   ListConfigResourcesResponse,
 } from '../../wire/kafka/messages/74-list-config-resources.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { ResourceType } from './configs/config-rules.ts';
 import { type Handler, handler } from './handler.ts';
@@ -18,9 +19,11 @@ export function listConfigResourcesHandler(parts: Parts): Handler {
     request: ListConfigResourcesRequest,
     response: ListConfigResourcesResponse,
     versions: [0, 1],
-    handle({ resourceTypes }, { apiVersion }) {
+    handle({ resourceTypes }, context) {
+      if (!mayOnCluster(context, 'DESCRIBE_CONFIGS'))
+        return { throttleTimeMs: 0, errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, configResources: [] };
       const known = namesByType(parts);
-      const asked = apiVersion === 0 ? [ResourceType.clientMetrics] : resourceTypes;
+      const asked = context.apiVersion === 0 ? [ResourceType.clientMetrics] : resourceTypes;
       if (!asked.every((type) => known.has(type))) {
         return { throttleTimeMs: 0, errorCode: ErrorCode.UNSUPPORTED_VERSION, configResources: [] };
       }

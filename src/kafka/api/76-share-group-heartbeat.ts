@@ -2,7 +2,7 @@ import {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
 } from '../../wire/kafka/messages/76-share-group-heartbeat.ts';
-import { heartbeatResponse, senderOf } from './epoch-groups.ts';
+import { heartbeatDenial, heartbeatResponse, senderOf } from './epoch-groups.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
 
@@ -13,6 +13,8 @@ export function shareGroupHeartbeatHandler({ coordinator: { epochs } }: GroupApi
     response: ShareGroupHeartbeatResponse,
     versions: [1, 1],
     async handle(request, context) {
+      const denied = heartbeatDenial(context, request);
+      if (denied !== undefined) return heartbeatResponse(denied);
       const { clientId, clientHost } = senderOf(context);
       return heartbeatResponse(await epochs.shareHeartbeat({ clientId, clientHost, ...request }));
     },

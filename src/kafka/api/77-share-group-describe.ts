@@ -12,6 +12,7 @@ export function shareGroupDescribeHandler(api: GroupApi): Handler {
     request: ShareGroupDescribeRequest,
     response: ShareGroupDescribeResponse,
     versions: [1, 1],
-    handle: (request) => describeEpochGroups(api, 'share', request, () => ({})),
+    handle: (request, context) =>
+      describeEpochGroups(api, 'share', { asker: context, ...request }, () => ({})),
   });
 }

@@ -11,6 +11,9 @@ import { bodyBytes } from './quotas/body-bytes.ts';
 import {
   type Acknowledged,
   acknowledge,
+  type Barrier,
+  barrierFor,
+  isGroupDenied,
   memberOf,
   partitionsOf,
   refused,
@@ -37,6 +40,8 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
     async handle(request, context) {
       const { shareSessionEpoch: epoch } = request;
       const { connection } = context;
+      if (isGroupDenied(context, request)) return refused(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+      const barrier = barrierFor(api, context);
       const member = memberOf(request);
       const named = partitionsOf(request);
       const acknowledges = named.some(({ batches }) => batches.length > 0);
@@ -57,14 +62,16 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
         sessions.close(session);
         return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
       }
-      const acknowledging = acknowledges ? acknowledge(api, member, named, request.isRenewAck) : [];
+      const acknowledging = acknowledges
+        ? acknowledge(api, member, named, { mayRenew: request.isRenewAck, barrier })
+        : [];
       if (epoch === CLOSING_EPOCH) sessions.close(session);
       else sessions.update(session, named, epoch === OPENING_EPOCH ? [] : forgottenIn(request));
       // First, so that locks do not run while the answer waits for the coordinator.
       const acknowledged = await acknowledging;
       // Apache's `KafkaApis` (4.3) acquires records first: those of a throttled answer stay locked, and lose an attempt.
       const mayFetch = context.meter?.mayDeliver(() => 0) ?? true;
-      const fetched = mayFetch ? await fetchIn(api, session, request, context) : [];
+      const fetched = mayFetch ? await fetchIn(api, session, { barrier, ...request }, context) : [];
       const { shareRecordLockDurationMs } = api.settingsOf(member.groupId);
       const answer = new ShareAnswer<PartitionAnswer>(api.metadata, connection.listenerName);
       fill(answer, fetched, acknowledged);
@@ -108,23 +115,24 @@ function forgottenIn({ forgottenTopicsData }: Request): SharePartitionId[] {
 async function fetchIn(
   { env, partitions, sessions, maxBytes: brokerMaxBytes }: ShareDeliveryApi,
   session: ShareSession,
-  { maxRecords, batchSize, ...request }: Request,
+  { maxRecords, batchSize, barrier, ...request }: Request & { barrier: Barrier },
   { receivedMs, room, connection, meter }: RequestContext,
 ): Promise<Fetched[]> {
   if (!session.isOpen) return [];
-  const unknown: Fetched[] = [];
+  const barred: Fetched[] = [];
   for (const of of session.partitions.values()) {
-    const problem = partitions.absenceOf(of);
-    if (problem !== undefined) unknown.push({ of, problem, delivery: NO_DELIVERY });
+    const problem = barrier(of);
+    if (problem !== undefined) barred.push({ of, problem, delivery: NO_DELIVERY });
   }
-  if (unknown.length > MOST_UNKNOWN_PARTITIONS) sessions.close(session);
+  if (barred.filter(({ of }) => partitions.absenceOf(of) !== undefined).length > MOST_UNKNOWN_PARTITIONS)
+    sessions.close(session);
   const maxBytes = Math.min(
     request.maxBytes,
     brokerMaxBytes,
     Math.max(1, meter?.maxFetchBytes() ?? brokerMaxBytes),
   );
   if (request.isRenewAck) return [];
-  if (!session.isOpen || maxRecords <= 0 || maxBytes <= 0) return unknown;
+  if (!session.isOpen || maxRecords <= 0 || maxBytes <= 0) return barred;
   return new ShareFetch(env, partitions, session, {
     memberId: session.memberId,
     maxRecords,
@@ -135,6 +143,7 @@ async function fetchIn(
     maxBytes,
     room,
     closeListeners: connection.closeListeners,
+    barrier,
   }).run();
 }
 

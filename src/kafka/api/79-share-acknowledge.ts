@@ -8,6 +8,8 @@ import { CLOSING_EPOCH, OPENING_EPOCH } from '../share/share-sessions.ts';
 import { type Handler, handler } from './handler.ts';
 import {
   acknowledge,
+  barrierFor,
+  isGroupDenied,
   memberOf,
   partitionsOf,
   refused,
@@ -23,16 +25,20 @@ export function shareAcknowledgeHandler(api: ShareDeliveryApi): Handler {
     request: ShareAcknowledgeRequest,
     response: ShareAcknowledgeResponse,
     versions: [1, 2],
-    async handle(request, { connection }) {
+    async handle(request, context) {
+      if (isGroupDenied(context, request)) return refused(ErrorCode.GROUP_AUTHORIZATION_FAILED);
       const { shareSessionEpoch: epoch } = request;
       const member = memberOf(request);
       if (member === undefined) return refused(ErrorCode.INVALID_REQUEST);
       if (epoch === OPENING_EPOCH) return refused(ErrorCode.INVALID_SHARE_SESSION_EPOCH);
       const session = api.sessions.resume(member, epoch);
       if ('errorCode' in session) return refused(session.errorCode);
-      const acknowledged = acknowledge(api, member, partitionsOf(request), request.isRenewAck);
+      const acknowledged = acknowledge(api, member, partitionsOf(request), {
+        mayRenew: request.isRenewAck,
+        barrier: barrierFor(api, context),
+      });
       if (epoch === CLOSING_EPOCH) api.sessions.close(session);
-      const answer = new ShareAnswer<PartitionAnswer>(api.metadata, connection.listenerName);
+      const answer = new ShareAnswer<PartitionAnswer>(api.metadata, context.connection.listenerName);
       for (const each of await acknowledged) {
         const currentLeader = answer.leaderOf(each, each.problem.errorCode);
         answer.set(each, { partitionIndex: each.partition, currentLeader, ...each.problem });

@@ -12,6 +12,6 @@ export function initializeShareGroupStateHandler(coordinator: StateKeeper): Hand
     request: InitializeShareGroupStateRequest,
     response: InitializeShareGroupStateResponse,
     versions: [0, 0],
-    handle: (request) => answerEach(coordinator, 'initialize', request),
+    handle: (request, context) => answerEach(coordinator, context, 'initialize', request),
   });
 }

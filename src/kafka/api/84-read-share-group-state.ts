@@ -12,6 +12,6 @@ export function readShareGroupStateHandler(coordinator: StateKeeper): Handler {
     request: ReadShareGroupStateRequest,
     response: ReadShareGroupStateResponse,
     versions: [0, 0],
-    handle: (request) => answerEach(coordinator, 'read', request),
+    handle: (request, context) => answerEach(coordinator, context, 'read', request),
   });
 }

@@ -12,6 +12,6 @@ export function writeShareGroupStateHandler(coordinator: StateKeeper): Handler {
     request: WriteShareGroupStateRequest,
     response: WriteShareGroupStateResponse,
     versions: [0, 1],
-    handle: (request) => answerEach(coordinator, 'write', request),
+    handle: (request, context) => answerEach(coordinator, context, 'write', request),
   });
 }

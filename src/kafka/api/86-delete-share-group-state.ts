@@ -12,6 +12,6 @@ export function deleteShareGroupStateHandler(coordinator: StateKeeper): Handler 
     request: DeleteShareGroupStateRequest,
     response: DeleteShareGroupStateResponse,
     versions: [0, 0],
-    handle: (request) => answerEach(coordinator, 'delete', request),
+    handle: (request, context) => answerEach(coordinator, context, 'delete', request),
   });
 }

@@ -12,6 +12,6 @@ export function readShareGroupStateSummaryHandler(coordinator: StateKeeper): Han
     request: ReadShareGroupStateSummaryRequest,
     response: ReadShareGroupStateSummaryResponse,
     versions: [0, 1],
-    handle: (request) => answerEach(coordinator, 'summarize', request),
+    handle: (request, context) => answerEach(coordinator, context, 'summarize', request),
   });
 }

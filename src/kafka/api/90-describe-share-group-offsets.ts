@@ -5,9 +5,11 @@ import {
   DescribeShareGroupOffsetsResponse,
 } from '../../wire/kafka/messages/90-describe-share-group-offsets.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { type Asker, byAccess, may } from '../authorizer/access.ts';
 import { Refusal } from '../coordinator/group/epoch/requests.ts';
 import type { ShareStateSummary } from '../coordinator/share/share-states.ts';
 import { zeroUuid } from '../metadata/model.ts';
+import { withText } from './api-error.ts';
 import { errorFields } from './epoch-groups.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
@@ -22,12 +24,37 @@ export function describeShareGroupOffsetsHandler(api: GroupApi): Handler {
     request: DescribeShareGroupOffsetsRequest,
     response: DescribeShareGroupOffsetsResponse,
     versions: [0, 1],
-    async handle(request) {
+    async handle(request, context) {
       const groups = [];
-      for (const group of request.groups) groups.push(await describeGroup(api, group));
+      for (const group of request.groups) groups.push(await describeAllowed(api, context, group));
       return { throttleTimeMs: 0, groups };
     },
   });
+}
+
+async function describeAllowed(api: GroupApi, asker: Asker, { groupId, topics }: AskedGroup) {
+  if (!may(asker, 'DESCRIBE', 'GROUP', groupId))
+    return { groupId, topics: [], errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
+  const { allowed, denied } = byAccess(
+    asker,
+    ['DESCRIBE', 'TOPIC'],
+    topics ?? [],
+    ({ topicName }) => topicName,
+  );
+  const group = await describeGroup(api, { groupId, topics: topics === null ? null : [...allowed] });
+  if (group.errorCode !== ErrorCode.NONE) return group;
+  if (topics === null)
+    return {
+      ...group,
+      topics: group.topics.filter(({ topicName }) => may(asker, 'DESCRIBE', 'TOPIC', topicName)),
+    };
+  const error = withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  const hidden = denied.map(({ topicName, partitions }) => ({
+    topicName,
+    topicId: zeroUuid,
+    partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...NOT_BEGUN, ...error })),
+  }));
+  return { ...group, topics: [...group.topics, ...hidden] };
 }
 
 async function describeGroup({ coordinator, image }: GroupApi, { groupId, topics }: AskedGroup) {

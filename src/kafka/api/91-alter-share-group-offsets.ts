@@ -3,9 +3,11 @@ import {
   AlterShareGroupOffsetsRequest,
   AlterShareGroupOffsetsResponse,
 } from '../../wire/kafka/messages/91-alter-share-group-offsets.ts';
+import { may } from '../authorizer/access.ts';
 import { Refusal } from '../coordinator/group/epoch/requests.ts';
 import type { ShareStart } from '../coordinator/group/epoch/share-offsets.ts';
 import { zeroUuid } from '../metadata/model.ts';
+import { withText } from './api-error.ts';
 import { errorFields } from './epoch-groups.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';
@@ -21,9 +23,15 @@ export function alterShareGroupOffsetsHandler({ coordinator, image }: GroupApi):
     request: AlterShareGroupOffsetsRequest,
     response: AlterShareGroupOffsetsResponse,
     versions: [0, 0],
-    async handle({ groupId, topics }) {
+    async handle({ groupId, topics }, context) {
+      if (!may(context, 'READ', 'GROUP', groupId))
+        return { throttleTimeMs: 0, responses: [], ...withText(ErrorCode.GROUP_AUTHORIZATION_FAILED) };
+      const denied = new Set(
+        topics.map(({ topicName }) => topicName).filter((name) => !may(context, 'READ', 'TOPIC', name)),
+      );
       const cluster = image();
-      const idOf = (name: string) => cluster.topic(name)?.id ?? zeroUuid;
+      // `KafkaApis.handleAlterShareGroupOffsetsRequest` (4.3) gives away the id of a topic that is denied, and so that it exists.
+      const idOf = (name: string) => (denied.has(name) ? undefined : cluster.topic(name)?.id) ?? zeroUuid;
       const starts = new Map<string, ShareStart>();
       for (const { topicName, partitions } of topics) {
         const topicId = idOf(topicName);
@@ -40,7 +48,9 @@ export function alterShareGroupOffsetsHandler({ coordinator, image }: GroupApi):
         topicId: idOf(topicName),
         partitions: partitions.map(({ partitionIndex }) => ({
           partitionIndex,
-          ...errorFields(byPartition.get(`${idOf(topicName)}/${partitionIndex}`) ?? NO_SUCH_PARTITION),
+          ...(denied.has(topicName)
+            ? withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+            : errorFields(byPartition.get(`${idOf(topicName)}/${partitionIndex}`) ?? NO_SUCH_PARTITION)),
         })),
       }));
       return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };

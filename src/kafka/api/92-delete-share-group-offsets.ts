@@ -1,8 +1,10 @@
+import { withText } from './api-error.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponse,
 } from '../../wire/kafka/messages/92-delete-share-group-offsets.ts';
+import { byAccess, may } from '../authorizer/access.ts';
 import { Refusal } from '../coordinator/group/epoch/requests.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import { errorFields } from './epoch-groups.ts';
@@ -20,9 +22,12 @@ export function deleteShareGroupOffsetsHandler({ coordinator, image }: GroupApi)
     request: DeleteShareGroupOffsetsRequest,
     response: DeleteShareGroupOffsetsResponse,
     versions: [0, 0],
-    async handle({ groupId, topics }) {
+    async handle({ groupId, topics }, context) {
+      if (!may(context, 'DELETE', 'GROUP', groupId))
+        return { throttleTimeMs: 0, responses: [], ...withText(ErrorCode.GROUP_AUTHORIZATION_FAILED) };
+      const { allowed, denied } = byAccess(context, ['READ', 'TOPIC'], topics, ({ topicName }) => topicName);
       const cluster = image();
-      const asked = topics.map(({ topicName }) => ({
+      const asked = allowed.map(({ topicName }) => ({
         topicName,
         topicId: cluster.topic(topicName)?.id ?? zeroUuid,
       }));
@@ -38,7 +43,12 @@ export function deleteShareGroupOffsetsHandler({ coordinator, image }: GroupApi)
           ...(failure === null ? { errorCode: ErrorCode.NONE } : errorFields(failure)),
         };
       });
-      return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };
+      const hidden = denied.map(({ topicName }) => ({
+        topicName,
+        topicId: zeroUuid,
+        ...withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED),
+      }));
+      return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses: [...hidden, ...responses] };
     },
   });
 }

@@ -1,7 +1,9 @@
 import type { Int64 } from '../../base/int64.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { type Asker, byAccess } from '../authorizer/access.ts';
 import type { OffsetToCommit } from '../coordinator/group/results.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
+import { refusedTopics } from './refused-topics.ts';
 
 interface Topic {
   readonly name: string;
@@ -14,14 +16,16 @@ interface Topic {
   }[];
 }
 
-/** Commits what names a partition that exists; the rest answers UNKNOWN_TOPIC_OR_PARTITION. */
+/** Commits what names a partition that exists, of a topic that the asker may read; the rest answers why not. */
 export async function commitExisting(
+  asker: Asker,
   image: ClusterImage,
   topics: readonly Topic[],
   commit: (offsets: readonly OffsetToCommit[]) => Promise<readonly number[]>,
 ) {
   const known: OffsetToCommit[] = [];
-  const slots = topics.map(({ name, partitions }) => ({
+  const { allowed, denied } = byAccess(asker, ['READ', 'TOPIC'], topics, ({ name }) => name);
+  const slots = allowed.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map((each) => {
       const exists = image.partition(name, each.partitionIndex) !== undefined;
@@ -39,7 +43,7 @@ export async function commitExisting(
     }),
   }));
   const errors = known.length === 0 ? [] : await commit(known);
-  return slots.map(({ name, partitions }) => ({
+  const answered = slots.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map(({ partitionIndex, at }) => ({
       partitionIndex,
@@ -49,4 +53,5 @@ export async function commitExisting(
           : (errors[at] ?? ErrorCode.UNKNOWN_SERVER_ERROR),
     })),
   }));
+  return refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED).concat(answered);
 }

@@ -1,5 +1,7 @@
+import { getOrPut } from '../../base/get-or-put.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { type Asker, may } from '../authorizer/access.ts';
 import type { SharePartitionId } from '../coordinator/share/share-states.ts';
 import type { GroupSettings } from '../metadata/group-settings.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
@@ -72,17 +74,37 @@ export function partitionsOf({ topics }: ShareRequest): NamedPartition[] {
   return [...named.values()];
 }
 
+/** A request without a group is wrong in another way. */
+export function isGroupDenied(asker: Asker, { groupId }: ShareRequest): boolean {
+  return groupId !== null && !may(asker, 'READ', 'GROUP', groupId);
+}
+
+/** Why a member gets nothing of a partition, wherever that is led; undefined when nothing stands in the way. */
+export type Barrier = (id: SharePartitionId) => Problem | undefined;
+
+/** For one request. Whether a topic has a partition is told only to who may read it. */
+export function barrierFor({ metadata, partitions }: ShareDeliveryApi, asker: Asker): Barrier {
+  if (asker.authorizer === undefined) return (id) => partitions.absenceOf(id);
+  const verdicts = new Map<string, boolean>();
+  return (id) => {
+    const topic = metadata.image.topicById(id.topicId)?.name;
+    const isDenied =
+      topic !== undefined && !getOrPut(verdicts, topic, () => may(asker, 'READ', 'TOPIC', topic));
+    return isDenied ? problem(ErrorCode.TOPIC_AUTHORIZATION_FAILED) : partitions.absenceOf(id);
+  };
+}
+
 /** Takes effect at once, and resolves when that is durable. */
 export async function acknowledge(
   { partitions }: ShareDeliveryApi,
   member: ShareMember,
   named: readonly NamedPartition[],
-  mayRenew: boolean,
+  { mayRenew, barrier }: { mayRenew: boolean; barrier: Barrier },
 ): Promise<Acknowledged[]> {
   let isAnyPassedOn = false;
   const outcomes = named.map(async ({ topicId, partition, batches }) => {
     const id = { topicId, partition };
-    const absence = partitions.absenceOf(id);
+    const absence = barrier(id);
     const isMalformed =
       absence?.errorCode !== ErrorCode.UNKNOWN_TOPIC_ID && !areWellFormed(batches, mayRenew);
     const refusal = isMalformed ? problem(ErrorCode.INVALID_REQUEST) : absence;

@@ -1,9 +1,13 @@
-import type {
-  StateAnswer,
-  StateKeeper,
-  StateQuestion,
-  StateQuestions,
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { type Asker, mayOnCluster } from '../authorizer/access.ts';
+import {
+  bareAnswer,
+  type StateAnswer,
+  type StateKeeper,
+  type StateQuestion,
+  type StateQuestions,
 } from '../coordinator/share/state-requests.ts';
+import { withText } from './api-error.ts';
 
 /** What the requests about the state of share partitions have in common. */
 interface StateRequest<Q extends StateQuestion> {
@@ -32,9 +36,20 @@ export function fitsStateKey(groupId: string): boolean {
 /** Answers every partition in the order of the request; as in Apache, a request that lacks something gets no results. */
 export async function answerEach<Q extends StateQuestion>(
   keeper: StateKeeper,
+  asker: Asker,
   question: Q,
   { groupId, topics }: StateRequest<Q>,
 ): Promise<StateResponse> {
+  if (!mayOnCluster(asker, 'CLUSTER_ACTION')) {
+    const { errorCode, errorMessage } = withText(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+    const denied = bareAnswer(errorCode, errorMessage);
+    return {
+      results: topics.map(({ topicId, partitions }) => ({
+        topicId,
+        partitions: partitions.map(({ partition }) => ({ partition, ...denied })),
+      })),
+    };
+  }
   const lacksPartitions =
     question !== 'initialize' && topics.some(({ partitions }) => partitions.length === 0);
   if (groupId === '' || !fitsStateKey(groupId) || lacksPartitions) return { results: [] };

@@ -1,4 +1,7 @@
 import { saslHandshakeHandler } from '../api/17-sasl-handshake.ts';
+import { describeAclsHandler } from '../api/29-describe-acls.ts';
+import { createAclsHandler } from '../api/30-create-acls.ts';
+import { deleteAclsHandler } from '../api/31-delete-acls.ts';
 import { describeConfigsHandler } from '../api/32-describe-configs.ts';
 import { alterConfigsHandler } from '../api/33-alter-configs.ts';
 import { saslAuthenticateHandler } from '../api/36-sasl-authenticate.ts';
@@ -18,12 +21,15 @@ import { ScramAdmin } from '../api/scram/scram-admin.ts';
 import { configRules } from './config-rules.ts';
 import type { HandlerParts } from './handler-parts.ts';
 
-/** Handlers for those who look after a cluster: configuration, quotas, credentials, producers. */
+/** Handlers for those who look after a cluster: configuration, quotas, credentials, ACLs, producers. */
 export function adminHandlers(parts: HandlerParts): Handler[] {
-  const { metadata, replicas } = parts;
+  const { metadata, replicas, acls } = parts;
   return [
     ...configHandlers(parts),
     ...userHandlers(parts),
+    describeAclsHandler(acls),
+    createAclsHandler(acls),
+    deleteAclsHandler(acls),
     describeProducersHandler({ metadata, replicas }),
     ...refusingHandlers(),
   ];

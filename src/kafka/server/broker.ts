@@ -15,6 +15,7 @@ import type { ShareGuards } from '../share/guards.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { createZkStores, type ZkStores } from '../zk/stores.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
+import { type Authorization, startAuthorization } from './authorization.ts';
 import { BrokerCommands } from './broker-commands.ts';
 import { type BrokerIdentity, claimDirectories, establishIdentity } from './broker-identity.ts';
 import { connectTimeouts } from './broker-link.ts';
@@ -140,6 +141,7 @@ class BrokerServer implements Broker {
   private controllerClient: ControllerClient | undefined;
   private serving = false;
   private sockets: SocketServer | undefined;
+  private authorization: Authorization | undefined;
   private configWatcher: ConfigWatcher | undefined;
   private featureWatcher: FeatureWatcher | undefined;
   private stopForgetting: (() => void) | undefined;
@@ -196,6 +198,7 @@ class BrokerServer implements Broker {
     // Log directories whose file system keeps no locks may be in the hands of a broker that serves.
     await presence.vacant();
     claimDirectories(env, logs.liveLogDirs, identity);
+    this.authorization = await startAuthorization(env, this.config, zk);
     await this.followConfig(stores, zk, logs);
     await logs.load(async ({ topic, partition }) => {
       const present = await stores.topics.assignment(topic);
@@ -284,6 +287,7 @@ class BrokerServer implements Broker {
       controller,
       commands,
       coordination,
+      acls: this.authorization?.acls,
       guards: this.options.replicationGuards,
     });
     const quotas = new BrokerQuotas(env, this.dynamicConfig, configWatcher.entities);
@@ -291,7 +295,10 @@ class BrokerServer implements Broker {
       env,
       new HandlerTable(handlers, () => features.features),
       this.options.interceptors,
-      new RequestThrottle(env.clock, quotas.clients),
+      {
+        throttle: new RequestThrottle(env.clock, quotas.clients),
+        authorizer: this.authorization?.authorizer,
+      },
     );
     const sockets = new SocketServer(
       env,
@@ -475,6 +482,7 @@ class BrokerServer implements Broker {
     if (this.serving) await this.leaveCluster();
     this.controllerClient?.close();
     this.configWatcher?.stop();
+    this.authorization?.stop();
     this.featureWatcher?.stop();
     this.stopForgetting?.();
     try {

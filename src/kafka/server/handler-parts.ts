@@ -1,4 +1,5 @@
 import type { Env } from '../../env/env.ts';
+import type { AclAdmin } from '../authorizer/acl-admin.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { CommandTarget } from '../metadata/controller-commands.ts';
@@ -27,6 +28,8 @@ export interface HandlerParts {
   readonly controller: Controller;
   readonly commands: CommandTarget;
   readonly coordination: Coordination;
+  /** Undefined without an authorizer. */
+  readonly acls: AclAdmin | undefined;
   /** Rules of replication to go without; none by default. */
   readonly guards: Partial<ReplicationGuards> | undefined;
 }

@@ -15,13 +15,14 @@ import {
   type RequestContext,
 } from '../api/handler.ts';
 import type { HandlerTable } from '../api/table.ts';
+import type { Authorizer } from '../authorizer/access.ts';
 import type { ReadRoom } from '../log/read-room.ts';
 import type { AnswerPart } from './leaving-answer.ts';
 import type { RequestThrottle } from './request-throttle.ts';
 
 /**
  * Stands between the connections and the handlers: may answer a request itself, delay it or change its answer.
- * The place for authorization, metrics and injected faults.
+ * The place for metrics and injected faults.
  */
 export type RequestInterceptor = (
   request: unknown,
@@ -38,17 +39,19 @@ export class RequestDispatcher {
   private readonly table: HandlerTable;
   private readonly interceptors: readonly RequestInterceptor[];
   private readonly throttle: RequestThrottle | undefined;
+  private readonly authorizer: Authorizer | undefined;
 
   constructor(
     env: Env,
     table: HandlerTable,
     interceptors: readonly RequestInterceptor[] = [],
-    throttle?: RequestThrottle,
+    { throttle, authorizer }: { throttle?: RequestThrottle; authorizer?: Authorizer | undefined } = {},
   ) {
     this.env = env;
     this.table = table;
     this.interceptors = interceptors;
     this.throttle = throttle;
+    this.authorizer = authorizer;
   }
 
   /**
@@ -89,6 +92,7 @@ export class RequestDispatcher {
       requestBytes,
       room,
       meter,
+      authorizer: this.authorizer,
     };
     const answer = this.run(handler, request, context);
     if (throttle !== undefined && meter !== undefined) {

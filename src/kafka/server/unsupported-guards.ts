@@ -15,7 +15,6 @@ export function refuseUnsupportedGuards(config: BrokerConfig): void {
     );
   }
   const guards = [
-    ['authorizer.class.name', config.authorizerClassName !== '', 'an authorizer'],
     ['zookeeper.set.acl', config.zookeeperSetAcl, 'ACLs on the nodes in ZooKeeper'],
     ['create.topic.policy.class.name', config.createTopicPolicyClassName !== null, 'rules for new topics'],
     [

@@ -16,6 +16,8 @@ export interface ShareFetchParams extends Wish {
   readonly room: ReadRoom | undefined;
   /** Of its connection. */
   readonly closeListeners: Set<() => void>;
+  /** Why the member gets nothing of a partition, if so. */
+  readonly barrier: (of: SessionPartition) => Problem | undefined;
 }
 
 export interface Fetched {
@@ -140,7 +142,10 @@ export class ShareFetch {
   private partitionOf(target: Target): SharePartition | undefined {
     const known = target.partition;
     if (known?.isClosed === false) return known;
-    const found = known?.failure ?? this.partitions.open(this.session.groupId, target.of);
+    const found =
+      known?.failure ??
+      this.params.barrier(target.of) ??
+      this.partitions.open(this.session.groupId, target.of);
     if (!(found instanceof SharePartition)) return this.fail(target, found);
     target.partition = found;
     found.watchers.add(target.watcher);

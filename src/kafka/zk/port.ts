@@ -1,5 +1,11 @@
 /** What the broker needs of a ZooKeeper client. Paths are below the chroot. */
 
+/**
+ * ZooKeeper takes no larger request by default (`jute.maxbuffer`, of which a little is for the rest of the request). It
+ * answers a larger one by closing the connection, upon which it would be sent again, and so on.
+ */
+export const MAX_ZNODE_BYTES = 1_000_000;
+
 export interface Znode {
   data: Buffer | null;
   stat: ZnodeStat;

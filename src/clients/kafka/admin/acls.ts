@@ -1,3 +1,4 @@
+import { PATTERN_TYPES, PERMISSION_TYPES, RESOURCE_TYPES } from '../../../wire/kafka/acl.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { DescribeAclsRequest, DescribeAclsResponse } from '../../../wire/kafka/messages/29-describe-acls.ts';
 import { CreateAclsRequest, CreateAclsResponse } from '../../../wire/kafka/messages/30-create-acls.ts';
@@ -6,20 +7,6 @@ import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
 import { type AdminCall, outcomeOf } from './admin-call.ts';
 import type { ItemResults } from './item-results.ts';
 import { type AclOperation, operationCode, operationOf } from './operations.ts';
-
-/** The protocol's numbers of these are their places. */
-const RESOURCE_TYPES = [
-  'UNKNOWN',
-  'ANY',
-  'TOPIC',
-  'GROUP',
-  'CLUSTER',
-  'TRANSACTIONAL_ID',
-  'DELEGATION_TOKEN',
-  'USER',
-] as const;
-const PATTERN_TYPES = ['UNKNOWN', 'ANY', 'MATCH', 'LITERAL', 'PREFIXED'] as const;
-const PERMISSION_TYPES = ['UNKNOWN', 'ANY', 'DENY', 'ALLOW'] as const;
 
 export type AclResourceType = (typeof RESOURCE_TYPES)[number];
 export type AclPatternType = (typeof PATTERN_TYPES)[number];

@@ -1,23 +1,6 @@
-/** What a principal may do to a resource, by the protocol's numbers (`AclOperation`). */
-const OPERATIONS = [
-  'UNKNOWN',
-  'ANY',
-  'ALL',
-  'READ',
-  'WRITE',
-  'CREATE',
-  'DELETE',
-  'ALTER',
-  'DESCRIBE',
-  'CLUSTER_ACTION',
-  'DESCRIBE_CONFIGS',
-  'ALTER_CONFIGS',
-  'IDEMPOTENT_WRITE',
-  'CREATE_TOKENS',
-  'DESCRIBE_TOKENS',
-  'TWO_PHASE_COMMIT',
-] as const;
+import { OPERATIONS } from '../../../wire/kafka/acl.ts';
 
+/** What a principal may do to a resource. */
 export type AclOperation = (typeof OPERATIONS)[number];
 
 const NOT_ASKED = -0x8000_0000;

@@ -1,22 +1,29 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { Asker } from '../../authorizer/access.ts';
 import { type ApiError, apiError } from '../api-error.ts';
+import { configDenial } from './config-access.ts';
 import type { Resource } from './config-admin.ts';
 
-/** Handles the resources of a request in order; one that is named more than once is refused each time. */
+/** Alters the resources of a request in order, as far as the asker may; one that is named more than once is refused each time. */
 export async function eachResourceOnce<R extends Resource>(
+  asker: Asker,
   resources: readonly R[],
   handle: (resource: R) => Promise<ApiError>,
 ): Promise<(ApiError & Resource)[]> {
   const keyOf = ({ resourceType, resourceName }: Resource) => `${resourceType} ${resourceName}`;
   const counts = new Map<string, number>();
   for (const resource of resources) counts.set(keyOf(resource), (counts.get(keyOf(resource)) ?? 0) + 1);
+  const handleAllowed = (resource: R) => {
+    const denied = configDenial(asker, 'ALTER_CONFIGS', resource);
+    return denied === undefined ? handle(resource) : apiError(denied);
+  };
   const results: (ApiError & Resource)[] = [];
   for (const resource of resources) {
     const { resourceType, resourceName } = resource;
     const result =
       (counts.get(keyOf(resource)) ?? 1) > 1
         ? apiError(ErrorCode.INVALID_REQUEST, 'Each resource must appear at most once.')
-        : await handle(resource);
+        : await handleAllowed(resource);
     results.push({ resourceType, resourceName, ...result });
   }
   return results;

@@ -12,6 +12,7 @@ import { ConfigError, invalidValue } from '../../../base/config-keys/config-erro
 import { isQuoted } from '../../../base/is-quoted.ts';
 import { shortened } from '../../../base/shortened.ts';
 import { parsePropertiesFile } from '../../../storage/properties.ts';
+import { authorizerKeys, authorizerSettings, authorizerWarning } from './authorizer-config.ts';
 import { allBrokerDefs, type BrokerValues } from './broker-defs/index.ts';
 import { checkBrokerConfig } from './broker-rules.ts';
 import {
@@ -87,6 +88,7 @@ export function loadBrokerConfig(given: readonly GivenProperty[]): LoadedBrokerC
       dynamicDefault: NO_LAYER,
       dynamicBroker: NO_LAYER,
     });
+    authorizerSettings(layer);
     return { config, warnings: [...warningsOf(config, places), ...groupWarnings(config, config.checked)] };
   } catch (error) {
     if (error instanceof ConfigError) throw located(error, given);
@@ -263,9 +265,12 @@ function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string
     if (where === undefined) continue;
     const definition = definitionOf(key);
     if (isQuoted(value)) warnings.push(`${where}: the quotes belong to the value of ${key}: leave them out`);
-    if (definition === undefined) {
+    if (authorizerKeys.includes(key)) {
+      const warning = authorizerWarning(key, layers.static);
+      if (warning !== undefined) warnings.push(`${where}: ${warning}`);
+    } else if (definition === undefined) {
       if (foreignPrefixes.some((prefix) => key.startsWith(prefix))) continue;
-      const meant = closestWord(key, Object.keys(allBrokerDefs));
+      const meant = closestWord(key, [...Object.keys(allBrokerDefs), ...authorizerKeys]);
       const hint = meant === undefined ? '' : `: did you mean ${meant}?`;
       warnings.push(
         `${where}: ${key} is not a configuration key of Kafka 3.9; it is kept but has no effect${hint}`,

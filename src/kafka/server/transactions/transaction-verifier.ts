@@ -141,6 +141,8 @@ function errorsIn({
 function forProducers(error: ErrorCode): ErrorCode {
   // They know that of the coordinator by another name here.
   if (error === ErrorCode.PRODUCER_FENCED) return ErrorCode.INVALID_PRODUCER_EPOCH;
+  // It is this broker that is not authorized, which the coordinator's log says; the producer would take it for itself.
+  if (error === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return ErrorCode.INVALID_TXN_STATE;
   // The coordinator has yet to hear of another partition of the request, which is no reason to give this one up.
   return error === ErrorCode.OPERATION_NOT_ATTEMPTED ? ErrorCode.COORDINATOR_NOT_AVAILABLE : error;
 }

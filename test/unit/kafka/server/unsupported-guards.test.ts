@@ -28,10 +28,6 @@ describe('a broker that is told to keep somebody out, and cannot, does not start
       },
       /^listener B asks for SASL_PLAINTEXT, .*listener\.security\.protocol\.map$/,
     ],
-    [
-      { 'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer' },
-      /^authorizer\.class\.name asks for/,
-    ],
     [{ 'zookeeper.set.acl': 'true' }, /^zookeeper\.set\.acl asks for ACLs/],
     [{ 'create.topic.policy.class.name': 'a.Policy' }, /^create\.topic\.policy\.class\.name asks for rules/],
     [{ 'alter.config.policy.class.name': 'a.Policy' }, /^alter\.config\.policy\.class\.name asks for rules/],

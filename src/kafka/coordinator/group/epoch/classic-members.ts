@@ -102,7 +102,7 @@ export class ClassicMembers {
       rebalanceTimeoutMs,
       classic,
     };
-    members.takeUp(draft, memberId, profile, owned);
+    members.takeUp(draft, memberId, profile, { owned, sight: undefined });
     const joined = {
       ...joinError(memberId, ErrorCode.NONE),
       generation: draft.group.progressOf(memberId).epoch,

@@ -93,12 +93,10 @@ export class ConsumerGroups {
       this.checkPattern(request.subscribedTopicRegex);
     if (refusal !== undefined) return answer(respond, refusal);
     conversions.commitTo(draft);
-    members.takeUp(
-      draft,
-      memberId,
-      profileOf(request, draft.group.members.get(memberId) ?? NO_PROFILE),
+    members.takeUp(draft, memberId, profileOf(request, draft.group.members.get(memberId) ?? NO_PROFILE), {
       owned,
-    );
+      sight: request.sight ?? 'all',
+    });
     // After an error a client does not know what has arrived, and says everything.
     const saysAll =
       request.rebalanceTimeoutMs !== -1 &&

@@ -23,7 +23,7 @@ import { areSameNames, NO_PROFILE } from './profile.ts';
 import { reconcile } from './reconcile.ts';
 import type { MemberProfile } from './records.ts';
 import { type HeartbeatAnswer, JOIN_EPOCH, Refusal, type Respond } from './requests.ts';
-import type { Targets } from './targets.ts';
+import type { Looker, Targets } from './targets.ts';
 
 const DUTIES: readonly Duty[] = ['heartbeat', 'revoke', 'rejoin', 'resync'];
 
@@ -93,10 +93,15 @@ export class EpochMembers {
   }
 
   /** From what a member says, by the group's epoch and the targets, to the member's next step. */
-  takeUp(draft: Draft, memberId: string, profile: MemberProfile, owned: Partitions | null): void {
+  takeUp(
+    draft: Draft,
+    memberId: string,
+    profile: MemberProfile,
+    { owned, sight }: { owned: Partitions | null; sight: Looker['sight'] | undefined },
+  ): void {
     const { targets, gate, image, guards } = this.parts;
     const hasSubscriptionChanged = updateProfile(draft, memberId, profile);
-    targets.advance(draft, hasSubscriptionChanged);
+    targets.advance(draft, hasSubscriptionChanged, sight && { pattern: profile.pattern, sight });
     targets.assign(draft, gate.hasWaiting(draft.group.groupId));
     reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged, guards });
   }

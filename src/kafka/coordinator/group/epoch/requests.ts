@@ -48,7 +48,16 @@ export interface ShareHeartbeat {
   readonly subscribedTopicNames: readonly string[] | null;
 }
 
+/** The topics that a member may know of. */
+export interface Sight {
+  /** Another one whenever it may have come to show others. */
+  readonly revision: number;
+  shows(topic: string): boolean;
+}
+
 export interface ConsumerHeartbeat extends ShareHeartbeat {
+  /** Without one the member may know of all. */
+  readonly sight?: Sight | undefined;
   /** Version 0: the coordinator gives an id to a member that joins without one. */
   readonly mayLackMemberId: boolean;
   readonly instanceId: string | null;

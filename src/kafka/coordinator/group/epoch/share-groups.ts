@@ -106,7 +106,12 @@ export class ShareGroups {
     const topicNames =
       subscribedTopicNames === null ? (before?.topicNames ?? []) : sortedNames(subscribedTopicNames);
     const rackId = request.rackId ?? before?.rackId ?? null;
-    members.takeUp(draft, memberId, { ...NO_PROFILE, clientId, clientHost, rackId, topicNames }, null);
+    members.takeUp(
+      draft,
+      memberId,
+      { ...NO_PROFILE, clientId, clientHost, rackId, topicNames },
+      { owned: null, sight: 'all' },
+    );
     return members.answerHeartbeat(draft, memberId, subscribedTopicNames !== null, respond);
   }
 

@@ -12,6 +12,7 @@ import type { EpochGroup } from './epoch-group.ts';
 import { areSamePartitions, NO_PARTITIONS } from './partitions.ts';
 import type { Patterns } from './patterns.ts';
 import { areSameNames } from './profile.ts';
+import type { Sight } from './requests.ts';
 
 const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
   ['uniform', uniformAssignor],
@@ -31,6 +32,19 @@ export function assignorNames(configured: readonly string[]): string[] {
     .filter((name) => ASSIGNORS.has(name));
 }
 
+/** The member on whose heartbeat topics are looked for. One that may not know of all looks for its own pattern alone. */
+export interface Looker {
+  readonly pattern: string;
+  readonly sight: Sight | 'all';
+}
+
+/** What a pattern has found in the sight of one member. */
+interface Sighting {
+  readonly image: ClusterImage;
+  readonly revision: number;
+  readonly topicNames: readonly string[];
+}
+
 /** A group's epoch, which goes up with every change of what it reads, and the target of each member in that epoch. */
 export class Targets {
   private readonly clock: Clock;
@@ -39,6 +53,8 @@ export class Targets {
   private readonly assignors: readonly string[];
   /** Groups of the store whose hash is right for an image: their heartbeats need not look again. */
   private readonly checked = new WeakMap<ClusterImage, WeakMap<EpochGroup, object>>();
+  /** By pattern. Each stands until topics or ACLs change, so that members who see others do not take turns. */
+  private readonly sightings = new WeakMap<EpochGroup, Map<string, Sighting>>();
 
   constructor(parts: {
     clock: Clock;
@@ -65,14 +81,15 @@ export class Targets {
   }
 
   /** The next epoch, if members want other topics (`hasChanged`) or the cluster has other partitions of them. */
-  advance(draft: Draft, hasChanged: boolean): void {
+  advance(draft: Draft, hasChanged: boolean, looker?: Looker): void {
     const image = this.image();
     const checked = getOrPut(this.checked, image, () => new WeakMap());
     // A share group has more to assign when more states are kept.
-    if (!hasChanged && checked.get(draft.base) === draft.base.keptStates) return;
+    const isChecked = checked.get(draft.base) === draft.base.keptStates;
+    if (!hasChanged && isChecked && !this.isDue(draft.base, image, looker)) return;
     checked.delete(draft.base);
     const written = draft.records.length;
-    const isResolved = this.resolvePatterns(draft, image);
+    const isResolved = this.resolvePatterns(draft, image, looker);
     const { group } = draft;
     const metadataHash = hashOf(assignableOf(group, image));
     // A pattern's new topics may be such as others read already.
@@ -112,20 +129,41 @@ export class Targets {
     draft.write({ type: 'target-epoch', value: { epoch: group.epoch, timestampMs } });
   }
 
-  /** False while one of them is being looked for. */
-  private resolvePatterns(draft: Draft, image: ClusterImage): boolean {
+  /** Whether a member with a sight of its own has to look again. */
+  private isDue(group: EpochGroup, image: ClusterImage, looker: Looker | undefined): boolean {
+    if (looker === undefined || looker.sight === 'all' || looker.pattern === '') return false;
+    const last = this.sightings.get(group)?.get(looker.pattern);
+    const known = group.patterns.get(looker.pattern);
+    if (last?.image !== image || last.revision !== looker.sight.revision) return true;
+    // What was found may have failed to be written.
+    return known === undefined || !areSameNames(known.topicNames, last.topicNames);
+  }
+
+  /** False while one of them is being looked for, or waits for a heartbeat. */
+  private resolvePatterns(draft: Draft, image: ClusterImage, looker: Looker | undefined): boolean {
     const wanted = new Set(Array.from(draft.group.members.values(), ({ pattern }) => pattern));
     wanted.delete('');
     for (const pattern of [...draft.group.patterns.keys()]) {
-      if (!wanted.has(pattern)) draft.write({ type: 'pattern', pattern, value: null });
+      if (wanted.has(pattern)) continue;
+      draft.write({ type: 'pattern', pattern, value: null });
+      this.sightings.get(draft.base)?.delete(pattern);
     }
+    if (looker === undefined) return wanted.size === 0;
+    const { sight } = looker;
+    const isDue = this.isDue(draft.base, image, looker);
     let isResolved = true;
-    for (const pattern of wanted) {
+    for (const pattern of sight === 'all' ? wanted : isDue ? [looker.pattern] : []) {
       const found = this.patterns.matches(pattern, image);
       const known = draft.group.patterns.get(pattern);
       isResolved &&= found?.image === image;
       if (found === undefined) continue;
-      const { topicNames, timestampMs } = found;
+      const { timestampMs } = found;
+      const topicNames =
+        sight === 'all' ? found.topicNames : found.topicNames.filter((name) => sight.shows(name));
+      if (sight !== 'all') {
+        const sighting = { image: found.image, revision: sight.revision, topicNames };
+        getOrPut(this.sightings, draft.base, () => new Map()).set(pattern, sighting);
+      }
       // What this broker found when it was the coordinator before is older than what the log has.
       const isNewer = found.image === image || timestampMs > (known?.timestampMs ?? -1);
       if (isNewer && (known === undefined || !areSameNames(known.topicNames, topicNames)))

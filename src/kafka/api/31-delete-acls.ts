@@ -1,0 +1,33 @@
+import { DeleteAclsRequest, DeleteAclsResponse } from '../../wire/kafka/messages/31-delete-acls.ts';
+import { mayOnCluster } from '../authorizer/access.ts';
+import type { AclAdmin } from '../authorizer/acl-admin.ts';
+import { entryFields, filterOf, hasUnknown, NO_AUTHORIZER, patternFields } from './acl-request.ts';
+import { type ApiError, lacksOnCluster, noError } from './api-error.ts';
+import { closeConnection, type Handler, handler } from './handler.ts';
+
+/** DeleteAcls: removes those that match filters, and names them. `acls` is undefined without an authorizer. */
+export function deleteAclsHandler(acls: Pick<AclAdmin, 'delete'> | undefined): Handler {
+  return handler({
+    request: DeleteAclsRequest,
+    response: DeleteAclsResponse,
+    versions: [0, 3],
+    async handle({ filters }, context) {
+      const refused = (error: ApiError) => ({
+        throttleTimeMs: 0,
+        filterResults: filters.map(() => ({ matchingAcls: [], ...error })),
+      });
+      if (filters.some(hasUnknown)) return closeConnection;
+      if (!mayOnCluster(context, 'ALTER')) return refused(lacksOnCluster('ALTER'));
+      if (acls === undefined) return refused(NO_AUTHORIZER);
+      const filterResults = (await acls.delete(filters.map(filterOf))).map((deleted) => ({
+        matchingAcls: deleted.map(({ acl, failure = noError }) => ({
+          ...failure,
+          ...patternFields(acl),
+          ...entryFields(acl),
+        })),
+        ...noError,
+      }));
+      return { throttleTimeMs: 0, filterResults };
+    },
+  });
+}

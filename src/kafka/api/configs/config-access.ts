@@ -1,0 +1,28 @@
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { type Asker, may, mayOnCluster } from '../../authorizer/access.ts';
+import type { Resource } from './config-admin.ts';
+import { ResourceType } from './config-rules.ts';
+
+const OF_CLUSTER: readonly number[] = [
+  ResourceType.broker,
+  ResourceType.brokerLogger,
+  ResourceType.clientMetrics,
+];
+
+/**
+ * The error for who may not do this to a resource's configuration. It is asked first: `ConfigAdminManager.preprocess` (3.9)
+ * validates the settings of brokers for anybody, opening the files that they name.
+ */
+export function configDenial(
+  asker: Asker,
+  operation: 'DESCRIBE_CONFIGS' | 'ALTER_CONFIGS',
+  { resourceType, resourceName }: Resource,
+): ErrorCode | undefined {
+  if (resourceType === ResourceType.topic)
+    return may(asker, operation, 'TOPIC', resourceName) ? undefined : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  if (resourceType === ResourceType.group)
+    return may(asker, operation, 'GROUP', resourceName) ? undefined : ErrorCode.GROUP_AUTHORIZATION_FAILED;
+  // Other types are refused to everybody.
+  if (!OF_CLUSTER.includes(resourceType) || mayOnCluster(asker, operation)) return undefined;
+  return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+}

@@ -1,0 +1,145 @@
+import { RefusalLog } from '../../base/refusal-log.ts';
+import { shortened } from '../../base/shortened.ts';
+import type { Env } from '../../env/env.ts';
+import { type AclEntry, type Operation, pascalCase, type ResourceType } from '../../wire/kafka/acl.ts';
+import { apis } from '../../wire/kafka/apis.ts';
+import type { Asker, Audit, Authorizer } from './access.ts';
+import { type AclTable, type PatternAcls, WILDCARD } from './acl-table.ts';
+
+export interface AuthorizerSettings {
+  /** `super.users`: no ACL applies to them. */
+  readonly superUsers: ReadonlySet<string>;
+  /** `allow.everyone.if.no.acl.found`. */
+  readonly allowsWithoutAcls: boolean;
+}
+
+const EVERYBODY = 'User:*';
+
+/** Who may do one of these may do the other too. Denials imply nothing. */
+const IMPLIED_BY: Partial<Record<Operation, readonly Operation[]>> = {
+  DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
+  DESCRIBE_CONFIGS: ['ALTER_CONFIGS'],
+};
+
+interface Question {
+  readonly principal: string;
+  readonly host: string;
+  readonly operation: Operation;
+}
+
+/** Decides by ACLs as `kafka.security.authorizer.AclAuthorizer` (3.9) does, and writes the audit lines. */
+export class AclAuthorizer implements Authorizer {
+  readonly #env: Pick<Env, 'clock' | 'log'>;
+  readonly #table: AclTable;
+  readonly #settings: AuthorizerSettings;
+  readonly #denials: RefusalLog;
+
+  constructor(env: Pick<Env, 'clock' | 'log'>, table: AclTable, settings: AuthorizerSettings) {
+    this.#env = env;
+    this.#table = table;
+    this.#settings = settings;
+    this.#denials = new RefusalLog(env);
+  }
+
+  get revision(): number {
+    return this.#table.revision;
+  }
+
+  allows(asker: Asker, operation: Operation, type: ResourceType, name: string, audit: Audit): boolean {
+    const question = questionOf(asker, operation);
+    const isAllowed = this.#settings.superUsers.has(question.principal) || this.#decide(question, type, name);
+    if (isAllowed ? audit !== 'none' : audit === 'both')
+      this.#audit(asker, question, { type, name }, isAllowed);
+    return isAllowed;
+  }
+
+  allowsSome(asker: Asker, operation: Operation, type: ResourceType): boolean {
+    const question = questionOf(asker, operation);
+    const isAllowed =
+      this.#settings.superUsers.has(question.principal) || this.#decideForSome(question, type);
+    this.#audit(asker, question, { type, name: '(any)' }, isAllowed);
+    return isAllowed;
+  }
+
+  #decide(question: Question, type: ResourceType, name: string): boolean {
+    const patterns = this.#table.covering(type, name);
+    if (patterns.length === 0) return this.#settings.allowsWithoutAcls;
+    return (
+      !patterns.some((acls) => denies(acls, question)) && patterns.some((acls) => grants(acls, question))
+    );
+  }
+
+  /** Whether something is allowed that no denial covers as a whole. */
+  #decideForSome(question: Question, type: ResourceType): boolean {
+    const table = this.#table;
+    const ofAll = table.get(type, 'LITERAL', WILDCARD);
+    if (ofAll !== undefined && denies(ofAll, question)) return false;
+    if (this.#settings.allowsWithoutAcls || (ofAll !== undefined && grants(ofAll, question))) return true;
+    for (const principal of [question.principal, EVERYBODY]) {
+      for (const operation of [question.operation, 'ALL'] as const) {
+        for (const acls of table.granting(type, principal, operation)) {
+          const around = [acls, ...table.prefixesOf(type, acls.pattern.resourceName)];
+          if (grants(acls, question) && !around.some((each) => denies(each, question))) return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  #audit(
+    { apiKey }: Asker,
+    { principal, host, operation }: Question,
+    { type, name }: { type: ResourceType; name: string },
+    isAllowed: boolean,
+  ): void {
+    const { log } = this.#env;
+    if (!log.isEnabled(isAllowed ? 'debug' : 'info')) return;
+    const what = `${pascalCase(operation)} on ${pascalCase(type)}`;
+    const request = apis.get(apiKey)?.name;
+    const fields = { principal: shortened(principal), host, resource: shortened(name), request };
+    if (isAllowed) log.debug(`allowed ${what}`, fields);
+    else this.#denials.info(`denied ${what}`, fields);
+  }
+}
+
+function questionOf({ connection: { principal, clientHost } }: Asker, operation: Operation): Question {
+  return { principal, host: hostAddress(clientHost), operation };
+}
+
+/** As `InetAddress.getHostAddress` writes it, which is what ACLs are compared with: IPv6 with all its eight groups. */
+function hostAddress(host: string): string {
+  if (!host.includes('::')) return host;
+  const [address = '', ...zone] = host.split('%');
+  const [head = [], tail = []] = address.split('::').map((half) => (half === '' ? [] : half.split(':')));
+  const zeros = new Array<string>(Math.max(0, 8 - head.length - tail.length)).fill('0');
+  return [[...head, ...zeros, ...tail].join(':'), ...zone].join('%');
+}
+
+function denies(acls: PatternAcls, question: Question): boolean {
+  return acls.isDamaged || hasEntry(acls, question, isDenial);
+}
+
+function grants(acls: PatternAcls, question: Question): boolean {
+  return hasEntry(acls, question, isGrant);
+}
+
+function isDenial({ permissionType, operation }: AclEntry, asked: Operation): boolean {
+  return permissionType === 'DENY' && (operation === asked || operation === 'ALL');
+}
+
+function isGrant({ permissionType, operation }: AclEntry, asked: Operation): boolean {
+  if (permissionType !== 'ALLOW') return false;
+  return operation === asked || operation === 'ALL' || IMPLIED_BY[asked]?.includes(operation) === true;
+}
+
+function hasEntry(
+  acls: PatternAcls,
+  { principal, host, operation }: Question,
+  says: (entry: AclEntry, asked: Operation) => boolean,
+): boolean {
+  const applies = (entry: AclEntry) =>
+    (entry.principal === principal || entry.principal === EVERYBODY) &&
+    (entry.host === host || entry.host === WILDCARD) &&
+    says(entry, operation);
+  return acls.near(principal).some(applies) || acls.near(EVERYBODY).some(applies);
+}

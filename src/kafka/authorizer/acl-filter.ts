@@ -1,0 +1,36 @@
+import type {
+  AclEntry,
+  OPERATIONS,
+  PATTERN_TYPES,
+  PERMISSION_TYPES,
+  RESOURCE_TYPES,
+} from '../../wire/kafka/acl.ts';
+
+/** Which ACLs are meant. Null and ANY stand for all; UNKNOWN is what none has. */
+export interface AclFilter {
+  readonly resourceType: (typeof RESOURCE_TYPES)[number];
+  readonly resourceName: string | null;
+  /** MATCH: all patterns that the name falls under. */
+  readonly patternType: (typeof PATTERN_TYPES)[number];
+  readonly principal: string | null;
+  readonly host: string | null;
+  readonly operation: (typeof OPERATIONS)[number];
+  readonly permissionType: (typeof PERMISSION_TYPES)[number];
+}
+
+/** Wildcards are taken by the letter here: a filter for `User:ann` does not find `User:*`. */
+export function matchesEntry(
+  { principal, host, operation, permissionType }: AclFilter,
+  entry: AclEntry,
+): boolean {
+  return (
+    (principal === null || principal === entry.principal) &&
+    (host === null || host === entry.host) &&
+    (operation === 'ANY' || operation === entry.operation) &&
+    (permissionType === 'ANY' || permissionType === entry.permissionType)
+  );
+}
+
+export function matchesEveryEntry({ principal, host, operation, permissionType }: AclFilter): boolean {
+  return principal === null && host === null && operation === 'ANY' && permissionType === 'ANY';
+}
