@@ -1,4 +1,7 @@
 import type { OptionNames } from '../../base/unknown-options.ts';
+import type { Env } from '../../env/env.ts';
+import type { SslOptions } from '../../security/tls/ssl-options.ts';
+import { handshakeOf, loginOf, type ZooKeeperSecurity } from './security.ts';
 import type { Auth, SessionEvent } from './session.ts';
 
 export interface ZooKeeperClientOptions {
@@ -12,6 +15,12 @@ export interface ZooKeeperClientOptions {
   readOnly?: boolean;
   /** Identities to begin with. */
   auth?: readonly Auth[];
+  /** TLS: `true` believes the authorities of the system. */
+  ssl?: boolean | SslOptions;
+  /** Logs in by SASL DIGEST-MD5, on every connection before anything else is sent. */
+  sasl?: { username: string; password: string };
+  /** What `zooKeeperSecurity` has read from stores and a JAAS file. `ssl` and `sasl` win over it. */
+  security?: ZooKeeperSecurity;
   /** Attaches to a session that exists already. */
   session?: { id: bigint; password: Buffer };
   /** The largest answer that is accepted. Default 64 MiB. */
@@ -26,7 +35,23 @@ export const CLIENT_OPTIONS: OptionNames<ZooKeeperClientOptions> = {
   connectTimeoutMs: true,
   readOnly: true,
   auth: true,
+  ssl: true,
+  sasl: true,
+  security: true,
   session: true,
   maxFrameBytes: true,
   onEvent: true,
 };
+
+/** Throws a `TlsError` or a `ConfigError` for what cannot be used. */
+export function securityOf(
+  env: Env,
+  { ssl, sasl, security }: Pick<ZooKeeperClientOptions, 'ssl' | 'sasl' | 'security'>,
+): ZooKeeperSecurity {
+  const settings = typeof ssl === 'object' ? { nodeOptions: ssl } : {};
+  const ofSsl = ssl ? handshakeOf(env, settings, 'host') : undefined;
+  return {
+    shakeHands: ssl === undefined ? security?.shakeHands : ofSsl,
+    logIn: sasl === undefined ? security?.logIn : loginOf(env, sasl),
+  };
+}

@@ -1,14 +1,15 @@
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import type { ServerAddress } from './connect-string.ts';
+import { openConnection, type ZooKeeperSecurity } from './security.ts';
 
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 60_000;
 const ANSWER_TIMEOUT_MS = 1000;
 
 /** Asks a server by `isro` whether it takes writes; no answer counts as no. */
-async function takesWrites(env: Env, server: ServerAddress): Promise<boolean> {
-  const connection = await env.net.connect({ ...server, timeoutMs: ANSWER_TIMEOUT_MS });
+async function takesWrites(env: Env, server: ServerAddress, security: ZooKeeperSecurity): Promise<boolean> {
+  const connection = await openConnection(env, server, ANSWER_TIMEOUT_MS, security);
   return new Promise((resolve) => {
     let answer = '';
     const timer = env.timers.after(ANSWER_TIMEOUT_MS, () => connection.destroy());
@@ -33,6 +34,7 @@ async function takesWrites(env: Env, server: ServerAddress): Promise<boolean> {
 export function findReadWriteServer(
   env: Env,
   servers: readonly ServerAddress[],
+  security: ZooKeeperSecurity,
   found: (server: ServerAddress) => void,
 ): Timer {
   let isCancelled = false;
@@ -43,7 +45,7 @@ export function findReadWriteServer(
     if (server === undefined) return;
     attempt += 1;
     // A server that cannot be reached takes no writes either.
-    takesWrites(env, server)
+    takesWrites(env, server, security)
       .catch(() => false)
       .then((does) => {
         if (isCancelled) return;

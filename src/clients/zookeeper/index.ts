@@ -1,6 +1,7 @@
 /** `streamkeeper/zookeeper-client`: the client of a ZooKeeper ensemble and the recipes built upon it. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import type { ZooKeeperClientOptions } from './client-options.ts';
+import type { ZooKeeperSecurity } from './security.ts';
 import { ZooKeeperClient } from './zookeeper-client.ts';
 
 export type { ACL as NodeAcl } from '../../wire/zookeeper/data.ts';
@@ -45,6 +46,7 @@ export { SetPartitioner } from './recipes/set-partitioner.ts';
 export { TreeCache } from './recipes/tree-cache.ts';
 export type { TakenItem } from './recipes/work-items.ts';
 export { createProtected, deleteForSure, withRetries } from './retry.ts';
+export type { ZooKeeperSecurity } from './security.ts';
 export type { Auth, SessionEvent, SessionState } from './session.ts';
 export { deleteSubtree, listSubtree, visitSubtree } from './subtree.ts';
 export type { Watch, WatchEvent, WatchEventType, WatcherTypeName } from './watches.ts';
@@ -54,6 +56,17 @@ export type {
 } from './zookeeper-client.ts';
 export { ZooKeeperClient } from './zookeeper-client.ts';
 export { isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
+
+/**
+ * For the option `security`: reads what the properties of Java's client name, such as `zookeeper.client.secure`,
+ * `zookeeper.ssl.trustStore.location` and `java.security.auth.login.config`. One serves any number of clients.
+ */
+export async function zooKeeperSecurity(
+  properties: Readonly<Record<string, string>>,
+): Promise<ZooKeeperSecurity> {
+  const { loadZooKeeperSecurity } = await import('./security-properties.ts');
+  return loadZooKeeperSecurity(createNodeEnv({ logLevel: 'warn' }), new Map(Object.entries(properties)));
+}
 
 /** A client of this process with a session; see {@link ZooKeeperClient.connect}, which takes another environment. */
 export function connectZooKeeper(options: ZooKeeperClientOptions): Promise<ZooKeeperClient> {

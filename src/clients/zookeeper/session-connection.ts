@@ -4,28 +4,53 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection } from '../../env/net.ts';
 import type { Timer } from '../../env/timers.ts';
+import { TlsError } from '../../env/tls.ts';
+import { NO_BYTES, type SaslClient } from '../../security/sasl/exchange.ts';
 import { type Handshake, readConnectResponse } from '../../wire/zookeeper/connect.ts';
+import { ErrorCode } from '../../wire/zookeeper/errors.ts';
 import { OpCode, SpecialXid } from '../../wire/zookeeper/op-codes.ts';
 import {
   ConnectRequest,
   type ConnectResponse,
+  GetSASLRequest,
   ReplyHeader,
   RequestHeader,
+  SetSASLResponse,
 } from '../../wire/zookeeper/protocol.ts';
 import type { ServerAddress } from './connect-string.ts';
 import { Fifo } from './fifo.ts';
 import { FrameReader } from './frame-reader.ts';
+import type { ZooKeeperSecurity } from './security.ts';
 
 const NOTIFICATION = SpecialXid.notification;
+
+/** A connection that has not come as far as a session, for a reason that its user may be able to remove. */
+export interface HandshakeTrouble {
+  readonly text: string;
+  /** Whether another try at this server will end the same way. */
+  readonly isLasting: boolean;
+}
 
 /** What one connection to one server tells the session. */
 export interface SessionConnectionHandler {
   /** The server's answer to the connect request; the first thing that comes. */
+  answered(response: ConnectResponse): void;
+  /** Requests may be sent: after that answer and the login. */
   established(response: ConnectResponse): void;
+  /** The login has failed; the last event. */
+  refused(reason: string): void;
+  nextXid(): number;
   /** A reply or a notification; `body` stands after the header. */
   reply(header: ReplyHeader, body: ByteReader): void;
   /** The connection is gone; the last event. */
-  lost(reason: string): void;
+  lost(reason: string, trouble: HandshakeTrouble | undefined): void;
+}
+
+interface Login {
+  readonly steps: SaslClient;
+  readonly response: ConnectResponse;
+  /** Of the message that waits for its answer. */
+  readonly xid: number;
 }
 
 /** How long a connection may be silent. */
@@ -39,7 +64,7 @@ export interface SilenceLimits {
 /**
  * One connection of a session to one server: connects, shakes hands, frames, pings, notices silence.
  *
- *     connecting --connected--> greeting --answer--> established
+ *     connecting --connected, by TLS if so asked--> greeting --answer--> logging in, if so asked --> established
  *     any state  --failure, silence, drop()--> lost
  */
 export class SessionConnection {
@@ -48,7 +73,11 @@ export class SessionConnection {
   private readonly handler: SessionConnectionHandler;
   private readonly frames: FrameReader;
   private connection: Connection | undefined;
-  private isEstablished = false;
+  private readonly security: ZooKeeperSecurity;
+  private isShakingHands = false;
+  private isAnswered = false;
+  /** While a login is under way. */
+  private login: Login | undefined;
   /** Frames that have come and were not handled yet. */
   private backlog: Buffer[] = [];
   /** Whether the backlog waits for a turn of its own. */
@@ -66,17 +95,27 @@ export class SessionConnection {
     env: Env,
     server: ServerAddress,
     handler: SessionConnectionHandler,
-    options: { greeting: ConnectRequest; timeoutMs: number; maxFrameBytes: number },
+    options: {
+      greeting: ConnectRequest;
+      timeoutMs: number;
+      maxFrameBytes: number;
+      security: ZooKeeperSecurity;
+    },
   ) {
     this.env = env;
     this.server = server;
     this.handler = handler;
+    this.security = options.security;
     this.frames = new FrameReader(options.maxFrameBytes);
     this.timer = env.timers.after(options.timeoutMs, () => {
-      this.lose(`${this.name} did not answer within ${options.timeoutMs} ms`);
+      const reason = `${this.name} did not answer within ${options.timeoutMs} ms`;
+      this.lose(
+        reason,
+        this.isShakingHands ? { text: `${reason} in the TLS handshake`, isLasting: false } : undefined,
+      );
     });
     env.net.connect({ ...server, timeoutMs: options.timeoutMs }).then(
-      (connection) => this.greet(connection, options.greeting),
+      (connection) => this.secure(connection, options),
       (error: Error) => this.lose(error.message),
     );
   }
@@ -126,7 +165,41 @@ export class SessionConnection {
     this.connection?.write(chunks);
   }
 
+  private secure(
+    plain: Connection,
+    { greeting, timeoutMs }: { greeting: ConnectRequest; timeoutMs: number },
+  ): void {
+    const { shakeHands } = this.security;
+    if (shakeHands === undefined || this.isOver) {
+      this.greet(plain, greeting);
+      return;
+    }
+    this.connection = plain;
+    this.isShakingHands = true;
+    shakeHands(plain, { host: this.server.host, timeoutMs }).then(
+      (connection) => this.greet(connection, greeting),
+      (error: Error) => this.closed(error),
+    );
+  }
+
+  private closed(error: Error | undefined): void {
+    const reason = error?.message ?? `${this.name} closed the connection`;
+    this.lose(reason, this.isAnswered ? undefined : this.troubleOf(error));
+  }
+
+  private troubleOf(error: Error | undefined): HandshakeTrouble {
+    if (error instanceof TlsError) {
+      const isLasting = error.kind !== 'closed' && error.kind !== 'timeout';
+      const hint = isLasting ? '' : ' (is this its secureClientPort?)';
+      return { text: `no TLS with ${this.name}: ${error.message}${hint}`, isLasting };
+    }
+    const wish = this.security.shakeHands === undefined ? 'TLS' : 'another certificate';
+    const text = `${this.name} closed the connection without an answer (it may not be serving, or want ${wish})`;
+    return { text, isLasting: false };
+  }
+
   private greet(connection: Connection, greeting: ConnectRequest): void {
+    this.isShakingHands = false;
     if (this.isOver) {
       connection.destroy();
       return;
@@ -134,7 +207,7 @@ export class SessionConnection {
     this.connection = connection;
     connection.start({
       data: (bytes) => this.receive(bytes),
-      close: (error) => this.lose(error?.message ?? `${this.name} closed the connection`),
+      close: (error) => this.closed(error),
     });
     const writer = new ByteWriter();
     writer.int32(0);
@@ -163,7 +236,7 @@ export class SessionConnection {
     let replies = 0;
     for (const [index, frame] of frames.entries()) {
       if (this.isOver) return;
-      const isNotification = this.isEstablished && frame.length >= 4 && frame.readInt32BE(0) === NOTIFICATION;
+      const isNotification = this.isAnswered && frame.length >= 4 && frame.readInt32BE(0) === NOTIFICATION;
       if (isNotification && replies > 0) {
         this.backlog = frames.slice(index);
         this.isDeferred = true;
@@ -186,20 +259,61 @@ export class SessionConnection {
 
   private loseMalformed(error: unknown): void {
     if (!(error instanceof MalformedError)) throw error;
-    this.lose(`${this.name} sent a malformed packet: ${error.message}`);
+    const reason = `${this.name} sent a malformed packet: ${error.message}`;
+    const text = `${reason} (it may want TLS, or be no client port of ZooKeeper)`;
+    this.lose(reason, this.isAnswered ? undefined : { text, isLasting: false });
   }
 
   private receiveFrame(reader: ByteReader): void {
-    if (this.isEstablished) {
+    if (this.login !== undefined) {
+      this.receiveLogin(this.login, reader);
+      return;
+    }
+    if (this.isAnswered) {
       const header = ReplyHeader.read(reader);
       if (header.xid !== NOTIFICATION) this.countAnswer();
       if (header.xid !== SpecialXid.ping) this.handler.reply(header, reader);
       return;
     }
     const { record }: Handshake<ConnectResponse> = readConnectResponse(reader);
-    this.isEstablished = true;
+    this.isAnswered = true;
     this.countAnswer();
-    this.handler.established(record);
+    this.handler.answered(record);
+    if (this.isOver) return;
+    const steps = this.security.logIn?.();
+    if (steps === undefined) this.handler.established(record);
+    else this.stepLogin(steps, record, NO_BYTES);
+  }
+
+  private stepLogin(steps: SaslClient, response: ConnectResponse, challenge: Buffer): void {
+    const step = steps.step(challenge);
+    this.login = undefined;
+    if (step.kind === 'done') this.handler.established(response);
+    else if (step.kind === 'failed') this.refuse(step.reason);
+    else {
+      const xid = this.handler.nextXid();
+      this.login = { steps, response, xid };
+      this.send({ xid, type: OpCode.sasl }, (writer) => GetSASLRequest.write(writer, { token: step.bytes }));
+    }
+  }
+
+  private receiveLogin({ steps, response, xid }: Login, reader: ByteReader): void {
+    const header = ReplyHeader.read(reader);
+    if (header.xid !== xid) throw new MalformedError(`reply to request ${header.xid} during the login`);
+    // A login is no sign of life to the server: it does not count for `heardAtMs`.
+    this.unansweredMs.shift();
+    if (header.err !== ErrorCode.OK) {
+      this.refuse('it does not take this user name and password');
+      return;
+    }
+    const { token } = SetSASLResponse.read(reader);
+    if (token !== null) this.stepLogin(steps, response, token);
+    else this.refuse('it has no SASL (no JAAS section Server), or does not take this user name and password');
+  }
+
+  private refuse(why: string): void {
+    this.drop();
+    this.handler.refused(`no login by SASL at ${this.name}: ${why}`);
   }
 
   /** Every request gets one answer: that of the n-th answer was sent no earlier than the n-th request. */
@@ -223,11 +337,11 @@ export class SessionConnection {
     this.timer = this.env.timers.after(Math.max(1, Math.ceil(nextMs)), () => this.tick());
   }
 
-  private lose(reason: string): void {
+  private lose(reason: string, trouble?: HandshakeTrouble): void {
     if (this.isOver) return;
     this.isOver = true;
     this.timer.cancel();
     this.connection?.destroy();
-    this.handler.lost(reason);
+    this.handler.lost(reason, trouble);
   }
 }

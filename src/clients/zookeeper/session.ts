@@ -4,7 +4,7 @@ import { hex } from '../../base/hex.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
-import { ErrorCode, type ErrorName } from '../../wire/zookeeper/errors.ts';
+import { ErrorCode } from '../../wire/zookeeper/errors.ts';
 import { EventType, OpCode, SpecialXid } from '../../wire/zookeeper/op-codes.ts';
 import {
   AuthPacket,
@@ -19,7 +19,8 @@ import type { ServerAddress } from './connect-string.ts';
 import { Fifo } from './fifo.ts';
 import { findReadWriteServer } from './find-read-write-server.ts';
 import type { Chroot } from './path.ts';
-import { SessionConnection } from './session-connection.ts';
+import type { ZooKeeperSecurity } from './security.ts';
+import { type HandshakeTrouble, SessionConnection } from './session-connection.ts';
 import { type WatchEventType, Watches } from './watches.ts';
 import { ZooKeeperError } from './zookeeper-error.ts';
 
@@ -64,9 +65,12 @@ export interface SessionOptions {
   readOnly: boolean;
   maxFrameBytes: number;
   auth: readonly Auth[];
+  security: ZooKeeperSecurity;
   /** A session that exists already. */
   session?: { id: bigint; password: Buffer } | undefined;
   onEvent(event: SessionEvent): void;
+  /** Every server has ended its last handshake in a way that will not change by itself. The search goes on. */
+  onRefusedByAll(): void;
 }
 
 const PASSWORD_BYTES = 16;
@@ -88,7 +92,7 @@ interface AuthEntry extends Auth {
 /**
  * A client's session (org.apache.zookeeper.ClientCnxn).
  *
- *     connecting --server accepts--> connected or connectedReadOnly  (event connected, connectedReadOnly)
+ *     connecting --server accepts, and the login succeeds--> connected or connectedReadOnly  (event connected, connectedReadOnly)
  *     connected  --connection lost--> connecting, at the next server  (event disconnected)
  *     connectedReadOnly --a server that takes writes is found--> connecting, there  (event disconnected)
  *     connecting --connection fails--> connecting, at the next server
@@ -102,13 +106,14 @@ interface AuthEntry extends Auth {
 export class Session {
   readonly watches = new Watches();
   private readonly env: Env;
-  private readonly options: SessionOptions;
+  // What holds a secret is out of the reach of `util.inspect`.
+  readonly #options: SessionOptions;
   private current: SessionState = 'connecting';
-  private connection: SessionConnection | undefined;
+  #connection: SessionConnection | undefined;
   private nextServer = 0;
   private readonly servers: readonly ServerAddress[];
   private sessionId: bigint;
-  private password: Buffer;
+  #password: Buffer;
   private timeoutMs: number;
   private lastZxid = 0;
   private xid = 0;
@@ -116,25 +121,28 @@ export class Session {
   private readonly waiting = new Fifo<SessionRequest>();
   /** Sent, and not answered yet. */
   private readonly sent = new Fifo<{ xid: number; request: SessionRequest }>();
-  private readonly auth: AuthEntry[];
+  readonly #auth: AuthEntry[];
   /** Sent on this connection, and not answered yet. */
-  private readonly sentAuth = new Fifo<AuthEntry>();
+  readonly #sentAuth = new Fifo<AuthEntry>();
   /** The search for a server that takes writes, while the one connected to does not. */
   private search: Timer | undefined;
   /** Once a server that takes writes has accepted the session, its id is worth keeping. */
   private wasReadWrite: boolean;
   /** See {@link aliveUntilMs}; of the last connection to a server that takes writes. */
   private wasAliveUntilMs = 0;
+  /** How the last attempt at each server has ended, since there was a session. */
+  private readonly troubles = new Map<ServerAddress, HandshakeTrouble>();
+  private refusal: string | undefined;
 
   constructor(env: Env, options: SessionOptions) {
     this.env = env;
-    this.options = options;
+    this.#options = options;
     this.servers = shuffled(options.servers, env);
     this.sessionId = options.session?.id ?? 0n;
-    this.password = options.session?.password ?? Buffer.alloc(PASSWORD_BYTES);
+    this.#password = options.session?.password ?? Buffer.alloc(PASSWORD_BYTES);
     this.wasReadWrite = options.session !== undefined;
     this.timeoutMs = options.sessionTimeoutMs;
-    this.auth = options.auth.map((auth) => ({ ...auth }));
+    this.#auth = options.auth.map((auth) => ({ ...auth }));
     this.connect();
   }
 
@@ -147,7 +155,7 @@ export class Session {
   }
 
   get passwordCopy(): Buffer {
-    return Buffer.from(this.password);
+    return Buffer.from(this.#password);
   }
 
   /** Agreed with the server; before that, what was asked for. */
@@ -160,8 +168,8 @@ export class Session {
    * that only read know nothing of it.
    */
   get aliveUntilMs(): number {
-    if (this.current !== 'connected' || this.connection === undefined) return this.wasAliveUntilMs;
-    return this.connection.heardAtMs + this.timeoutMs;
+    if (this.current !== 'connected' || this.#connection === undefined) return this.wasAliveUntilMs;
+    return this.#connection.heardAtMs + this.timeoutMs;
   }
 
   /** The latest zxid seen. */
@@ -173,21 +181,35 @@ export class Session {
     return this.current === 'connected' || this.current === 'connectedReadOnly';
   }
 
+  /** Why there is no connection, where more is known than that no server answers. */
+  get trouble(): string | undefined {
+    return [...this.troubles.values()].map(({ text }) => text).join('; ') || undefined;
+  }
+
+  /** How requests fail in the state at hand. */
+  lossAt(path: string): ZooKeeperError {
+    if (this.current === 'expired' || this.current === 'closed')
+      return new ZooKeeperError('SESSIONEXPIRED', path);
+    const code = this.current === 'authFailed' ? 'AUTHFAILED' : 'CONNECTIONLOSS';
+    const text = this.refusal ?? [...this.troubles.values()].find(({ isLasting }) => isLasting)?.text;
+    return new ZooKeeperError(code, path, text === undefined ? {} : { text });
+  }
+
   submit(request: SessionRequest): void {
     if (this.isConnected) this.sendRequest(request);
     else if (this.current === 'connecting') this.waiting.push(request);
-    else request.fail(new ZooKeeperError(this.lossCode(), request.path));
+    else request.fail(this.lossAt(request.path));
   }
 
   /** Authenticates on this and every later connection. */
   addAuth(auth: Auth): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.current !== 'connecting' && !this.isConnected) {
-        reject(new ZooKeeperError(this.lossCode(), ''));
+        reject(this.lossAt(''));
         return;
       }
       const entry = { ...auth, waiter: { resolve, reject } };
-      this.auth.push(entry);
+      this.#auth.push(entry);
       if (this.isConnected) this.sendAuth(entry);
     });
   }
@@ -218,38 +240,50 @@ export class Session {
       this.env,
       server,
       {
+        answered: (response) => this.answered(response),
+        refused: (reason) => this.refused(reason),
+        nextXid: () => this.nextXid(),
         established: (response) => this.established(connection, response),
         reply: (header, body) => this.receive(header, body),
-        lost: (reason) => this.lost(connection, reason),
+        lost: (reason, trouble) => this.lost(connection, reason, trouble),
       },
       {
         greeting: {
           protocolVersion: 0,
           lastZxidSeen: this.lastZxid,
-          timeOut: this.options.sessionTimeoutMs,
+          timeOut: this.#options.sessionTimeoutMs,
           sessionId: this.wasReadWrite ? this.sessionId : 0n,
-          passwd: this.password,
-          readOnly: this.options.readOnly,
+          passwd: this.#password,
+          readOnly: this.#options.readOnly,
         },
         timeoutMs: Math.max(1, Math.floor(this.timeoutMs / this.servers.length)),
-        maxFrameBytes: this.options.maxFrameBytes,
+        maxFrameBytes: this.#options.maxFrameBytes,
+        security: this.#options.security,
       },
     );
-    this.connection = connection;
+    this.#connection = connection;
   }
 
-  private established(connection: SessionConnection, response: ConnectResponse): void {
+  private answered(response: ConnectResponse): void {
+    this.troubles.clear();
     if (response.timeOut <= 0) {
       this.env.log.warn('ZooKeeper session has expired', { sessionId: hex(this.sessionId) });
-      connection.drop();
       this.finish('expired', 'expired');
       return;
     }
-    this.nextServer %= this.servers.length;
     this.timeoutMs = response.timeOut;
     this.sessionId = response.sessionId;
-    this.password = response.passwd ?? Buffer.alloc(PASSWORD_BYTES);
+    this.#password = response.passwd ?? Buffer.alloc(PASSWORD_BYTES);
     if (!response.readOnly) this.wasReadWrite = true;
+  }
+
+  private refused(reason: string): void {
+    this.refusal = reason;
+    this.finish('authFailed', 'authFailed');
+  }
+
+  private established(connection: SessionConnection, response: ConnectResponse): void {
+    this.nextServer %= this.servers.length;
     this.current = response.readOnly ? 'connectedReadOnly' : 'connected';
     connection.watchSilence({
       pingMs: this.timeoutMs / 3,
@@ -261,14 +295,14 @@ export class Session {
       timeoutMs: this.timeoutMs,
     });
     if (response.readOnly) this.searchReadWrite(connection);
-    for (const auth of this.auth) this.sendAuth(auth);
+    for (const auth of this.#auth) this.sendAuth(auth);
     this.setWatchesAgain(connection);
     for (const request of this.waiting.drain()) this.sendRequest(request);
-    this.options.onEvent(this.current);
+    this.#options.onEvent(this.current);
   }
 
   private searchReadWrite(connection: SessionConnection): void {
-    this.search = findReadWriteServer(this.env, this.servers, (server) => {
+    this.search = findReadWriteServer(this.env, this.servers, this.#options.security, (server) => {
       connection.drop();
       this.nextServer = this.servers.indexOf(server);
       this.lost(connection, `${server.host}:${server.port} takes writes`);
@@ -276,14 +310,14 @@ export class Session {
   }
 
   private sendAuth(auth: AuthEntry): void {
-    this.sentAuth.push(auth);
-    this.connection?.send({ xid: SpecialXid.auth, type: OpCode.auth }, (writer) =>
+    this.#sentAuth.push(auth);
+    this.#connection?.send({ xid: SpecialXid.auth, type: OpCode.auth }, (writer) =>
       AuthPacket.write(writer, { type: 0, scheme: auth.scheme, auth: auth.auth }),
     );
   }
 
   private setWatchesAgain(connection: SessionConnection): void {
-    const { chroot } = this.options;
+    const { chroot } = this.#options;
     for (const request of this.watches.resetRequests(this.lastZxid, (path) => chroot.toServer(path))) {
       const isOld = request.persistentWatches.length + request.persistentRecursiveWatches.length === 0;
       // Servers before 3.6 know the older operation alone.
@@ -294,10 +328,15 @@ export class Session {
     }
   }
 
-  private sendRequest(request: SessionRequest): void {
+  private nextXid(): number {
     this.xid = this.xid === LAST_XID ? 1 : this.xid + 1;
-    this.sent.push({ xid: this.xid, request });
-    this.connection?.send({ xid: this.xid, type: request.type }, request.write);
+    return this.xid;
+  }
+
+  private sendRequest(request: SessionRequest): void {
+    const xid = this.nextXid();
+    this.sent.push({ xid, request });
+    this.#connection?.send({ xid, type: request.type }, request.write);
   }
 
   private receive(header: ReplyHeader, body: ByteReader): void {
@@ -317,7 +356,7 @@ export class Session {
   }
 
   private receiveAuth(errorCode: number): void {
-    const entry = this.sentAuth.shift();
+    const entry = this.#sentAuth.shift();
     const waiter = entry?.waiter;
     if (entry !== undefined) entry.waiter = undefined;
     if (errorCode === ErrorCode.OK) {
@@ -332,36 +371,47 @@ export class Session {
     const type = EVENT_TYPES.get(event.type);
     // Anything else is about the state of the connection, which this end knows itself.
     if (type === undefined) return;
-    const path = this.options.chroot.toClient(event.path ?? '');
+    const path = this.#options.chroot.toClient(event.path ?? '');
     for (const watch of this.watches.fire({ type, path }))
       callApart(this.env, () => watch({ type, path, zxid }));
   }
 
-  private lost(connection: SessionConnection, reason: string): void {
-    if (connection !== this.connection) return;
+  private lost(connection: SessionConnection, reason: string, trouble?: HandshakeTrouble): void {
+    if (connection !== this.#connection) return;
+    this.note(connection.server, trouble);
     this.env.log.debug('no connection to ZooKeeper', { server: connection.name, reason });
     const wasConnected = this.isConnected;
     this.wasAliveUntilMs = this.aliveUntilMs;
     this.current = 'connecting';
     this.search?.cancel();
-    this.sentAuth.drain();
+    this.#sentAuth.drain();
     this.failRequests();
     // A close under way ends with the connection.
     if (this.state !== 'connecting') return;
-    if (wasConnected) this.options.onEvent('disconnected');
+    if (wasConnected) this.#options.onEvent('disconnected');
     if (this.state !== 'connecting') return;
     const roundIsOver = this.nextServer >= this.servers.length;
     if (roundIsOver) this.nextServer = 0;
     const pauseMs = roundIsOver ? this.env.random.below(ROUND_PAUSE_MS) : 0;
     this.env.timers.after(pauseMs, () => {
-      if (this.current === 'connecting' && this.connection === connection) this.connect();
+      if (this.current === 'connecting' && this.#connection === connection) this.connect();
     });
   }
 
+  private note(server: ServerAddress, trouble: HandshakeTrouble | undefined): void {
+    if (trouble === undefined) {
+      this.troubles.delete(server);
+      return;
+    }
+    if (trouble.isLasting && this.troubles.get(server)?.text !== trouble.text)
+      this.env.log.warn(trouble.text);
+    this.troubles.set(server, trouble);
+    if (this.servers.every((each) => this.troubles.get(each)?.isLasting)) this.#options.onRefusedByAll();
+  }
+
   private failRequests(): void {
-    const code = this.lossCode();
     const requests = [...this.sent.drain().map((each) => each.request), ...this.waiting.drain()];
-    for (const request of requests) request.fail(new ZooKeeperError(code, request.path));
+    for (const request of requests) request.fail(this.lossAt(request.path));
   }
 
   /** Goes to a state without a way out. */
@@ -369,18 +419,12 @@ export class Session {
     if (this.current === 'closed' || this.current === state) return;
     this.current = state;
     this.search?.cancel();
-    this.connection?.drop();
+    this.#connection?.drop();
     this.failRequests();
-    for (const { waiter } of this.auth.splice(0)) waiter?.reject(new ZooKeeperError(this.lossCode(), ''));
+    for (const { waiter } of this.#auth.splice(0)) waiter?.reject(this.lossAt(''));
     for (const [path, watch] of this.watches.clear())
       callApart(this.env, () => watch({ type: 'sessionEnded', path }));
-    this.options.onEvent(event);
-  }
-
-  /** How requests fail in the state at hand. */
-  private lossCode(): ErrorName {
-    if (this.current === 'authFailed') return 'AUTHFAILED';
-    return this.current === 'expired' || this.current === 'closed' ? 'SESSIONEXPIRED' : 'CONNECTIONLOSS';
+    this.#options.onEvent(event);
   }
 }
 

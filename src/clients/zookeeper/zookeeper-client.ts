@@ -10,7 +10,7 @@ import { AddWatchMode, OpCode, WatcherType } from '../../wire/zookeeper/op-codes
 import * as protocol from '../../wire/zookeeper/protocol.ts';
 import { checkInt32, choose, type DataInput, encoded, toAcl, toAuth, toBytes } from './arguments.ts';
 import { callApart } from './call-apart.ts';
-import { CLIENT_OPTIONS, type ZooKeeperClientOptions } from './client-options.ts';
+import { CLIENT_OPTIONS, securityOf, type ZooKeeperClientOptions } from './client-options.ts';
 import { parseConnectString } from './connect-string.ts';
 import {
   CREATE_OPTIONS,
@@ -82,7 +82,7 @@ export class ZooKeeperClient {
   /** The environment that the client runs in: clock, timers and randomness of what is built upon it. */
   readonly env: Env;
 
-  private constructor(env: Env, options: ZooKeeperClientOptions) {
+  private constructor(env: Env, options: ZooKeeperClientOptions, onRefusedByAll = nothing) {
     this.env = env;
     warnOfUnknown(env.log, 'a client of ZooKeeper', options, CLIENT_OPTIONS);
     const { servers, chroot } = parseConnectString(options.connectString);
@@ -95,7 +95,9 @@ export class ZooKeeperClient {
       readOnly: options.readOnly ?? false,
       maxFrameBytes: options.maxFrameBytes ?? DEFAULT_MAX_FRAME_BYTES,
       auth: (options.auth ?? []).map(toAuth),
+      security: securityOf(env, options),
       session: options.session,
+      onRefusedByAll,
       onEvent: (event) => this.changed(event),
     });
   }
@@ -109,23 +111,28 @@ export class ZooKeeperClient {
   }
 
   /**
-   * Opens a session. Rejects with CONNECTIONLOSS when no server accepts it in time, SESSIONEXPIRED when the
-   * session to attach to is gone, {@link ConnectStringError} for a bad connect string.
+   * Opens a session. Rejects with CONNECTIONLOSS when no server accepts it in time, or every one refuses the TLS
+   * handshake; AUTHFAILED for a wrong login, SESSIONEXPIRED when the session to attach to is gone,
+   * {@link ConnectStringError} for a bad connect string.
    */
   static async connect(env: Env, options: ZooKeeperClientOptions): Promise<ZooKeeperClient> {
-    const client = new ZooKeeperClient(env, options);
-    const timeoutMs = options.connectTimeoutMs ?? options.sessionTimeoutMs ?? DEFAULT_SESSION_TIMEOUT_MS;
-    const timer = env.timers.after(timeoutMs, () => {
-      const text = `no server of ${options.connectString} accepted a session within ${timeoutMs} ms`;
-      for (const waiter of client.connectedWaiters)
+    let isOpening = true;
+    const giveUp = (when: string): void => {
+      const { trouble } = client.session;
+      const text = `no server of ${options.connectString} accepted a session${when}${trouble ? `: ${trouble}` : ''}`;
+      for (const waiter of isOpening ? client.connectedWaiters : [])
         waiter.reject(new ZooKeeperError('CONNECTIONLOSS', '', { text }));
-    });
+    };
+    const client = new ZooKeeperClient(env, options, () => giveUp(''));
+    const timeoutMs = options.connectTimeoutMs ?? options.sessionTimeoutMs ?? DEFAULT_SESSION_TIMEOUT_MS;
+    const timer = env.timers.after(timeoutMs, () => giveUp(` within ${timeoutMs} ms`));
     try {
       await client.connected();
     } catch (error) {
       await client.close();
       throw error;
     } finally {
+      isOpening = false;
       timer.cancel();
     }
     return client;
@@ -552,7 +559,7 @@ export class ZooKeeperClient {
     this.connectedWaiters.clear();
     for (const waiter of waiters) {
       if (outcome === 'connected' || outcome === 'connectedReadOnly') waiter.resolve();
-      else waiter.reject(new ZooKeeperError(outcome === 'authFailed' ? 'AUTHFAILED' : 'SESSIONEXPIRED', ''));
+      else waiter.reject(this.session.lossAt(''));
     }
   }
 }
