@@ -1,15 +1,19 @@
 import { ConfigError } from '../base/config-keys/config-error.ts';
+import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import type { ClusterOptions } from '../clients/kafka/cluster/cluster-options.ts';
 import { parseAdminConfig } from '../clients/kafka/config/admin-config.ts';
-import type { ConfigNote } from '../clients/kafka/config/client-config.ts';
+import type { ConfigNote, SystemProperties } from '../clients/kafka/config/client-config.ts';
 import { type ConsumerConfig, parseConsumerConfig } from '../clients/kafka/config/consumer-config.ts';
 import { type ProducerConfig, parseProducerConfig } from '../clients/kafka/config/producer-config.ts';
 import type { Env } from '../env/env.ts';
+import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { isKnownHost } from '../env/node/host-names.ts';
+import { TlsError } from '../env/tls.ts';
 import { parsePropertiesFile } from '../storage/properties.ts';
 import { textOfFile } from '../storage/text-file.ts';
 import { JavaError } from './java-error.ts';
 import { logLine } from './log-line.ts';
+import { tellTrouble } from './network-warnings.ts';
 
 const CLIENT_UTILS = 'org.apache.kafka.clients.ClientUtils';
 const ADMIN_CONFIG = 'org.apache.kafka.clients.admin.AdminClientConfig';
@@ -43,6 +47,36 @@ export function readTextOrThrow(env: Env, path: string): string {
   }
 }
 
+/** What Apache's scripts hand to the JVM of a tool: the JAAS file is named there. */
+export function kafkaOpts(): SystemProperties {
+  return systemProperties(splitFlags(process.env['KAFKA_OPTS']));
+}
+
+/** Stores and logins that cannot be used fail the making of the client, as in Java; refusals are logged as there. */
+async function secured<Options extends ClusterOptions>(
+  options: Options,
+  what: string,
+  client: string,
+): Promise<Options> {
+  const { securityConfig } = options;
+  if (securityConfig !== undefined) {
+    const env = createNodeEnv({ logLevel: 'silent' });
+    try {
+      securityConfig.login?.(env).close?.();
+      await securityConfig.tls?.(env);
+    } catch (error) {
+      if (!(error instanceof ConfigError || error instanceof TlsError)) throw error;
+      throw failedCreating(what, error.message);
+    }
+  }
+  return { ...options, onConnectionTrouble: tellTrouble(client) };
+}
+
+function failedCreating(what: string, reason: string): JavaError {
+  const cause = new JavaError('org.apache.kafka.common.config.ConfigException', reason);
+  return new JavaError('org.apache.kafka.common.KafkaException', what, { cause });
+}
+
 /** Tells on standard error what a configuration gives rise to, as the tools' log4j.properties let it through. */
 function tellNotes(notes: readonly ConfigNote[], logger: string): void {
   for (const { level, text } of notes) if (level === 'warn') logLine('WARN', text, logger);
@@ -65,11 +99,15 @@ export async function adminOptionsFor(
   }
   properties.set('bootstrap.servers', bootstrapServers);
   const { options, notes } = creating('Failed to create new KafkaAdminClient', () =>
-    parseAdminConfig(properties),
+    parseAdminConfig(properties, kafkaOpts()),
   );
   tellNotes(notes, ADMIN_CONFIG);
   await checkHostNames(bootstrapServers, 'Failed to create new KafkaAdminClient');
-  return options;
+  return secured(
+    options,
+    'Failed to create new KafkaAdminClient',
+    `AdminClient clientId=${options.clientId ?? 'adminclient-1'}`,
+  );
 }
 
 /** Where a tool finds its cluster, and the file of its `--command-config`. */
@@ -84,8 +122,7 @@ function creating<T>(what: string, action: () => T): T {
     return action();
   } catch (error) {
     if (!(error instanceof ConfigError) || error.key !== 'bootstrap.servers') throw error;
-    const cause = new JavaError('org.apache.kafka.common.config.ConfigException', error.message);
-    throw new JavaError('org.apache.kafka.common.KafkaException', what, { cause });
+    throw failedCreating(what, error.message);
   }
 }
 
@@ -102,9 +139,7 @@ async function checkHostNames(bootstrapServers: string, what: string): Promise<v
     }),
   );
   if (known.includes(true)) return;
-  const reason = 'No resolvable bootstrap urls given in bootstrap.servers';
-  const cause = new JavaError('org.apache.kafka.common.config.ConfigException', reason);
-  throw new JavaError('org.apache.kafka.common.KafkaException', what, { cause });
+  throw failedCreating(what, 'No resolvable bootstrap urls given in bootstrap.servers');
 }
 
 /** The options of a tool's producer. Throws JavaError and ConfigError. */
@@ -112,10 +147,10 @@ export async function producerOptionsFor(
   properties: ReadonlyMap<string, string>,
 ): Promise<ProducerConfig['options']> {
   const what = 'Failed to construct kafka producer';
-  const { options, notes } = creating(what, () => parseProducerConfig(properties));
+  const { options, notes } = creating(what, () => parseProducerConfig(properties, kafkaOpts()));
   tellNotes(notes, 'org.apache.kafka.clients.producer.ProducerConfig');
   await checkHostNames(properties.get('bootstrap.servers') ?? '', what);
-  return options;
+  return secured(options, what, `Producer clientId=${options.clientId ?? 'producer-1'}`);
 }
 
 /** The options of a tool's consumer. Throws JavaError and ConfigError. */
@@ -123,8 +158,8 @@ export async function consumerOptionsFor(
   properties: ReadonlyMap<string, string>,
 ): Promise<ConsumerConfig['options']> {
   const what = 'Failed to construct kafka consumer';
-  const { options, notes } = creating(what, () => parseConsumerConfig(properties));
+  const { options, notes } = creating(what, () => parseConsumerConfig(properties, kafkaOpts()));
   tellNotes(notes, 'org.apache.kafka.clients.consumer.ConsumerConfig');
   await checkHostNames(properties.get('bootstrap.servers') ?? '', what);
-  return options;
+  return secured(options, what, `Consumer clientId=${options.clientId ?? 'consumer-1'}`);
 }

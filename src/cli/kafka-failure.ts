@@ -5,6 +5,7 @@ import {
   type ClientErrorCode,
   KafkaError,
 } from '../clients/kafka/kafka-error.ts';
+import { AuthenticationError } from '../clients/kafka/network/authentication-error.ts';
 import { UnsupportedApiError } from '../clients/kafka/network/network-error.ts';
 import { brokerErrors } from './broker-errors.ts';
 import { JavaError } from './java-error.ts';
@@ -40,6 +41,7 @@ export function asJavaError(error: unknown): unknown {
     const [javaClass, text] = brokerErrors[error.code] ?? ['ApiException', error.message];
     return new JavaError(`${ERRORS}.${javaClass}`, error.brokerMessage ?? text);
   }
+  if (error instanceof AuthenticationError) return authenticationException(error);
   if (error instanceof UnsupportedApiError) {
     return new JavaError(`${ERRORS}.UnsupportedVersionException`, unsupportedText(error));
   }
@@ -50,6 +52,13 @@ export function asJavaError(error: unknown): unknown {
     return new JavaError('org.apache.kafka.common.config.ConfigException', error.message);
   }
   return error;
+}
+
+function authenticationException(error: AuthenticationError): JavaError {
+  if (error.code !== 'SSL_AUTHENTICATION_FAILED') return new JavaError(clientErrorClass(error), error.reason);
+  const why = error.cause instanceof Error ? error.cause.message : error.reason;
+  const cause = new JavaError('javax.net.ssl.SSLHandshakeException', why);
+  return new JavaError(clientErrorClass(error), 'SSL handshake failed', { cause });
 }
 
 /** As Java's `NodeApiVersions` says it: `The node does not support DESCRIBE_ACLS`. */

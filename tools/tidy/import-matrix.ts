@@ -42,7 +42,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   zookeeper: [],
   clients: ['wire'],
   'clients/zookeeper': [...ZOOKEEPER_WIRE, 'security'],
-  'clients/kafka': ['wire/kafka', 'security'],
+  'clients/kafka': ['wire/kafka', 'security', 'storage/text-file.ts'],
   'clients/kafka/classic': ['wire/kafka', 'clients/kafka', 'clients/zookeeper'],
   'clients/kafkajs': ['wire/kafka', 'security', 'clients/kafka'],
   // Where users get clients that run in their process: composition roots.

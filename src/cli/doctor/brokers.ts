@@ -4,6 +4,7 @@ import type { BrokerNode, ClusterMetadata } from '../../clients/kafka/cluster/cl
 import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
 import { KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { askForVersions } from '../../clients/kafka/network/api-versions.ts';
+import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
 import type { Env } from '../../env/env.ts';
 import { apis } from '../../wire/kafka/apis.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../wire/kafka/messages/18-api-versions.ts';
@@ -76,6 +77,8 @@ async function whoAnswers(
     return undefined;
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
+    if (error instanceof AuthenticationError)
+      return problem(`${address}: ${error.reason} (${error.code})`, error.remedy ?? check);
     if (error.code === 'INVALID_REQUEST')
       return problem(`${address} is another broker: ${error.message}`, check);
     if (error.code.endsWith('AUTHORIZATION_FAILED')) {

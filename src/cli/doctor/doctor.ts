@@ -7,6 +7,7 @@ import { KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { parseConnectString } from '../../clients/zookeeper/connect-string.ts';
 import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
 import { ZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+import { kafkaOpts } from '../client-settings.ts';
 import { fourLetterWord } from '../four-letter-word.ts';
 import { type ConnectionFlags, clientProperties, tellNotes } from '../verbs/connection.ts';
 import { EXIT, type VerbContext } from '../verbs/verb.ts';
@@ -16,6 +17,7 @@ import { type Finding, VERDICTS, type Verdict } from './finding.ts';
 import { checkInternalTopics } from './internal-topics.ts';
 import { checkPartitions } from './partitions.ts';
 import { askServers, judgeQuorum } from './quorum.ts';
+import { checkSecurity } from './security.ts';
 import { compareBrokerClocks, compareOwnClock, compareWithZooKeeper } from './zookeeper-view.ts';
 
 interface DoctorFlags extends ConnectionFlags {
@@ -32,17 +34,18 @@ const SESSION_MS = 10_000;
 /** `doctor`: looks at a cluster from the client's side, and says what is wrong and what to do. */
 export async function examine(context: Context): Promise<number> {
   const { env, flags, output } = context;
-  const { options, notes } = parseAdminConfig(clientProperties(env, flags));
+  const { options, notes } = parseAdminConfig(clientProperties(env, flags), kafkaOpts());
   tellNotes(output, notes);
   const settings = { ...options, apiTimeoutMs: flags.timeout ?? CALL_LIMIT_MS };
   const findings = await checkAddresses(env, clusterSettings(settings).bootstrap);
-  const metadata = await metadataOf(context, settings);
-  if (metadata instanceof KafkaError) {
-    findings.push(silence(metadata));
-  } else {
-    findings.push(...(await examineKafka(context, settings, metadata)));
-  }
+  const security = await checkSecurity(env, settings);
+  findings.push(...security);
+  // What keeps this client out has been said; its silence would say nothing more.
+  const isShutOut = security.some(({ verdict }) => verdict === 'problem');
+  const metadata = isShutOut ? undefined : await metadataOf(context, settings);
   const known = metadata instanceof KafkaError ? undefined : metadata;
+  if (metadata instanceof KafkaError) findings.push(silence(metadata));
+  if (known !== undefined) findings.push(...(await examineKafka(context, settings, known)));
   findings.push(...(await examineZooKeeper(context, known)));
   return report(context, findings);
 }
@@ -52,7 +55,7 @@ function silence(error: KafkaError): Finding {
     check: 'brokers',
     verdict: 'problem',
     message: `no broker answers: ${error.message}`,
-    remedy: 'start the brokers, or correct --bootstrap-server; a TLS listener does not answer plaintext',
+    remedy: 'start the brokers, or correct --bootstrap-server',
   };
 }
 

@@ -3,7 +3,15 @@ export type Verdict = 'ok' | 'unknown' | 'warning' | 'problem';
 
 /** One thing that the doctor has looked at. */
 export interface Finding {
-  readonly check: 'addresses' | 'brokers' | 'controller' | 'partitions' | 'versions' | 'quorum' | 'clocks';
+  readonly check:
+    | 'addresses'
+    | 'security'
+    | 'brokers'
+    | 'controller'
+    | 'partitions'
+    | 'versions'
+    | 'quorum'
+    | 'clocks';
   readonly verdict: Verdict;
   /** What was found. */
   readonly message: string;

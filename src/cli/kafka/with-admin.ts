@@ -1,5 +1,6 @@
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import { isKafkaError } from '../../clients/kafka/kafka-error.ts';
+import { OtherProtocolError } from '../../clients/kafka/network/network-error.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { adminOptionsFor, type BootstrapFrom } from '../client-settings.ts';
@@ -43,7 +44,8 @@ export async function firstCall<T>(name: string, call: () => PromiseLike<T>): Pr
   try {
     return await call();
   } catch (error) {
-    if (!isKafkaError(error, 'UNREACHABLE') && !isKafkaError(error, 'TIMED_OUT')) throw error;
+    const isUnheard = isKafkaError(error, 'UNREACHABLE') || isKafkaError(error, 'TIMED_OUT');
+    if (!isUnheard && !(error instanceof OtherProtocolError)) throw error;
     const message = `Timed out waiting for a node assignment. Call: ${name}`;
     throw new JavaError('org.apache.kafka.common.errors.TimeoutException', message);
   }

@@ -1,8 +1,10 @@
+import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
 import type { ConfigNote } from '../../clients/kafka/config/client-config.ts';
+import { isSecretKey } from '../../clients/kafka/config/security-properties.ts';
 import type { Env } from '../../env/env.ts';
-import { loadProperties } from '../client-settings.ts';
+import { kafkaOpts, loadProperties } from '../client-settings.ts';
 import { unreachableText } from '../doctor/addresses.ts';
 import { CliError } from '../failure.ts';
 import { tellingUnreachable } from '../unreachable.ts';
@@ -33,7 +35,18 @@ export function clientProperties(env: Env, flags: ConnectionFlags): Map<string, 
   if (servers !== undefined && servers !== '') properties.set('bootstrap.servers', servers);
   for (const [key, value] of Object.entries(flags.set ?? {})) properties.set(key, value);
   if (flags.bootstrapServer !== undefined) properties.set('bootstrap.servers', flags.bootstrapServer);
+  refuseShownSecrets(properties, Object.keys(flags.set ?? {}));
   return properties;
+}
+
+/** Every user of a machine can read a command line. Under PLAINTEXT no secret is used, and a note says so. */
+function refuseShownSecrets(properties: ReadonlyMap<string, string>, shown: readonly string[]): void {
+  const secret = shown.find(isSecretKey);
+  if (secret === undefined || !/SSL|SASL/i.test(properties.get('security.protocol') ?? '')) return;
+  throw new ConfigError(
+    `${secret} would stand in the list of processes: put it into a file, and name that by --command-config`,
+    secret,
+  );
 }
 
 /** Tells of settings that are not used, or not as they stand. */
@@ -54,7 +67,7 @@ export function connectAdmin<Flags extends ConnectionFlags>(
   { isSecond = false } = {},
 ): Admin {
   const { env, flags, output } = context;
-  const { options, notes } = parseAdminConfig(clientProperties(env, flags));
+  const { options, notes } = parseAdminConfig(clientProperties(env, flags), kafkaOpts());
   if (!isSecond) tellNotes(output, notes);
   return new Admin(clientEnv(context), {
     ...options,

@@ -4,6 +4,7 @@ import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
+import { kafkaOpts } from '../client-settings.ts';
 import { OutputBuffer } from '../console/output-buffer.ts';
 import { type ConnectionFlags, clientEnv, clientProperties, connectAdmin, tellNotes } from './connection.ts';
 import { jsonText } from './output.ts';
@@ -73,7 +74,7 @@ function consumerOptions({ env, flags, output }: Context, begin: Begin) {
   if (flags.group !== undefined) properties.set('group.id', flags.group);
   if (flags.isolation !== undefined) properties.set('isolation.level', flags.isolation);
   if (begin === 'beginning') properties.set('auto.offset.reset', 'earliest');
-  const { options, notes } = parseConsumerConfig(properties);
+  const { options, notes } = parseConsumerConfig(properties, kafkaOpts());
   tellNotes(output, notes);
   return options;
 }

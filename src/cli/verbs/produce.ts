@@ -3,6 +3,7 @@ import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import type { ProducerRecord } from '../../clients/kafka/producer/producer-record.ts';
 import { ByteLines } from '../byte-lines.ts';
+import { kafkaOpts } from '../client-settings.ts';
 import { closeProducer, inputUntil, orAborted } from '../sending.ts';
 import { type ConnectionFlags, clientEnv, clientProperties, tellNotes } from './connection.ts';
 import { jsonText } from './output.ts';
@@ -67,7 +68,7 @@ function producerOptions({ env, output, flags }: Context) {
   const properties = clientProperties(env, flags);
   if (flags.compression !== undefined) properties.set('compression.type', flags.compression);
   if (flags.acks !== undefined) properties.set('acks', flags.acks);
-  const { options, notes } = parseProducerConfig(properties);
+  const { options, notes } = parseProducerConfig(properties, kafkaOpts());
   tellNotes(output, notes);
   return options;
 }

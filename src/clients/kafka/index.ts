@@ -203,6 +203,7 @@ export type { AssignorName } from './consumer/group/assignors/known-assignors.ts
 export { SubscriptionPattern } from './consumer/subscription-pattern.ts';
 export type { ClientErrorCode } from './kafka-error.ts';
 export { BrokerError, isKafkaError, isRetriable, KafkaError } from './kafka-error.ts';
+export { AuthenticationError, type AuthenticationErrorCode } from './network/authentication-error.ts';
 export type { NetworkErrorKind } from './network/network-error.ts';
 export { NetworkError } from './network/network-error.ts';
 export type { ProducerInterceptor } from './producer/interceptors.ts';
@@ -217,6 +218,13 @@ export type { ProducerRecord } from './producer/producer-record.ts';
 export type { SendTrace, TraceAttributes } from './producer/send-trace.ts';
 export { SEND_CHANNEL } from './producer/send-trace.ts';
 export type { GroupMembership, TransactionOffset } from './producer/transaction-offsets.ts';
+export type { SecurityConfig } from './security/security-config.ts';
+export type {
+  ClientSecurity,
+  OAuthBearerToken,
+  SaslOptions,
+  SslOptions,
+} from './security/security-options.ts';
 export type { Deserializer, Serde, SerdeContext, Serializer } from './serde.ts';
 export { bytesSerde, float64Serde, int32Serde, int64Serde, jsonSerde, stringSerde } from './serde.ts';
 export type { AcknowledgeType } from './share/acknowledge-type.ts';

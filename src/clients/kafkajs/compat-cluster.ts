@@ -6,8 +6,10 @@ import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
 import { Cluster, type RequestOptions, type Target } from '../kafka/cluster/cluster.ts';
 import type { ClusterMetadata, TopicInfo } from '../kafka/cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../kafka/cluster/cluster-options.ts';
+import { AuthenticationError } from '../kafka/network/authentication-error.ts';
 import type { ApiMessages } from '../kafka/network/broker-connection.ts';
 import type { RequestObserver } from '../kafka/network/request-observer.ts';
+import type { SecurityConfig } from '../kafka/security/security-config.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET } from './constants.ts';
 import { hasType } from './error-kinds.ts';
 import { protocolError, throwIfCode, toKafkaJSError } from './error-types.ts';
@@ -31,6 +33,7 @@ import type { Logger } from './types/logging.ts';
 /** Of the requests that a client sends, and how it takes metadata. */
 export interface CompatClusterOptions {
   readonly config: KafkaConfig;
+  readonly securityConfig: SecurityConfig | undefined;
   readonly logger: Logger;
   readonly retry: RetryOptions | undefined;
   readonly metadataMaxAge?: number | undefined;
@@ -61,6 +64,7 @@ export function clusterOptions(options: CompatClusterOptions, brokers: readonly 
     connectTimeoutMs: config.connectionTimeout ?? DEFAULT_CONNECTION_TIMEOUT_MS,
     requestTimeoutMs,
     metadataMaxAgeMs: options.metadataMaxAge ?? DEFAULT_METADATA_MAX_AGE_MS,
+    securityConfig: options.securityConfig,
     observer: options.observer,
   };
 }
@@ -350,6 +354,10 @@ export class CompatCluster implements KafkaJSCluster {
       } catch (thrown) {
         cluster.close();
         const error = toKafkaJSError(thrown);
+        if (thrown instanceof AuthenticationError && (error as KafkaJSError).retriable !== true) {
+          logger.namespace('BrokerPool').error(error.message, { retryCount, retryTime });
+          throw new Bail(error);
+        }
         logger
           .namespace('BrokerPool')
           .error(`Failed to connect to seed broker, trying another broker from the list: ${error.message}`, {

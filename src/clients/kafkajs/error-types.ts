@@ -1,6 +1,7 @@
 import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
 import { BrokerError, KafkaError } from '../kafka/kafka-error.ts';
-import { NetworkError } from '../kafka/network/network-error.ts';
+import { AuthenticationError } from '../kafka/network/authentication-error.ts';
+import { NetworkError, OtherProtocolError } from '../kafka/network/network-error.ts';
 import {
   KafkaJSConnectionClosedError,
   KafkaJSConnectionError,
@@ -50,11 +51,28 @@ export function throwIfCode(code: number): void {
 /** An error of our clients as kafkajs would have thrown it; what is one of its own stays as it is. */
 export function toKafkaJSError(error: unknown): Error {
   if (error instanceof BrokerError) return protocolError(error.errorCode);
+  if (error instanceof AuthenticationError) return authenticationError(error);
   if (error instanceof NetworkError) return networkError(error);
   if (error instanceof KafkaError) {
     return error.retriable ? new KafkaJSError(error) : new KafkaJSNonRetriableError(error);
   }
   return error instanceof Error ? error : new KafkaJSError(String(error));
+}
+
+function authenticationError({ code, broker, reason, cause }: AuthenticationError): Error {
+  if (code === 'SSL_AUTHENTICATION_FAILED') {
+    // Programs go by the code and the words of Node, where it is Node that has said no.
+    const ofNode = cause instanceof Error && cause.cause instanceof Error ? cause.cause : undefined;
+    const system = systemCode(ofNode);
+    const metadata = { broker, ...(system !== undefined && { code: system }) };
+    return new KafkaJSConnectionError(`Connection error: ${ofNode?.message ?? reason}`, metadata);
+  }
+  // What a mechanism or a provider of tokens has thrown.
+  if (cause instanceof Error) return cause;
+  const facts = protocolErrorFacts(ErrorCode[code]);
+  return new KafkaJSProtocolError(
+    code === 'SASL_AUTHENTICATION_FAILED' ? { ...facts, message: reason } : facts,
+  );
 }
 
 function networkError(error: NetworkError): Error {
@@ -65,8 +83,10 @@ function networkError(error: NetworkError): Error {
       const what = /^no broker/.test(error.message) ? error.message : `Connection error: ${error.message}`;
       return new KafkaJSConnectionError(what, { broker, ...(code !== undefined && { code }) });
     }
-    case 'disconnected':
-      return new KafkaJSConnectionClosedError('Closed connection', { host, port: Number(port) });
+    case 'disconnected': {
+      const closed = new KafkaJSConnectionClosedError('Closed connection', { host, port: Number(port) });
+      return error instanceof OtherProtocolError ? Object.assign(closed, { cause: error }) : closed;
+    }
     case 'timed-out':
       return new KafkaJSRequestTimeoutError(error, { broker });
     case 'unsupported':

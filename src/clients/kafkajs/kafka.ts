@@ -1,5 +1,6 @@
 import { getOrPut } from '../../base/get-or-put.ts';
 import type { Env } from '../../env/env.ts';
+import type { SecurityConfig } from '../kafka/security/security-config.ts';
 import { ADMIN_EVENTS, CompatAdmin } from './admin/admin.ts';
 import { CompatCluster, type CompatClusterOptions } from './compat-cluster.ts';
 import { logLevel } from './constants.ts';
@@ -11,6 +12,7 @@ import { createLogger } from './logger.ts';
 import { networkEvents } from './network-events.ts';
 import { createPartitioners } from './partitioners.ts';
 import { CompatProducer, PRODUCER_EVENTS } from './producer/producer.ts';
+import { securityOf } from './security.ts';
 import type { Admin, AdminConfig } from './types/admin.ts';
 import type { KafkaConfig } from './types/common.ts';
 import type { Consumer, ConsumerConfig } from './types/consumer.ts';
@@ -24,7 +26,9 @@ const DEFAULT_CONSUMER_RETRY = { retries: 5 };
 /** kafkajs's `Kafka`: makes clients of one configuration. */
 export class CompatKafka {
   private readonly env: Env;
+  /** Without `ssl` and `sasl`, whose secrets `inspect` is not to reach. */
   private readonly config: KafkaConfig;
+  private readonly securityConfig: SecurityConfig | undefined;
   private readonly rootLogger: Logger;
   /** What is known to be committed, by group: shared by the clients that are made here. */
   private readonly committed = new Map<string, OffsetTable>();
@@ -33,12 +37,14 @@ export class CompatKafka {
   constructor(env: Env, config: KafkaConfig, defaultLogCreator: logCreator) {
     refuseUnserved(config);
     this.env = env;
-    this.config = config;
+    const { ssl, sasl, ...open } = config;
+    this.config = ssl || sasl ? { ...open, brokers: config.brokers } : config;
     this.rootLogger = createLogger(
       env.clock,
       config.logLevel ?? logLevel.INFO,
       config.logCreator ?? defaultLogCreator,
     );
+    this.securityConfig = securityOf(env, config, this.rootLogger);
   }
 
   producer(config: ProducerConfig = {}): Producer {
@@ -103,8 +109,11 @@ export class CompatKafka {
     return this.rootLogger;
   }
 
-  private cluster(options: Omit<CompatClusterOptions, 'config' | 'logger'>): CompatCluster {
-    return new CompatCluster(this.env, { ...options, config: this.config, logger: this.rootLogger });
+  private cluster(
+    options: Omit<CompatClusterOptions, 'config' | 'securityConfig' | 'logger'>,
+  ): CompatCluster {
+    const { config, securityConfig, rootLogger: logger } = this;
+    return new CompatCluster(this.env, { ...options, config, securityConfig, logger });
   }
 
   private committedOf(groupId: string): OffsetTable {
@@ -112,17 +121,7 @@ export class CompatKafka {
   }
 }
 
-function refuseUnserved({ ssl, sasl, socketFactory }: KafkaConfig): void {
-  if (ssl) {
-    throw new KafkaJSNonRetriableError(
-      'ssl is not served yet: connect to a PLAINTEXT listener, without "ssl"',
-    );
-  }
-  if (sasl) {
-    throw new KafkaJSNonRetriableError(
-      'sasl is not served yet: connect to a PLAINTEXT listener, without "sasl"',
-    );
-  }
+function refuseUnserved({ socketFactory }: KafkaConfig): void {
   if (socketFactory !== undefined) {
     throw new KafkaJSNonRetriableError(
       'socketFactory is not served: connections are made by Streamkeeper itself',

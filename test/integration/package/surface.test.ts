@@ -44,6 +44,8 @@ const COMPATIBLE = [
   'server.properties group.consumer.migration.policy is: -"disabled" +"bidirectional"',
   'server.properties group.coordinator.rebalance.protocols is: -["classic"] +["classic","consumer","share"]',
   'server.properties group.share.partition.max.record.locks is: -200 +2000',
+  // Only connections with TLS, which were refused, fail so.
+  ...['KafkaError', 'NetworkError'].map((name) => `${name}.code is: +"SSL_AUTHENTICATION_FAILED"`),
   // It takes an extension of that type, whose further member is optional.
   'Admin.listShareGroupOffsets(1) takes: -CallOptions',
 ];

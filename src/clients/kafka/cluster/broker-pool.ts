@@ -3,11 +3,14 @@ import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { KafkaError } from '../kafka-error.ts';
 import type { BrokerApiVersions } from '../network/api-versions.ts';
+import { AuthenticationError } from '../network/authentication-error.ts';
 import { BrokerConnection } from '../network/broker-connection.ts';
 import { NetworkError } from '../network/network-error.ts';
+import type { SecuritySource } from '../security/security-source.ts';
 import { backoffMs } from './backoff.ts';
 import type { BrokerNode } from './cluster-metadata.ts';
 import type { Address, ConnectionSettings } from './cluster-options.ts';
+import type { ConnectionTroubles } from './connection-troubles.ts';
 import { pause } from './pause.ts';
 
 /**
@@ -33,18 +36,26 @@ interface Slot {
   lastUsedMs: number;
 }
 
+interface Securing {
+  /** Closed with the pool. */
+  readonly security?: SecuritySource | undefined;
+  readonly troubles?: ConnectionTroubles;
+}
+
 /** The connections of one client, opened when they are needed and closed when they are idle. */
 export class BrokerPool {
   private readonly env: Env;
   private readonly settings: ConnectionSettings;
+  private readonly securing: Securing;
   private readonly slots = new Map<string, Slot>();
   private readonly sweep: Timer;
   private closed = false;
   /** The newest that a broker told when it was connected to. */
   private newestFeatures: BrokerApiVersions | undefined;
 
-  constructor(env: Env, settings: ConnectionSettings) {
+  constructor(env: Env, settings: ConnectionSettings, securing: Securing = {}) {
     this.env = env;
+    this.securing = securing;
     this.settings = settings;
     const intervalMs = Math.max(1, settings.connectionsMaxIdleMs / 4);
     this.sweep = env.timers.every(intervalMs, () => this.closeIdle(), { inBackground: true });
@@ -79,6 +90,7 @@ export class BrokerPool {
   close(): void {
     this.closed = true;
     this.sweep.cancel();
+    this.securing.security?.close();
     for (const { open } of this.slots.values()) open?.connection.close();
     this.slots.clear();
   }
@@ -123,6 +135,7 @@ export class BrokerPool {
       slot.open = open;
       return open;
     } catch (error) {
+      if (error instanceof NetworkError) this.ended(slot.address, error);
       slot.failures++;
       const { reconnectBackoffMs: first, reconnectBackoffMaxMs: longest } = this.settings;
       slot.nextAttemptMs = clock.monotonicMs() + backoffMs(random, first, longest, slot.failures);
@@ -132,12 +145,15 @@ export class BrokerPool {
 
   private async connect(address: Address): Promise<OpenConnection> {
     const { clientId, connectTimeoutMs, requestTimeoutMs, observer } = this.settings;
+    const { security } = this.securing;
     const connection = await BrokerConnection.connect(this.env, {
       ...address,
       clientId,
       connectTimeoutMs,
       requestTimeoutMs,
       observer,
+      security: security && (await security.get()),
+      onClose: (reason) => this.ended(address, reason),
     });
     try {
       const versions = await connection.apiVersions();
@@ -148,6 +164,10 @@ export class BrokerPool {
       connection.close();
       throw error;
     }
+  }
+
+  private ended({ host, port }: Address, error: NetworkError): void {
+    if (!this.closed) this.securing.troubles?.ended(`${host}:${port}`, error);
   }
 
   private closeIdle(): void {
@@ -165,6 +185,11 @@ function closedError(): KafkaError {
   return new KafkaError('CLOSED', 'the client is closed');
 }
 
+/** Whether another broker is worth a try. After a refused login none is, as with Apache's clients. */
+export function isOfOneBroker(error: unknown): error is NetworkError {
+  return error instanceof NetworkError && !(error instanceof AuthenticationError);
+}
+
 /** The first address that answers, from a random one on. Rejects with why the last did not. */
 export async function firstReachable(
   env: Env,
@@ -180,7 +205,7 @@ export async function firstReachable(
     try {
       return await pool.toBootstrap(address);
     } catch (error) {
-      if (!(error instanceof NetworkError)) throw error;
+      if (!isOfOneBroker(error)) throw error;
       failures.push(error.message);
     }
   }

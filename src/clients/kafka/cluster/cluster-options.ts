@@ -1,9 +1,12 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
 import { KafkaError } from '../kafka-error.ts';
+import type { NetworkError } from '../network/network-error.ts';
 import type { RequestObserver } from '../network/request-observer.ts';
+import type { SecurityConfig } from '../security/security-config.ts';
+import type { ClientSecurity } from '../security/security-options.ts';
 
 /** What all clients of Kafka have in common. Names in brackets are those of Apache's clients. */
-export interface ClusterOptions {
+export interface ClusterOptions extends ClientSecurity {
   /** Some brokers of the cluster, `host:port,host:port` or a list; the others are learnt from them. (`bootstrap.servers`) */
   bootstrapServers: string | readonly string[];
   /** What the brokers call this client in logs, metrics and quotas. (`client.id`) */
@@ -26,8 +29,12 @@ export interface ClusterOptions {
   metadataMaxAgeMs?: number;
   /** Connections that were not used for so long are closed. Default 9 min. (`connections.max.idle.ms`) */
   connectionsMaxIdleMs?: number;
+  /** What `parseAdminConfig` and its like make of `security.protocol`, `ssl.*` and `sasl.*`. */
+  securityConfig?: SecurityConfig | undefined;
   /** @internal Hears of every request. */
   observer?: RequestObserver | undefined;
+  /** @internal Hears, in the place of the log, of brokers that refuse this client or seem to speak another security protocol. */
+  onConnectionTrouble?: ((error: NetworkError) => void) | undefined;
 }
 
 export const CLUSTER_OPTIONS: OptionNames<ClusterOptions> = {
@@ -42,7 +49,11 @@ export const CLUSTER_OPTIONS: OptionNames<ClusterOptions> = {
   reconnectBackoffMaxMs: true,
   metadataMaxAgeMs: true,
   connectionsMaxIdleMs: true,
+  ssl: true,
+  sasl: true,
+  securityConfig: true,
   observer: true,
+  onConnectionTrouble: true,
 };
 
 export interface Address {
@@ -50,8 +61,15 @@ export interface Address {
   readonly port: number;
 }
 
-/** {@link ClusterOptions} with the defaults filled in. */
-export interface ClusterSettings extends Required<Omit<ClusterOptions, 'bootstrapServers' | 'observer'>> {
+type NoSetting =
+  | 'bootstrapServers'
+  | 'observer'
+  | 'onConnectionTrouble'
+  | 'securityConfig'
+  | keyof ClientSecurity;
+
+/** {@link ClusterOptions} with the defaults filled in, and without secrets. */
+export interface ClusterSettings extends Required<Omit<ClusterOptions, NoSetting>> {
   readonly bootstrap: readonly Address[];
   readonly observer?: RequestObserver | undefined;
 }

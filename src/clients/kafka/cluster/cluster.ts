@@ -15,10 +15,18 @@ import {
 import { BrokerError, isKafkaError, isRetriable, KafkaError, throwIfError } from '../kafka-error.ts';
 import type { ApiMessages } from '../network/broker-connection.ts';
 import { NetworkError } from '../network/network-error.ts';
+import { securitySource } from '../security/security-source.ts';
 import { backoffMs } from './backoff.ts';
-import { BrokerPool, type Channel, firstReachable, type OpenConnection } from './broker-pool.ts';
+import {
+  BrokerPool,
+  type Channel,
+  firstReachable,
+  isOfOneBroker,
+  type OpenConnection,
+} from './broker-pool.ts';
 import { type BrokerNode, ClusterMetadata, type NewLeader, type TopicInfo } from './cluster-metadata.ts';
 import { type ClusterOptions, type ClusterSettings, clusterSettings } from './cluster-options.ts';
+import { ConnectionTroubles } from './connection-troubles.ts';
 import { metadataAfter } from './metadata-after.ts';
 import { pause } from './pause.ts';
 
@@ -89,6 +97,7 @@ export class Cluster {
   readonly env: Env;
   readonly settings: ClusterSettings;
   private readonly pool: BrokerPool;
+  private readonly troubles: ConnectionTroubles;
   private known = ClusterMetadata.EMPTY;
   /** Topics that every refresh asks for; `undefined` for all of the cluster. */
   private tracked: Set<string> | undefined = new Set();
@@ -106,13 +115,25 @@ export class Cluster {
   constructor(env: Env, options: ClusterOptions) {
     this.env = env;
     this.settings = clusterSettings(options);
-    this.pool = new BrokerPool(env, this.settings);
+    // Callers hear of what is not retriable.
+    const warn = (error: NetworkError) => (error.retriable ? env.log.warn(error.message) : undefined);
+    this.troubles = new ConnectionTroubles(options.onConnectionTrouble ?? warn);
+    this.pool = new BrokerPool(env, this.settings, {
+      security: securitySource(env, options),
+      troubles: this.troubles,
+    });
     this.mostBrokers = this.settings.bootstrap.length;
   }
 
   /** What was heard last; empty before the first answer. */
   get metadata(): ClusterMetadata {
     return this.known;
+  }
+
+  /** For the end of a text on a timeout: what is known of its cause, or nothing. */
+  get likelyCause(): string {
+    const { latest } = this.troubles;
+    return latest === undefined ? '' : ` (${latest.message})`;
   }
 
   get isClosed(): boolean {
@@ -336,6 +357,7 @@ export class Cluster {
         ...(version >= 4 ? { allowAutoTopicCreation: autoCreate } : {}),
       }),
     );
+    this.troubles.answered();
     throwIfError(response.errorCode, 'metadata of the cluster');
     const asked = topics === null ? undefined : new Set(topics);
     this.known = metadataAfter(this.known, response, (topic) => asked !== undefined && !asked.has(topic));
@@ -388,7 +410,7 @@ export class Cluster {
       try {
         return await this.pool.toBroker(node, 'data');
       } catch (error) {
-        if (!(error instanceof NetworkError)) throw error;
+        if (!isOfOneBroker(error)) throw error;
       }
     }
     return firstReachable(this.env, this.pool, this.settings.bootstrap);

@@ -6,12 +6,16 @@ import {
   type ClientProperties,
   clusterOptionsOf,
   parseClientConfig,
+  type SystemProperties,
 } from './client-config.ts';
 
 export type AdminConfig = ClientConfig<typeof adminDefs> & { readonly options: ClusterOptions };
 
 /** The settings of an admin client, as Apache's `AdminClientConfig`. Throws ConfigError. */
-export function parseAdminConfig(properties: ClientProperties): AdminConfig {
+export function parseAdminConfig(
+  properties: ClientProperties,
+  system: SystemProperties = new Map(),
+): AdminConfig {
   const config = parseClientConfig(adminDefs, properties);
   const { values, given } = config;
   if (values.bootstrapControllers.length > 0) {
@@ -20,6 +24,6 @@ export function parseAdminConfig(properties: ClientProperties): AdminConfig {
   }
   return {
     ...config,
-    options: { ...clusterOptionsOf(values, given), apiTimeoutMs: values.defaultApiTimeoutMs },
+    options: { ...clusterOptionsOf(values, given, system), apiTimeoutMs: values.defaultApiTimeoutMs },
   };
 }

@@ -9,10 +9,15 @@ import {
 import { ConfigError, invalidValue } from '../../../base/config-keys/config-error.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import { commonDefs } from './common-defs.ts';
+import { discreetMap, discreetValues } from './hide-secrets.ts';
 import { securityDefs } from './security-defs.ts';
+import { LIBRDKAFKA_KEYS, securityConfigOf, securityWarnings } from './security-properties.ts';
 
 /** Settings under Apache's names, each as it is written in a file; the last of a name counts. */
 export type ClientProperties = ReadonlyMap<string, string> | Readonly<Record<string, string>>;
+
+/** Java's `-Dname=value`, of which `java.security.auth.login.config` names the JAAS file. */
+export type SystemProperties = ReadonlyMap<string, string>;
 
 /** What a configuration gives rise to say. Apache's clients log it, the tools on standard error from `warn` on. */
 export interface ConfigNote {
@@ -32,26 +37,29 @@ type SharedDefs = typeof commonDefs & typeof securityDefs;
 type SharedValues = ConfigValues<SharedDefs>;
 
 /**
- * Types and checks settings as `AbstractConfig` does. Throws ConfigError in Apache's words, and for TLS, SASL and Java
+ * Types and checks settings as `AbstractConfig` does. Throws ConfigError in Apache's words, and for Java
  * classes, which are refused: to go on without them would be something else than was asked for.
  */
 export function parseClientConfig<D extends ConfigDefs & SharedDefs>(
   defs: D,
   properties: ClientProperties,
 ): ClientConfig<D> {
-  const given = new Map(properties instanceof Map ? properties : Object.entries(properties));
+  const given = discreetMap(properties instanceof Map ? properties : Object.entries(properties));
   const checked = new Map<string, CheckedValue>();
   for (const [key, definition] of Object.entries(defs)) {
     const raw = given.get(key);
     checked.set(key, raw === undefined ? defaultValue(key, definition) : checkValue(key, definition, raw));
   }
   const shared = configValues<SharedDefs>({ ...commonDefs, ...securityDefs }, checked);
-  refuseSecurity(shared);
   refuseJavaClasses(checked);
   return {
-    values: configValues(defs, checked),
+    values: discreetValues(configValues(defs, checked), given.keys()),
     given,
-    notes: [...backoffNotes(shared, given), ...unusedNotes(defs, given)],
+    notes: [
+      ...backoffNotes(shared, given),
+      ...unusedNotes(defs, given),
+      ...securityWarnings(given).map((text) => ({ level: 'warn' as const, text })),
+    ],
   };
 }
 
@@ -63,9 +71,12 @@ export function clusterOptionsOf(
     readonly connectionsMaxIdleMs: number;
   },
   given: ReadonlyMap<string, string>,
+  system: SystemProperties,
 ): ClusterOptions {
   const { clientId, reconnectBackoffMs } = values;
+  const securityConfig = securityConfigOf(given, system);
   return {
+    ...(securityConfig && { securityConfig }),
     bootstrapServers: bootstrapServersOf(values.bootstrapServers),
     ...(clientId === '' ? {} : { clientId }),
     requestTimeoutMs: Math.max(1, values.requestTimeoutMs),
@@ -99,15 +110,6 @@ function bootstrapServersOf(servers: readonly string[]): readonly string[] {
     }
   }
   return urls;
-}
-
-function refuseSecurity({ securityProtocol }: SharedValues): void {
-  if (securityProtocol.toUpperCase() === 'PLAINTEXT') return;
-  throw invalidValue(
-    'security.protocol',
-    securityProtocol,
-    'TLS and SASL are not supported yet: use a PLAINTEXT listener of the brokers',
-  );
 }
 
 /** Keys that name Java classes of the user's, which cannot be run here. */
@@ -161,7 +163,7 @@ function backoffNotes(values: SharedValues, given: ReadonlyMap<string, string>):
 /** `AbstractConfig.logUnused`, and the keys that mean nothing here. */
 function unusedNotes(defs: ConfigDefs, given: ReadonlyMap<string, string>): ConfigNote[] {
   const keys = [...given.keys()];
-  const unknown = keys.filter((key) => defs[key] === undefined);
+  const unknown = keys.filter((key) => defs[key] === undefined && !LIBRDKAFKA_KEYS.has(key));
   const inert = keys.filter((key) => defs[key]?.inert === true);
   const notes: ConfigNote[] = [];
   if (unknown.length > 0) {

@@ -7,6 +7,7 @@ import {
   type ClientProperties,
   clusterOptionsOf,
   parseClientConfig,
+  type SystemProperties,
 } from './client-config.ts';
 import { consumerDefs } from './consumer-defs.ts';
 
@@ -19,7 +20,10 @@ export type ConsumerConfig = ClientConfig<ConsumerDefs> & { readonly options: Co
 const CLASSIC_ALONE = ['partition.assignment.strategy', 'heartbeat.interval.ms', 'session.timeout.ms'];
 
 /** The settings of a consumer, with the rules of Apache's `ConsumerConfig`. Throws ConfigError. */
-export function parseConsumerConfig(properties: ClientProperties): ConsumerConfig {
+export function parseConsumerConfig(
+  properties: ClientProperties,
+  system: SystemProperties = new Map(),
+): ConsumerConfig {
   const config = parseClientConfig(consumerDefs, properties);
   const { values, given } = config;
   const { groupId, enableAutoCommit, groupProtocol, groupRemoteAssignor } = values;
@@ -32,16 +36,16 @@ export function parseConsumerConfig(properties: ClientProperties): ConsumerConfi
   }
   const foreign = isClassic ? undefined : CLASSIC_ALONE.find((key) => given.has(key));
   if (foreign !== undefined) throw new ConfigError(`${foreign} cannot be set when group.protocol=CONSUMER`);
-  return { ...config, options: optionsOf(config) };
+  return { ...config, options: optionsOf(config, system) };
 }
 
-function optionsOf({ values, given }: ClientConfig<ConsumerDefs>): ConsumerOptions {
+function optionsOf({ values, given }: ClientConfig<ConsumerDefs>, system: SystemProperties): ConsumerOptions {
   const { groupId, groupInstanceId } = values;
   const isClassic = values.groupProtocol.toUpperCase() === 'CLASSIC';
   const assignors = isClassic ? assignorsOf(values, given) : undefined;
   const remote = values.groupRemoteAssignor ?? '';
   return {
-    ...clusterOptionsOf(values, given),
+    ...clusterOptionsOf(values, given, system),
     apiTimeoutMs: values.defaultApiTimeoutMs,
     ...(groupId === null ? {} : { groupId }),
     ...(groupInstanceId === null ? {} : { groupInstanceId }),

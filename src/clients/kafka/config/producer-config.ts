@@ -8,6 +8,7 @@ import {
   type ConfigNote,
   clusterOptionsOf,
   parseClientConfig,
+  type SystemProperties,
 } from './client-config.ts';
 import { producerDefs } from './producer-defs.ts';
 
@@ -19,7 +20,10 @@ export type ProducerConfig = ClientConfig<ProducerDefs> & {
 };
 
 /** The settings of a producer, with the rules of Apache's `ProducerConfig`. Throws ConfigError. */
-export function parseProducerConfig(properties: ClientProperties): ProducerConfig {
+export function parseProducerConfig(
+  properties: ClientProperties,
+  system: SystemProperties = new Map(),
+): ProducerConfig {
   const config = parseClientConfig(producerDefs, properties);
   const { values, given } = config;
   const conflict = values.enableIdempotence ? idempotenceConflict(values) : undefined;
@@ -30,14 +34,17 @@ export function parseProducerConfig(properties: ClientProperties): ProducerConfi
   }
   const delivery = deliveryTimeout(config);
   const notes = [...config.notes, ...(conflict === undefined ? [] : [conflict.note]), ...delivery.notes];
-  const options = { ...optionsOf(config), idempotence, deliveryTimeoutMs: delivery.timeoutMs };
+  const options = { ...optionsOf(config, system), idempotence, deliveryTimeoutMs: delivery.timeoutMs };
   return { ...config, notes, options };
 }
 
-function optionsOf({ values, given }: ClientConfig<ProducerDefs>): ProducerOptions<Sendable, Sendable> {
+function optionsOf(
+  { values, given }: ClientConfig<ProducerDefs>,
+  system: SystemProperties,
+): ProducerOptions<Sendable, Sendable> {
   const level = compressionLevelOf(values, given);
   return {
-    ...clusterOptionsOf(values, given),
+    ...clusterOptionsOf(values, given, system),
     acks: ACKS[values.acks] ?? 'all',
     ...(values.transactionalId === null ? {} : { transactionalId: values.transactionalId }),
     transactionTimeoutMs: values.transactionTimeoutMs,

@@ -6,6 +6,7 @@ import type { CallOptions } from '../admin/call-options.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { KafkaError } from '../kafka-error.ts';
+import { isRefusal } from '../network/authentication-error.ts';
 import { topicNames } from '../topic-names.ts';
 import type { AssignedPartition } from './assigned-partition.ts';
 import { type CloseOptions, DEFAULT_CLOSE_TIMEOUT_MS } from './close-options.ts';
@@ -90,6 +91,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       ...settings,
       refreshed: () => this.metadataRefreshed(),
       fail: (error) => this.fail(error),
+      isHalted: () => isRefusal(this.failure?.error),
     });
     const context: ConsumerContext = {
       cluster,
@@ -496,6 +498,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private lookForWork(): void {
+    if (isRefusal(this.failure?.error)) return;
     this.metadata.refreshIfMissing();
     this.found.advance();
     this.fetcher.pump();

@@ -4,11 +4,14 @@ import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { pause } from '../cluster/pause.ts';
 import { BrokerError, isRetriable } from '../kafka-error.ts';
+import { isRefusal } from '../network/authentication-error.ts';
 import type { Subscription } from './subscription.ts';
 
 interface KeeperOptions {
   readonly allowAutoCreateTopics: boolean;
   readonly excludeInternalTopics: boolean;
+  /** The user has yet to hear of a refusal: until he asks again, brokers are not. */
+  readonly isHalted: () => boolean;
 }
 
 /** Keeps what is known of the topics that a consumer reads up to date, in the background. */
@@ -42,7 +45,7 @@ export class MetadataKeeper {
 
   /** Asks when a topic is not known. */
   refreshIfMissing(): void {
-    if (this.isMissing()) this.refresh();
+    if ((this.again && !this.running) || this.isMissing()) this.refresh();
   }
 
   /** Asks soon, once for all who want it. */
@@ -70,7 +73,7 @@ export class MetadataKeeper {
         this.again ||= this.isMissing();
         this.misses = this.again ? this.misses + 1 : 0;
         if (this.again) await this.pause();
-      } while (this.again && !this.cluster.isClosed);
+      } while (this.again && !this.cluster.isClosed && !this.options.isHalted());
     } finally {
       this.running = false;
     }
@@ -98,7 +101,7 @@ export class MetadataKeeper {
     } catch (error) {
       if (cluster.isClosed) return;
       if (!isRetriable(error)) this.fail(error);
-      else this.again = true;
+      if (isRetriable(error) || isRefusal(error)) this.again = true;
     }
   }
 

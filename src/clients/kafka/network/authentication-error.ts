@@ -1,4 +1,5 @@
 import type { TlsError } from '../../../env/tls.ts';
+import { KafkaError } from '../kafka-error.ts';
 import { NetworkError } from './network-error.ts';
 
 export type AuthenticationErrorCode =
@@ -16,6 +17,7 @@ export class AuthenticationError extends NetworkError {
   readonly broker: string;
   /** What has failed, without the remedy: of SASL in the words of the broker, or of Apache's client. */
   readonly reason: string;
+  readonly remedy: string | undefined;
 
   constructor(
     code: AuthenticationErrorCode,
@@ -28,7 +30,16 @@ export class AuthenticationError extends NetworkError {
     this.code = code;
     this.broker = broker;
     this.reason = reason;
+    this.remedy = remedy;
   }
+}
+
+/** Whether a broker has refused this client or its request for who it is. That lasts until somebody changes it. */
+export function isRefusal(error: unknown): boolean {
+  return (
+    error instanceof AuthenticationError ||
+    (error instanceof KafkaError && error.code.endsWith('_AUTHORIZATION_FAILED'))
+  );
 }
 
 const REMEDIES: Readonly<Partial<Record<TlsError['kind'], string>>> = {

@@ -16,7 +16,7 @@ import { KafkaError } from '../kafka-error.ts';
 import { askForVersions, type BrokerApiVersions, versionsIn, versionToRetry } from './api-versions.ts';
 import { refusalOfTls } from './authentication-error.ts';
 import type { BrokerSecurity } from './broker-security.ts';
-import { NetworkError, type NetworkErrorKind } from './network-error.ts';
+import { NetworkError, type NetworkErrorKind, OtherProtocolError } from './network-error.ts';
 import { openSocket } from './open-socket.ts';
 import type { ObservedRequest, RequestObserver } from './request-observer.ts';
 import { SaslSession } from './sasl-session.ts';
@@ -92,8 +92,9 @@ export class BrokerConnection {
   readonly host: string;
   readonly port: number;
   private readonly env: Env;
-  private readonly options: BrokerConnectionOptions;
-  private readonly connection: Connection;
+  /** These two lead to private keys, which `inspect` is not to reach. */
+  readonly #options: BrokerConnectionOptions;
+  readonly #connection: Connection;
   private readonly splitter: FrameSplitter;
   /** In the order in which they were sent. */
   private readonly inFlight: InFlight[] = [];
@@ -117,10 +118,10 @@ export class BrokerConnection {
 
   private constructor(env: Env, options: BrokerConnectionOptions, connection: Connection) {
     this.env = env;
-    this.options = options;
+    this.#options = options;
     this.host = options.host;
     this.port = options.port;
-    this.connection = connection;
+    this.#connection = connection;
     this.nextCorrelationId = options.firstCorrelationId ?? 0;
     this.splitter = new FrameSplitter(
       options.maxResponseBytes ?? DEFAULT_MAX_RESPONSE_BYTES,
@@ -207,7 +208,7 @@ export class BrokerConnection {
     this.sentMs = this.env.clock.monotonicMs();
     const chunks = this.encode(apiOf(request), version, body);
     if (this.mustHold()) this.hold({ chunks, request: undefined });
-    else if (this.connection.write(chunks)) return undefined;
+    else if (this.#connection.write(chunks)) return undefined;
     return new Promise((resolve) => this.drained.push(resolve));
   }
 
@@ -265,17 +266,17 @@ export class BrokerConnection {
       const correlationId = this.nextCorrelationId;
       const chunks = this.encode(api, version, body);
       const nowMs = this.env.clock.monotonicMs();
-      const deadlineMs = nowMs + (how.timeoutMs ?? this.options.requestTimeoutMs);
+      const deadlineMs = nowMs + (how.timeoutMs ?? this.#options.requestTimeoutMs);
       this.sentMs = nowMs;
       const isAwaited = how.inBackground !== true;
-      if (isAwaited && this.awaited++ === 0) this.connection.holdProcess?.(true);
+      if (isAwaited && this.awaited++ === 0) this.#connection.holdProcess?.(true);
       const asked: InFlight = {
         isAwaited,
         correlationId,
         api,
         version,
         deadlineMs,
-        sentAtMs: this.options.observer === undefined ? 0 : this.env.clock.nowMs(),
+        sentAtMs: this.#options.observer === undefined ? 0 : this.env.clock.nowMs(),
         answer: (reader) => resolve(how.read(reader)),
         fail: reject,
       };
@@ -285,7 +286,7 @@ export class BrokerConnection {
         return;
       }
       this.inFlight.push(asked);
-      this.connection.write(chunks);
+      this.#connection.write(chunks);
       this.observeQueue();
     });
   }
@@ -311,7 +312,7 @@ export class BrokerConnection {
       first?.reject(this.reason);
       return;
     }
-    const { security, requestTimeoutMs } = this.options;
+    const { security, requestTimeoutMs } = this.#options;
     const timeoutMs = security?.loginTimeoutMs ?? requestTimeoutMs;
     const late = () => this.end('timed-out', `the SASL login has not ended within ${timeoutMs} ms`);
     this.login = { timer: this.env.timers.after(timeoutMs, late), fail: (error) => first?.reject(error) };
@@ -355,7 +356,7 @@ export class BrokerConnection {
       const next = this.held.shift();
       if (next === undefined) break;
       if (next.request !== undefined) this.inFlight.push(next.request);
-      hasRoom = this.connection.write(next.chunks);
+      hasRoom = this.#connection.write(next.chunks);
     }
     if (hasRoom) this.tellDrained();
     this.observeQueue();
@@ -374,7 +375,7 @@ export class BrokerConnection {
       requestApiKey: api.key,
       requestApiVersion: version,
       correlationId,
-      clientId: this.options.clientId,
+      clientId: this.#options.clientId,
     };
     try {
       RequestHeader.at(api.requestHeaderVersion(version)).write(writer, header);
@@ -416,10 +417,10 @@ export class BrokerConnection {
     }
     request.answer(reader);
     this.inFlight.shift();
-    if (request.isAwaited && --this.awaited === 0) this.connection.holdProcess?.(false);
+    if (request.isAwaited && --this.awaited === 0) this.#connection.holdProcess?.(false);
     if (this.heard !== 'more') this.heard = api.request === ApiVersionsRequest ? 'versions' : 'more';
     if (this.held.length > 0) this.release(false);
-    const { observer } = this.options;
+    const { observer } = this.#options;
     if (observer === undefined) return;
     const durationMs = this.env.clock.nowMs() - request.sentAtMs;
     observer.onAnswer(this.observed(request), durationMs, answer.length);
@@ -442,7 +443,7 @@ export class BrokerConnection {
     for (const request of this.unanswered()) {
       const { api, deadlineMs } = request;
       if (deadlineMs <= nowMs) {
-        this.options.observer?.onTimeout(this.observed(request));
+        this.#options.observer?.onTimeout(this.observed(request));
         this.end('timed-out', `no answer to ${api.name} came in time`);
         return;
       }
@@ -462,14 +463,14 @@ export class BrokerConnection {
       apiName: api.name,
       apiVersion: version,
       broker: `${this.host}:${this.port}`,
-      clientId: this.options.clientId,
+      clientId: this.#options.clientId,
       correlationId,
       sentAtMs,
     };
   }
 
   private observeQueue(): void {
-    const { observer, clientId } = this.options;
+    const { observer, clientId } = this.#options;
     observer?.onQueueSize(`${this.host}:${this.port}`, clientId, this.inFlight.length);
   }
 
@@ -477,20 +478,24 @@ export class BrokerConnection {
     // Under TLS 1.3 a client hears only after its handshake that its certificate is not taken.
     const isRefusal = error instanceof TlsError && this.heard === 'nothing';
     const refusal = isRefusal ? refusalOfTls(`${this.host}:${this.port}`, error) : undefined;
+    const why = error?.message ?? 'the broker closed the connection';
+    const suspicion = this.suspicion();
     if (refusal !== undefined) this.endWith(refusal);
-    else this.end('disconnected', (error?.message ?? 'the broker closed the connection') + this.suspicion());
+    else if (suspicion === undefined) this.end('disconnected', why);
+    else
+      this.endWith(new OtherProtocolError('disconnected', `${this.host}:${this.port}: ${why}; ${suspicion}`));
   }
 
   /** Brokers close without a word on who speaks another security protocol. */
-  private suspicion(): string {
-    const { tls, login } = this.options.security ?? {};
-    if (this.inFlight.length === 0) return '';
-    if (tls === undefined && this.heard === 'alert') return '; this port speaks TLS (ssl, security.protocol)';
+  private suspicion(): string | undefined {
+    const { tls, login } = this.#options.security ?? {};
+    if (this.inFlight.length === 0) return undefined;
+    if (tls === undefined && this.heard === 'alert') return 'this port speaks TLS (ssl, security.protocol)';
     if (tls === undefined && this.heard === 'nothing' && this.inFlight[0]?.api.request === ApiVersionsRequest)
-      return '; this port may speak TLS (ssl, security.protocol)';
+      return 'this port may speak TLS (ssl, security.protocol)';
     if (login === undefined && this.heard === 'versions')
-      return '; this port may want a SASL login (sasl, security.protocol)';
-    return '';
+      return 'this port may want a SASL login (sasl, security.protocol)';
+    return undefined;
   }
 
   private end(kind: NetworkErrorKind, why: string): void {
@@ -502,15 +507,15 @@ export class BrokerConnection {
     this.reason = reason;
     this.timer?.cancel();
     // Requests without an answer may have been sent in this very turn.
-    if (reason.kind === 'disconnected' && this.connection.pendingBytes > 0) this.connection.end();
-    else this.connection.destroy();
+    if (reason.kind === 'disconnected' && this.#connection.pendingBytes > 0) this.#connection.end();
+    else this.#connection.destroy();
     this.login?.timer.cancel();
     this.login?.fail(reason);
     for (const { fail } of this.unanswered().splice(0)) fail(reason);
     this.inFlight.length = 0;
     this.held.length = 0;
     this.tellDrained();
-    this.options.onClose?.(reason);
+    this.#options.onClose?.(reason);
   }
 }
 

@@ -32,6 +32,9 @@ export class NetworkError extends KafkaError {
   }
 }
 
+/** A connection that was lost as it is where the broker speaks another security protocol. The message says which. */
+export class OtherProtocolError extends NetworkError {}
+
 /** A broker that does not serve an API, or no version of it that can say what was to be said. */
 export class UnsupportedApiError extends NetworkError {
   /** `DescribeAcls` */

@@ -3,7 +3,7 @@ import type { Connection } from '../../../env/net.ts';
 import { TlsError } from '../../../env/tls.ts';
 import { refusalOfTls } from './authentication-error.ts';
 import type { BrokerSecurity } from './broker-security.ts';
-import { NetworkError } from './network-error.ts';
+import { NetworkError, OtherProtocolError } from './network-error.ts';
 
 /** A connection that has not been started, behind its TLS handshake. Rejects with a {@link NetworkError}. */
 export async function openSocket(
@@ -12,22 +12,19 @@ export async function openSocket(
   tls: BrokerSecurity['tls'],
 ): Promise<Connection> {
   const { host, port, timeoutMs } = to;
-  const unreachable = (why: unknown, cause: unknown) =>
-    new NetworkError('unreachable', `cannot connect to ${host}:${port}: ${why}`, { cause });
   let connection: Connection;
   try {
     connection = await env.net.connect(to);
   } catch (cause) {
-    throw unreachable(cause instanceof Error && 'code' in cause ? cause.code : cause, cause);
+    const why = cause instanceof Error && 'code' in cause ? cause.code : cause;
+    throw new NetworkError('unreachable', `cannot connect to ${host}:${port}: ${why}`, { cause });
   }
   if (tls === undefined) return connection;
   try {
     return await tls.context.connect(connection, { host, timeoutMs, verifies: tls.verifies });
   } catch (cause) {
     if (!(cause instanceof TlsError)) throw cause;
-    throw (
-      refusalOfTls(`${host}:${port}`, cause) ??
-      unreachable(`${cause.message}; this port may speak no TLS (ssl, security.protocol)`, cause)
-    );
+    const text = `cannot connect to ${host}:${port}: ${cause.message}; this port may speak no TLS (ssl, security.protocol)`;
+    throw refusalOfTls(`${host}:${port}`, cause) ?? new OtherProtocolError('unreachable', text, { cause });
   }
 }

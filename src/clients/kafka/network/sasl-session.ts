@@ -1,5 +1,10 @@
 import type { Env } from '../../../env/env.ts';
-import { type ClientLogin, NO_BYTES } from '../../../security/sasl/exchange.ts';
+import {
+  type ClientLogin,
+  NO_BYTES,
+  type SaslClient,
+  SaslLoginError,
+} from '../../../security/sasl/exchange.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import {
   SaslHandshakeRequest,
@@ -32,6 +37,13 @@ export interface LoginChannel {
   ): Promise<Infer<R>>;
 }
 
+/** Takes a mechanism through its steps. Rejects with a SaslLoginError where it does not believe the broker. */
+export async function runExchange(client: SaslClient, exchange: SaslExchange): Promise<void> {
+  let step = client.step(NO_BYTES);
+  while (step.kind === 'send') step = client.step(await exchange(step.bytes));
+  if (step.kind === 'failed') throw new SaslLoginError(step.reason);
+}
+
 /** The logins of one connection: the first, and those that renew its session (KIP-368). Times are monotonic. */
 export class SaslSession {
   /** From when on a request has to wait for another login. */
@@ -62,10 +74,10 @@ export class SaslSession {
     const { clock, timers } = this.env;
     const waitMs = this.notBeforeMs - clock.monotonicMs();
     if (waitMs > 0) await pause(timers, Math.ceil(waitMs));
-    let failure: unknown;
+    let refusal: unknown;
     const exchange: SaslExchange = (bytes) =>
       this.authenticate(bytes).catch((error: unknown) => {
-        failure ??= error;
+        refusal ??= error;
         throw error;
       });
     try {
@@ -73,14 +85,16 @@ export class SaslSession {
       await this.handshake();
       this.renewAtMs = Number.POSITIVE_INFINITY;
       await lead(exchange);
-    } catch (error) {
-      failure ??= error;
+    } catch (cause) {
+      if (cause instanceof NetworkError) throw cause;
+      const isBrokers =
+        refusal instanceof AuthenticationError && refusal.code === 'SASL_AUTHENTICATION_FAILED';
+      if (refusal !== undefined && !isBrokers) throw refusal;
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      throw new AuthenticationError('SASL_AUTHENTICATION_FAILED', this.address, reason, { cause });
     }
-    // Mechanisms of users may swallow or wrap what the broker has said.
-    if (failure === undefined) return;
-    if (failure instanceof NetworkError) throw failure;
-    const reason = failure instanceof Error ? failure.message : String(failure);
-    throw new AuthenticationError('SASL_AUTHENTICATION_FAILED', this.address, reason, { cause: failure });
+    // Mechanisms of users may swallow what the broker has said.
+    if (refusal !== undefined) throw refusal;
   }
 
   /** A token is fetched before the broker is made to wait for it. */
@@ -89,12 +103,7 @@ export class SaslSession {
     if ('lead' in login)
       return (exchange) => login.lead(exchange, { host: channel.host, port: channel.port });
     const client = await login.start();
-    return async (exchange) => {
-      let step = client.step(NO_BYTES);
-      while (step.kind === 'send') step = client.step(await exchange(step.bytes));
-      if (step.kind === 'failed')
-        throw new AuthenticationError('SASL_AUTHENTICATION_FAILED', this.address, step.reason);
-    };
+    return (exchange) => runExchange(client, exchange);
   }
 
   private async handshake(): Promise<void> {

@@ -223,16 +223,17 @@ export class Admission {
   }
 
   private lookForLate(): void {
-    const { env, settings } = this.options;
+    const { env, cluster, settings } = this.options;
     this.timer = undefined;
     const nowMs = env.clock.monotonicMs();
     let next = Number.POSITIVE_INFINITY;
     for (const list of [this.forRoom, ...this.forTopic.values()]) {
-      const tooLate = list === this.forRoom ? noRoom : noMetadata;
+      const tooLate = ({ record }: Waiting) =>
+        list === this.forRoom ? noRoom(record, settings) : noMetadata(record, settings, cluster.likelyCause);
       // All wait equally long: the first is the first to be late.
       let late = 0;
       while (late < list.length && (list[late]?.deadlineMs ?? 0) <= nowMs) late++;
-      for (const waiting of list.splice(0, late)) this.giveUp(waiting, tooLate(waiting.record, settings));
+      for (const waiting of list.splice(0, late)) this.giveUp(waiting, tooLate(waiting));
       next = Math.min(next, list[0]?.deadlineMs ?? Number.POSITIVE_INFINITY);
     }
     if (next < Number.POSITIVE_INFINITY) {
@@ -253,8 +254,8 @@ function failOne({ record }: Waiting, error: Error): void {
   record.receipt.failed(record.slot, error);
 }
 
-function noMetadata({ topic }: PreparedRecord, { maxBlockMs }: ProducerSettings): KafkaError {
-  const text = `no metadata of topic ${topic} within ${maxBlockMs} ms: no broker answers`;
+function noMetadata({ topic }: PreparedRecord, { maxBlockMs }: ProducerSettings, cause: string): KafkaError {
+  const text = `no metadata of topic ${topic} within ${maxBlockMs} ms: no broker answers${cause}`;
   return new KafkaError('TIMED_OUT', text, { retriable: true });
 }
 

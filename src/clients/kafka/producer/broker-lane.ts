@@ -4,6 +4,7 @@ import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { OpenConnection } from '../cluster/broker-pool.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { AuthenticationError } from '../network/authentication-error.ts';
 import type { PartitionQueue } from './partition-queue.ts';
 import type { ProducerBatch } from './producer-batch.ts';
 import type { ProducerSettings } from './producer-options.ts';
@@ -60,6 +61,7 @@ export class BrokerLane {
   private readonly options: LaneOptions;
   private open: OpenConnection | undefined;
   private isConnecting = false;
+  private refusal: AuthenticationError | undefined;
   /** Pauses that the broker has asked for, and that are not over (KIP-219). */
   private throttles = 0;
 
@@ -74,6 +76,13 @@ export class BrokerLane {
     if (this.open?.connection.isOpen === true) return true;
     if (!this.isConnecting) this.connect();
     return false;
+  }
+
+  /** Why the broker has not let this client in, told once: later records get a try of their own. */
+  takeRefusal(): AuthenticationError | undefined {
+    const { refusal } = this;
+    this.refusal = undefined;
+    return refusal;
   }
 
   /** Sends a request of these batches; the outcomes come in their order. Only when it is ready. */
@@ -101,12 +110,11 @@ export class BrokerLane {
         (open) => {
           this.open = open;
         },
-        // The pool pauses between attempts; what cannot be sent in time fails by that.
-        () =>
-          cluster.refresh().then(
-            () => undefined,
-            () => undefined,
-          ),
+        async (error: unknown) => {
+          if (error instanceof AuthenticationError) this.refusal = error;
+          // The pool pauses between attempts; what cannot be sent in time fails by that.
+          else await cluster.refresh().catch(() => undefined);
+        },
       )
       .finally(() => {
         this.isConnecting = false;

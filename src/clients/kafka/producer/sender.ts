@@ -4,6 +4,7 @@ import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { AuthenticationError } from '../network/authentication-error.ts';
 import type { Accumulator } from './accumulator.ts';
 import { BrokerLane, type ProduceOutcome } from './broker-lane.ts';
 import type { PartitionQueue } from './partition-queue.ts';
@@ -175,6 +176,8 @@ export class Sender {
 
   /** Sends requests of batches, one of each queue, until the broker has enough of them. */
   private send(lane: BrokerLane): void {
+    const refusal = lane.takeRefusal();
+    if (refusal !== undefined) for (const queue of lane.ready.splice(0)) this.giveUpAll(queue, refusal);
     if (lane.ready.length === 0 || !lane.isReady()) return;
     const { accumulator, settings, cluster } = this.options;
     while (lane.inFlight < settings.maxInFlightRequests && lane.ready.length > 0) {
@@ -309,12 +312,27 @@ export class Sender {
   }
 
   private expireOne(queue: PartitionQueue, batch: ProducerBatch): void {
-    const { accumulator, state, metrics, settings } = this.options;
+    const { cluster, settings } = this.options;
     const error = new KafkaError(
       'TIMED_OUT',
-      `${batch.count} records of ${batch.topic}-${batch.partition} were not acknowledged within ${settings.deliveryTimeoutMs} ms`,
+      `${batch.count} records of ${batch.topic}-${batch.partition} were not acknowledged within ${settings.deliveryTimeoutMs} ms${cluster.likelyCause}`,
       { retriable: true },
     );
+    this.giveUp(queue, batch, error);
+  }
+
+  /** Fails what waits in a queue. */
+  private giveUpAll(queue: PartitionQueue, error: KafkaError): void {
+    for (const batch of [...queue.batches]) {
+      this.options.accumulator.discard(queue, batch);
+      this.giveUp(queue, batch, error);
+    }
+    this.options.onReleased();
+    this.wake();
+  }
+
+  private giveUp(queue: PartitionQueue, batch: ProducerBatch, error: KafkaError): void {
+    const { accumulator, state, metrics } = this.options;
     batch.fail(() => error);
     metrics.failed(batch);
     state?.failed(queue, batch, error, false);
@@ -336,12 +354,19 @@ export class Sender {
     cluster
       .askMetadata([...accumulator.topicNames], settings.allowAutoTopicCreation)
       .then(
-        () => {
+        ({ topicErrors }) => {
           this.refreshFailures = 0;
+          for (const queue of this.leaderless()) {
+            const errorCode = topicErrors.get(queue.topic);
+            if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+              this.giveUpAll(queue, new BrokerError(errorCode, `topic ${queue.topic}`));
+          }
         },
         (error: unknown) => {
           this.refreshFailures++;
           env.log.debug('metadata could not be had', { error });
+          if (error instanceof AuthenticationError)
+            for (const queue of this.leaderless()) this.giveUpAll(queue, error);
         },
       )
       .finally(() => {
@@ -353,6 +378,13 @@ export class Sender {
         });
         this.wake();
       });
+  }
+
+  private leaderless(): PartitionQueue[] {
+    const { accumulator, cluster } = this.options;
+    return [...accumulator.active].filter(
+      ({ topic, partition }) => (cluster.metadata.partition(topic, partition)?.leader ?? -1) < 0,
+    );
   }
 
   private wakeAt(atMs: number, nowMs: number): void {

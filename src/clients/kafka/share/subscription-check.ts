@@ -9,6 +9,7 @@ const PATIENCE_MS = 10_000;
 
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'there is no such topic: create it, or correct the name'],
+  [ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'this user may not describe it: allow him to read it'],
   [
     ErrorCode.INVALID_TOPIC_EXCEPTION,
     "no topic can have this name: take up to 249 letters, digits, '.', '_' and '-'",

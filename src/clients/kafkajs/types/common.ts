@@ -30,9 +30,8 @@ export type ISocketFactory = (args: ISocketFactoryArgs) => object;
 
 export interface KafkaConfig {
   brokers: string[] | BrokersFunction;
-  /** Not served yet: refused. */
+  /** True, or options of Node's `tls.connect`. */
   ssl?: boolean | object;
-  /** Not served yet: refused. */
   sasl?: SASLOptions | Mechanism;
   clientId?: string;
   connectionTimeout?: number;

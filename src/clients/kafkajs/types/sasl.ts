@@ -1,7 +1,5 @@
 import type { Logger } from './logging.ts';
 
-/** What programs say of passwords, for them to compile: nothing of it is served yet, `Kafka` refuses it. */
-
 interface MechanismOptions {
   plain: { username: string; password: string };
   'scram-sha-256': { username: string; password: string };
@@ -17,6 +15,7 @@ interface MechanismOptions {
 
 export interface OauthbearerProviderResponse {
   value: string;
+  extensions?: Record<string, string> | undefined;
 }
 
 export type SASLMechanism = keyof MechanismOptions;

@@ -5,6 +5,7 @@ import { backoffMs } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { pause } from '../../cluster/pause.ts';
 import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
+import { isRefusal } from '../../network/authentication-error.ts';
 import type { GroupMetadata } from '../consumer-offsets.ts';
 import { type Assignor, type MemberAssignment, protocolOf } from './assignors/assignor.ts';
 import { ClassicRequests, type Joined } from './classic-requests.ts';
@@ -101,7 +102,7 @@ export class ClassicMembership implements GroupMembership {
 
   async turn(): Promise<void> {
     while (this.needsTurn) {
-      if (this.state === 'failed') throw this.failure;
+      if (this.state === 'failed') throw this.tellFailure();
       if (this.lost) {
         this.lost = false;
         await this.host.lose([...this.host.subscription.partitions]);
@@ -350,6 +351,17 @@ export class ClassicMembership implements GroupMembership {
   private forgetMember(): void {
     this.memberId = '';
     this.generationId = NO_GENERATION;
+  }
+
+  /** After a refusal the next poll tries again, as with Apache's consumer. Without heartbeats its partitions may be gone. */
+  private tellFailure(): unknown {
+    if (isRefusal(this.failure)) {
+      this.state = 'unjoined';
+      this.generationId = NO_GENERATION;
+      this.lost = [...this.host.subscription.partitions].length > 0;
+      this.rejoinReason = 'it has been refused';
+    }
+    return this.failure;
   }
 
   private fail(error: unknown): void {

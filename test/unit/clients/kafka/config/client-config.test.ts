@@ -149,10 +149,10 @@ describe('settings of clients under the names of Apache', () => {
       'group.remote.assignor cannot be set when group.protocol=CLASSIC',
     ],
     [
-      'TLS, which is not there yet',
+      'a key of librdkafka that has another name here',
       parseConsumerConfig,
-      { 'security.protocol': 'SSL' },
-      'Invalid value SSL for configuration security.protocol: TLS and SASL are not supported yet: use a PLAINTEXT listener of the brokers',
+      { 'security.protocol': 'SASL_SSL', 'sasl.oauthbearer.extensions': 'a=b' },
+      'sasl.oauthbearer.extensions of librdkafka is not supported: use extension_NAME in sasl.jaas.config',
     ],
     [
       'a class of Java',

@@ -1,0 +1,179 @@
+import { X509Certificate } from 'node:crypto';
+import { type ClusterOptions, clusterSettings } from '../../clients/kafka/cluster/cluster-options.ts';
+import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
+import { BrokerConnection } from '../../clients/kafka/network/broker-connection.ts';
+import type { BrokerSecurity } from '../../clients/kafka/network/broker-security.ts';
+import { NetworkError } from '../../clients/kafka/network/network-error.ts';
+import { openSocket } from '../../clients/kafka/network/open-socket.ts';
+import { securitySource } from '../../clients/kafka/security/security-source.ts';
+import type { Env } from '../../env/env.ts';
+import type { TlsSession } from '../../env/net.ts';
+import { TlsError, tlsContext } from '../../env/tls.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { SaslHandshakeRequest, SaslHandshakeResponse } from '../../wire/kafka/messages/17-sasl-handshake.ts';
+import type { Address } from './addresses.ts';
+import type { Finding, Verdict } from './finding.ts';
+
+const LIMIT_MS = 5000;
+const DAY_MS = 86_400_000;
+/** A certificate that ends within so many days is worth a warning. */
+const SOON_DAYS = 14;
+const HANDSHAKE = { request: SaslHandshakeRequest, response: SaslHandshakeResponse };
+
+/** What a port asks of its clients, as far as it shows without a login. */
+interface Port {
+  readonly hasTls: boolean;
+  /** Undefined where it does not talk to this client; empty without SASL. */
+  readonly mechanisms: readonly string[] | undefined;
+}
+
+/** TLS and SASL at bootstrap servers that connect. Of a plain client at a plain port nothing is said. */
+export async function checkSecurity(env: Env, options: ClusterOptions): Promise<Finding[]> {
+  const source = securitySource(env, options);
+  try {
+    const security = (await source?.get()) ?? {};
+    const { bootstrap } = clusterSettings(options);
+    return (await Promise.all(bootstrap.map((address) => new Probe(env, address, security).run()))).flat();
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    return [{ check: 'security', verdict: 'problem', message: error.message }];
+  } finally {
+    source?.close();
+  }
+}
+
+const protocolOf = (hasTls: boolean, hasSasl: boolean) =>
+  `${hasSasl ? 'SASL_' : ''}${hasTls ? 'SSL' : 'PLAINTEXT'}`;
+
+class Probe {
+  private readonly env: Env;
+  private readonly address: Address;
+  private readonly security: BrokerSecurity;
+
+  constructor(env: Env, address: Address, security: BrokerSecurity) {
+    this.env = env;
+    this.address = address;
+    this.security = security;
+  }
+
+  async run(): Promise<Finding[]> {
+    const { tls, login } = this.security;
+    const port = await this.lookAtPort();
+    if (port === undefined) return [];
+    const { hasTls, mechanisms } = port;
+    const hasSasl = mechanisms === undefined ? login !== undefined : mechanisms.length > 0;
+    const [theirs, ours] = [protocolOf(hasTls, hasSasl), protocolOf(tls !== undefined, login !== undefined)];
+    if (theirs !== ours) {
+      const spoken = mechanisms === undefined ? 'TLS' : theirs;
+      const logins = hasSasl && mechanisms !== undefined ? ` with ${mechanisms.join(', ')}` : '';
+      const remedy = `set security.protocol=${theirs} in the file of --command-config, or connect to another port`;
+      return [this.finding('problem', `speaks ${spoken}${logins}, and this client ${ours}`, remedy)];
+    }
+    if (theirs === 'PLAINTEXT') return [];
+    const session = hasTls ? await this.shakeHands() : undefined;
+    return [await this.getIn(ours), ...(session === undefined ? [] : this.judgeCertificate(session))];
+  }
+
+  /** Undefined where no broker seems to be. What this client would speak is tried first: brokers log the other. */
+  private async lookAtPort(): Promise<Port | undefined> {
+    const { tls } = this.security;
+    const believing = { context: tls?.context ?? tlsContext(this.env, {}), verifies: 'nothing' } as const;
+    for (const hasTls of [tls !== undefined, tls === undefined]) {
+      try {
+        return { hasTls, mechanisms: await this.mechanismsAt(hasTls ? believing : undefined) };
+      } catch (error) {
+        if (!(error instanceof NetworkError)) throw error;
+        const isAlert = error.cause instanceof TlsError && error.cause.kind === 'refused';
+        if (isAlert) return { hasTls, mechanisms: undefined };
+        if (hasTls && (await this.shakeHands(believing)) !== undefined)
+          return { hasTls, mechanisms: undefined };
+      }
+    }
+    return undefined;
+  }
+
+  /** A broker names its mechanisms to whoever asks for one that it does not have. */
+  private async mechanismsAt(tls: BrokerSecurity['tls']): Promise<readonly string[]> {
+    const connection = await this.connect({ tls });
+    try {
+      if (!(await connection.apiVersions()).serves(SaslHandshakeRequest, 1)) return [];
+      const mechanism = this.security.login?.mechanism ?? 'NONE';
+      const { errorCode, mechanisms } = await connection.request(HANDSHAKE, 1, { mechanism });
+      return errorCode === ErrorCode.ILLEGAL_SASL_STATE ? [] : mechanisms;
+    } finally {
+      connection.close();
+    }
+  }
+
+  private async getIn(protocol: string): Promise<Finding> {
+    const { tls, login } = this.security;
+    try {
+      const connection = await this.connect(this.security);
+      await connection.apiVersions().finally(() => connection.close());
+    } catch (error) {
+      if (error instanceof AuthenticationError)
+        return this.finding('problem', `${error.reason} (${error.code})`, error.remedy);
+      if (!(error instanceof NetworkError)) throw error;
+      const remedy = 'see the log of the broker: it may not take the certificate of this client, or miss one';
+      return this.finding('problem', `ends the connection: ${error.message}`, tls && remedy);
+    }
+    const lets = `lets this client in by ${protocol}${login === undefined ? '' : ` with ${login.mechanism}`}`;
+    if (tls === undefined && login?.mechanism.startsWith('SCRAM') === false)
+      return this.finding(
+        'warning',
+        `${lets}, whose secret travels in the clear`,
+        'use a listener of SASL_SSL',
+      );
+    if (tls === undefined || tls.verifies === 'host') return this.finding('ok', lets);
+    return tls.verifies === 'chain'
+      ? this.finding(
+          'warning',
+          `${lets}, which does not check host names`,
+          'remove ssl.endpoint.identification.algorithm',
+        )
+      : this.finding(
+          'warning',
+          `${lets}, which takes any certificate`,
+          'remove enable.ssl.certificate.verification',
+        );
+  }
+
+  private judgeCertificate({ version, certificates: [own] }: TlsSession): Finding[] {
+    if (own === undefined) return [];
+    const { subject = '', issuer = '', subjectAltName, validTo } = new X509Certificate(own);
+    const endMs = Date.parse(validTo);
+    const line = (name: string) => name.split('\n').reverse().join(',');
+    const shows = `shows by ${version} the certificate ${line(subject)} for ${subjectAltName ?? 'no other names'}, signed by ${line(issuer)}`;
+    const until = `${shows}, valid until ${new Date(endMs).toISOString().slice(0, 10)}`;
+    const isEnding = endMs - this.env.clock.nowMs() < SOON_DAYS * DAY_MS;
+    return [
+      isEnding
+        ? this.finding('warning', until, 'give the broker a new certificate')
+        : this.finding('ok', until),
+    ];
+  }
+
+  /** Whatever the certificate is; undefined where the handshake fails all the same. */
+  private async shakeHands(tls = this.security.tls): Promise<TlsSession | undefined> {
+    try {
+      const to = { ...this.address, timeoutMs: LIMIT_MS };
+      const socket = await openSocket(this.env, to, tls && { context: tls.context, verifies: 'nothing' });
+      socket.destroy();
+      return socket.tls;
+    } catch (error) {
+      if (error instanceof NetworkError) return undefined;
+      throw error;
+    }
+  }
+
+  private connect(security: BrokerSecurity): Promise<BrokerConnection> {
+    const limits = { connectTimeoutMs: LIMIT_MS, requestTimeoutMs: LIMIT_MS };
+    return BrokerConnection.connect(this.env, { ...this.address, ...limits, clientId: 'doctor', security });
+  }
+
+  private finding(verdict: Verdict, text: string, remedy?: string): Finding {
+    const message = `${this.address.host}:${this.address.port}: ${text}`;
+    return { check: 'security', verdict, message, ...(remedy !== undefined && { remedy }) };
+  }
+}

@@ -1,0 +1,74 @@
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import type { Env } from '../../../env/env.ts';
+import { TlsError } from '../../../env/tls.ts';
+import { KafkaError } from '../kafka-error.ts';
+import type { BrokerSecurity } from '../network/broker-security.ts';
+import type { SecurityConfig } from './security-config.ts';
+import type { ClientSecurity } from './security-options.ts';
+import { checkSslOptions, loginOf, tlsOf } from './typed-security.ts';
+
+/** What secures the connections of one client. */
+export interface SecuritySource {
+  /** Stores are read when it is first asked, and again after a failure. Rejects with INVALID_ARGUMENT. */
+  get(): Promise<BrokerSecurity>;
+  close(): void;
+}
+
+/** Mechanisms that send the secret itself. */
+const REVEALING: ReadonlySet<string> = new Set(['PLAIN', 'OAUTHBEARER']);
+
+/** `ssl` and `sasl` each stand for their half of a `securityConfig`. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+export function securitySource(
+  env: Env,
+  options: ClientSecurity & { readonly securityConfig?: SecurityConfig | undefined },
+): SecuritySource | undefined {
+  const { ssl, sasl, securityConfig: config } = options;
+  if (!ssl && !sasl && config === undefined) return undefined;
+  if (config !== undefined) checkConfig(config, ssl);
+  let tls: BrokerSecurity['tls'];
+  let login: BrokerSecurity['login'];
+  try {
+    if (ssl) checkSslOptions(ssl);
+    tls = ssl ? tlsOf(env, ssl) : undefined;
+    login = sasl ? loginOf(env, sasl) : config?.login?.(env);
+  } catch (error) {
+    throw unusable(error);
+  }
+  if (ssl === undefined && config === undefined && REVEALING.has(login?.mechanism ?? '')) {
+    env.log.warn(
+      `sasl without ssl sends the secret of ${login?.mechanism} in the clear: give ssl, or ssl: false where that is meant`,
+    );
+  }
+  const make = async () => ({ ...config?.times, tls: tls ?? (await config?.tls?.(env)), login });
+  let made: Promise<BrokerSecurity> | undefined;
+  return {
+    get() {
+      made ??= make().catch((error: unknown) => {
+        made = undefined;
+        throw unusable(error);
+      });
+      return made;
+    },
+    close: () => login?.close?.(),
+  };
+}
+
+function checkConfig({ protocol, tls, login }: SecurityConfig, ssl: ClientSecurity['ssl']): void {
+  if (tls === undefined && login === undefined) {
+    throw new KafkaError(
+      'INVALID_ARGUMENT',
+      'securityConfig has lost its content, as it does in JSON: parse the properties where the client is made',
+    );
+  }
+  if (ssl === false && tls !== undefined)
+    throw new KafkaError(
+      'INVALID_ARGUMENT',
+      `ssl is false, and security.protocol is ${protocol}: remove one`,
+    );
+}
+
+function unusable(cause: unknown): unknown {
+  if (cause instanceof TlsError)
+    return new KafkaError('INVALID_ARGUMENT', `ssl: ${cause.message}`, { cause });
+  return cause instanceof ConfigError ? new KafkaError('INVALID_ARGUMENT', cause.message, { cause }) : cause;
+}

@@ -1,0 +1,58 @@
+import type { Env } from '../../../env/env.ts';
+import { tlsContext } from '../../../env/tls.ts';
+import type { ClientLogin } from '../../../security/sasl/exchange.ts';
+import { bearerLogin } from '../../../security/sasl/oauth/token-login.ts';
+import { plainLogin } from '../../../security/sasl/plain.ts';
+import { scramLogin } from '../../../security/sasl/scram.ts';
+import { scramMechanism } from '../../../security/sasl/scram-credential.ts';
+import { KafkaError } from '../kafka-error.ts';
+import type { BrokerSecurity } from '../network/broker-security.ts';
+import type { SaslOptions, SslOptions } from './security-options.ts';
+
+const invalid = (message: string) => new KafkaError('INVALID_ARGUMENT', message);
+
+/** TLS by options of Node's. Throws TlsError. */
+export function tlsOf(env: Env, ssl: true | object): BrokerSecurity['tls'] {
+  return { context: tlsContext(env, ssl === true ? {} : { nodeOptions: ssl }), verifies: 'host' };
+}
+
+/** Node overlooks these mistakes, and the handshake fails for what seems another reason. */
+export function checkSslOptions(ssl: true | SslOptions): void {
+  if (ssl === true) return;
+  if (typeof ssl !== 'object') throw invalid(`ssl is a ${typeof ssl}: give true, or { ca, cert, key }`);
+  for (const name of ['ca', 'cert', 'key'] as const) {
+    const isText = (one: unknown) => typeof one === 'string' || Buffer.isBuffer(one);
+    if ([ssl[name]].flat().some((one) => isText(one) && !String(one).includes('-----BEGIN '))) {
+      throw invalid(`ssl.${name} is not PEM: give what the file holds, not its path`);
+    }
+  }
+  if ((ssl.cert === undefined) !== (ssl.key === undefined))
+    throw invalid('ssl has only one of cert and key: give both or neither');
+}
+
+/** Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+export function loginOf(env: Env, sasl: SaslOptions): ClientLogin {
+  const mechanism = String(sasl.mechanism).toUpperCase();
+  const given: Partial<Record<'username' | 'password' | 'tokenAuth' | 'oauthBearerProvider', unknown>> = sasl;
+  if (mechanism === 'OAUTHBEARER') {
+    const provider = given.oauthBearerProvider;
+    if (typeof provider === 'function') return bearerLogin(env, () => provider.call(sasl));
+    throw invalid('sasl has no oauthBearerProvider: give a function that resolves to { value: token }');
+  }
+  const scram = scramMechanism(mechanism);
+  if (scram === undefined && mechanism !== 'PLAIN') {
+    throw invalid(
+      `sasl.mechanism is ${sasl.mechanism}, which is not supported: use plain, scram-sha-256, scram-sha-512 or oauthbearer`,
+    );
+  }
+  const text = (name: 'username' | 'password'): string => {
+    const value = given[name];
+    if (typeof value === 'string' && value !== '') return value;
+    throw invalid(`sasl.${name} is ${typeof value === 'string' ? 'empty' : typeof value}: give a text`);
+  };
+  const user = { username: text('username'), password: text('password') };
+  const isToken = given.tokenAuth === true;
+  if (scram !== undefined) return scramLogin(env, scram, { ...user, isToken });
+  if (isToken) throw invalid('a delegation token does not go with plain: use scram-sha-256 or scram-sha-512');
+  return plainLogin(user);
+}
