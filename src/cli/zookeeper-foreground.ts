@@ -13,7 +13,7 @@ export async function serveZooKeeper(
   env: Env,
   { path, options, warnings }: ServerConfigFile,
 ): Promise<number> {
-  if (options.clientPort === undefined) {
+  if (options.clientPort === undefined && options.secureClientPort === undefined) {
     throw new ZooKeeperConfigError(`${path}: clientPort is missing: add a line such as clientPort=2181`);
   }
   tuneEngineForServer();

@@ -98,6 +98,8 @@ export interface Net {
   connect(options: ConnectOptions): Promise<Connection>;
   /** Addresses of a host name, for ensembles and advertised listeners. */
   resolve(host: string): Promise<string[]>;
+  /** The name that the system has for an address; undefined where it has none. */
+  reverse?(address: string): Promise<string | undefined>;
   /** The name that this machine gives itself. */
   hostname(): string;
   /** The name by which others know this machine, as far as the system can tell; else that of `hostname`. */

@@ -1,6 +1,6 @@
 /** ZooKeeper servers for embedding: `startZooKeeperServer(env, { dataDir, clientPort: 0 })`. */
 export { PersistenceError } from './persistence/persistence-error.ts';
-export { digestId } from './pipeline/access-control.ts';
+export { digestId } from './pipeline/auth-schemes.ts';
 export {
   completeConfig,
   ZooKeeperConfigError,

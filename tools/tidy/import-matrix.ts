@@ -38,7 +38,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'zookeeper/election',
   ],
   'zookeeper/persistence': [...ZOOKEEPER_WIRE, 'storage', 'zookeeper/tree'],
-  'zookeeper/server': [...ZOOKEEPER_WIRE, 'storage', 'security', 'zookeeper'],
+  'zookeeper/server': [...ZOOKEEPER_WIRE, 'storage', 'security', 'zookeeper', 'env/handshake'],
   zookeeper: [],
   clients: ['wire'],
   'clients/zookeeper': [...ZOOKEEPER_WIRE, 'security'],

@@ -86,6 +86,15 @@ export class NodeNet implements Net {
     return found.map((entry) => entry.address);
   }
 
+  async reverse(address: string): Promise<string | undefined> {
+    try {
+      return (await lookupService(address, 0)).hostname;
+    } catch {
+      // Many addresses have no entry.
+      return undefined;
+    }
+  }
+
   hostname(): string {
     return hostname();
   }

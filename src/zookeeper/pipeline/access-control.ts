@@ -1,14 +1,9 @@
-import { createHash } from 'node:crypto';
 import type { ACL, ClientInfo, Id } from '../../wire/zookeeper/data.ts';
-import { networkContains, parseIpAddress, parseIpNetwork } from './ip-address.ts';
+import { type Claimant, type Scheme, type SchemeOptions, schemesOf } from './auth-schemes.ts';
 
-export interface AccessControlOptions {
+export interface AccessControlOptions extends SchemeOptions {
   /** zookeeper.skipACL: everybody may do everything. */
   skipAcl: boolean;
-  /** `user:base64` of who may do everything (zookeeper.DigestAuthenticationProvider.superDigest). */
-  superDigest: string | undefined;
-  /** Node's name of the hash of digest ids (zookeeper.DigestAuthenticationProvider.digestAlg). */
-  digestAlgorithm: string;
 }
 
 export const DEFAULT_ACCESS: AccessControlOptions = {
@@ -17,64 +12,23 @@ export const DEFAULT_ACCESS: AccessControlOptions = {
   digestAlgorithm: 'sha1',
 };
 
-/** One authentication scheme (AuthenticationProvider of ZooKeeper 3.9). */
-interface Scheme {
-  /** Whether `auth` ACL entries stand for identities of this scheme. */
-  readonly isAuthenticated: boolean;
-  isValidId(id: string): boolean;
-  matches(identity: string, aclId: string): boolean;
-  userName(identity: string): string;
-}
-
-const digestScheme: Scheme = {
-  isAuthenticated: true,
-  isValidId: (id) => id.replace(/:+$/, '').split(':').length === 2,
-  matches: (identity, aclId) => identity === aclId,
-  userName: (identity) => identity.split(':')[0] ?? '',
-};
-
-const ipScheme: Scheme = {
-  isAuthenticated: false,
-  isValidId: (id) => parseIpNetwork(id) !== undefined,
-  matches(identity, aclId) {
-    const network = parseIpNetwork(aclId);
-    const address = parseIpAddress(identity);
-    return network !== undefined && address !== undefined && networkContains(network, address);
-  },
-  userName: (identity) => identity,
-};
-
-const SCHEMES: ReadonlyMap<string, Scheme> = new Map([
-  ['digest', digestScheme],
-  ['ip', ipScheme],
-]);
-
-/** The digest id of `user:password`: the user and the base64 of the hash of both. */
-export function digestId(userPassword: string, algorithm = 'sha1'): string {
-  const user = userPassword.split(':', 1)[0] ?? '';
-  return `${user}:${createHash(algorithm).update(userPassword).digest('base64')}`;
-}
-
-/** Who may do what: the schemes world, auth, digest and ip, and the superuser. */
+/** Who may do what: `world`, `auth`, the schemes that are configured, and the superusers. */
 export class AccessControl {
   private readonly options: AccessControlOptions;
+  private readonly schemes: ReadonlyMap<string, Scheme>;
 
   constructor(options: AccessControlOptions = DEFAULT_ACCESS) {
     this.options = options;
+    this.schemes = schemesOf(options);
   }
 
-  /** The identities that a client proves with an auth packet; undefined when it proves none. */
-  authenticate(scheme: string, auth: Buffer, remoteHost: string): Id[] | undefined {
-    if (scheme === 'ip') return [{ scheme, id: remoteHost }];
-    if (scheme !== 'digest') return undefined;
-    const id = digestId(auth.toString('utf8'), this.options.digestAlgorithm);
-    const isSuper = id === this.options.superDigest;
-    return isSuper
-      ? [
-          { scheme: 'super', id: '' },
-          { scheme, id },
-        ]
-      : [{ scheme, id }];
+  serves(scheme: string): boolean {
+    return this.schemes.has(scheme);
+  }
+
+  /** The identities that a client proves with an auth packet; undefined when it is refused. */
+  authenticate(scheme: string, auth: Buffer, client: Claimant): Id[] | undefined {
+    return this.schemes.get(scheme)?.authenticate(auth, client);
   }
 
   /** Whether one of the identities has one of the permissions in `perms`. */
@@ -83,7 +37,7 @@ export class AccessControl {
     for (const entry of acl) {
       if ((entry.perms & perms) === 0) continue;
       if (entry.id.scheme === 'world' && entry.id.id === 'anyone') return true;
-      if (matchesAny(entry.id, identities)) return true;
+      if (this.matchesAny(entry.id, identities)) return true;
     }
     return identities.some((identity) => identity.scheme === 'super');
   }
@@ -99,12 +53,12 @@ export class AccessControl {
       if (scheme === null) return undefined;
       // kazoo sends no id with this scheme, which has none.
       if (scheme === 'auth') {
-        const own = identities.filter((identity) => SCHEMES.get(identity.scheme ?? '')?.isAuthenticated);
+        const own = identities.filter((identity) => this.schemes.get(identity.scheme ?? '')?.isAuthenticated);
         if (own.length === 0) return undefined;
         for (const identity of own) resolved.push({ perms: entry.perms, id: identity });
       } else if (
         id !== null &&
-        ((scheme === 'world' && id === 'anyone') || SCHEMES.get(scheme)?.isValidId(id))
+        ((scheme === 'world' && id === 'anyone') || this.schemes.get(scheme)?.isValidId(id))
       ) {
         resolved.push(entry);
       } else {
@@ -113,15 +67,24 @@ export class AccessControl {
     }
     return resolved.length === 0 ? undefined : resolved;
   }
-}
 
-function matchesAny(wanted: Id, identities: readonly Id[]): boolean {
-  const scheme = SCHEMES.get(wanted.scheme ?? '');
-  if (scheme === undefined) return false;
-  for (const identity of identities) {
-    if (identity.scheme === wanted.scheme && scheme.matches(identity.id ?? '', wanted.id ?? '')) return true;
+  /** What whoAmI answers: user names without anything secret. */
+  clientInfos(identities: readonly Id[]): ClientInfo[] {
+    return identities.map(({ scheme: authScheme, id }) => {
+      const scheme = this.schemes.get(authScheme ?? '');
+      return { authScheme, user: scheme === undefined ? '' : (scheme.userName?.(id ?? '') ?? id) };
+    });
   }
-  return false;
+
+  private matchesAny(wanted: Id, identities: readonly Id[]): boolean {
+    const scheme = this.schemes.get(wanted.scheme ?? '');
+    if (scheme === undefined) return false;
+    for (const identity of identities) {
+      if (identity.scheme === wanted.scheme && scheme.matches(identity.id ?? '', wanted.id ?? ''))
+        return true;
+    }
+    return false;
+  }
 }
 
 function withoutDuplicates(acl: readonly ACL[]): readonly ACL[] {
@@ -133,14 +96,6 @@ function withoutDuplicates(acl: readonly ACL[]): readonly ACL[] {
     seen.add(key);
     return true;
   });
-}
-
-/** What whoAmI answers: user names without anything secret. */
-export function clientInfos(identities: readonly Id[]): ClientInfo[] {
-  return identities.map(({ scheme, id }) => ({
-    authScheme: scheme,
-    user: SCHEMES.get(scheme ?? '')?.userName(id ?? '') ?? id,
-  }));
 }
 
 /** An ACL as those may see it who may not change it: the hashes in digest entries are hidden. */

@@ -8,7 +8,7 @@ import * as protocol from '../../wire/zookeeper/protocol.ts';
 import type { DataNode } from '../tree/data-node.ts';
 import type { DataTree } from '../tree/data-tree.ts';
 import type { Watches } from '../watch/watches.ts';
-import { type AccessControl, clientInfos, maskedAcl } from './access-control.ts';
+import { type AccessControl, maskedAcl } from './access-control.ts';
 import type { Reply, Request, RequestClient } from './request.ts';
 
 /** What reads need: the applied tree, its watches, and who may read. */
@@ -78,7 +78,7 @@ function dispatch(context: ReadContext, request: Request, reader: ByteReader): R
     case OpCode.multiRead:
       return multiRead(context, request, reader);
     case OpCode.whoAmI:
-      return reply(protocol.WhoAmIResponse, { clientInfo: clientInfos(request.identities) });
+      return reply(protocol.WhoAmIResponse, { clientInfo: context.access.clientInfos(request.identities) });
     default:
       return watchOperation(context, request, reader);
   }

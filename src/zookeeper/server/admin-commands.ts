@@ -5,6 +5,7 @@ import type { ClientConnection } from './client-connection.ts';
 import type { HttpResponse } from './http-server.ts';
 import { dumpMetrics, isDouble, type Monitored, metricsOf } from './monitor.ts';
 import type { ObserverView } from './peer-term.ts';
+import { shownValue, withoutSecrets } from './security/secrets.ts';
 import type { ServerRole } from './server-role.ts';
 import { SERVER_VERSION } from './version.ts';
 
@@ -297,8 +298,8 @@ export const ADMIN_COMMANDS: readonly AdminCommand[] = [
     },
   },
   command(['connections', 'cons'], ({ core }) => ({
-    connections: [...core.connections].map((connection) => connectionInfo(connection, false)),
-    secure_connections: [],
+    connections: core.connectionsOf(false).map((connection) => connectionInfo(connection, false)),
+    secure_connections: core.connectionsOf(true).map((connection) => connectionInfo(connection, false)),
   })),
   command(['dirs'], ({ core: { storage } }) => ({
     datadir_size: storage.dataDirBytes(),
@@ -319,7 +320,7 @@ export const ADMIN_COMMANDS: readonly AdminCommand[] = [
     digests: core.digestLog.map(({ zxid, digest }) => ({ zxid, digest, digest_version: DIGEST_VERSION })),
   })),
   command(['initial_configuration', 'icfg'], ({ core }) => ({
-    initial_configuration: core.config.initialConfig,
+    initial_configuration: withoutSecrets(core.config.initialConfig),
   })),
   command(['is_read_only', 'isro'], ({ core }) => ({ read_only: core.role?.mode === 'read-only' })),
   command(['last_snapshot', 'lsnp'], ({ core: { storage } }) => {
@@ -362,12 +363,17 @@ export const ADMIN_COMMANDS: readonly AdminCommand[] = [
   },
   command(['stats', 'stat'], (context) => ({
     ...serverStats(context),
-    connections: [...context.core.connections].map((connection) => connectionInfo(connection, true)),
-    secure_connections: [],
+    connections: context.core.connectionsOf(false).map((connection) => connectionInfo(connection, true)),
+    secure_connections: context.core
+      .connectionsOf(true)
+      .map((connection) => connectionInfo(connection, true)),
   })),
   command(
     ['system_properties', 'sysp'],
-    ({ core }) => entries([...core.config.systemProperties].sort()),
+    ({ core }) =>
+      entries(
+        [...core.config.systemProperties].sort().map(([name, value]) => [name, shownValue(name, value)]),
+      ),
     false,
   ),
   command(['voting_view'], ({ ensemble }) => ({

@@ -17,6 +17,8 @@ const BY_NAME: ReadonlyMap<string, AdminCommand> = new Map(
   ADMIN_COMMANDS.flatMap((command) => command.names.map((name) => [name, command] as const)),
 );
 
+const HTTP_SCHEMES: readonly string[] = ['digest', 'ip', 'x509'];
+
 /** The names of Apache's command, which is sent by POST. */
 const RESTORE: ReadonlySet<string> = new Set(['restore', 'rest']);
 const NO_RESTORE =
@@ -53,6 +55,7 @@ export class AdminServer {
       host: adminAddress,
       port: adminPort,
       idleTimeoutMs: adminIdleTimeoutMs,
+      listen: core.security.adminListen,
       answer: (request) => this.answer(request),
     });
   }
@@ -104,14 +107,15 @@ export class AdminServer {
   }
 
   /** Why the request may not have what takes all permissions on the root. */
-  private denial(name: string, { headers, remoteHost }: HttpRequest): HttpResponse | undefined {
-    const { access, tree } = this.options.core;
+  private denial(name: string, { headers, remoteHost, tls }: HttpRequest): HttpResponse | undefined {
+    const { access, tree, security } = this.options.core;
     const info = headers.get('authorization');
     if (info === undefined) return refusal(name, 'Auth info is missing for the command', 401);
     const [scheme = '', auth, ...more] = info.split(' ');
-    const proven =
-      more.length > 0 ? undefined : access.authenticate(scheme, Buffer.from(auth ?? ''), remoteHost);
-    const identities = scheme === 'ip' ? [{ scheme: 'ip', id: remoteHost }] : (proven ?? []);
+    const client = { remoteHost, subject: security.believedSubject(tls?.certificates ?? []) };
+    const isClaim = more.length === 0 && HTTP_SCHEMES.includes(scheme);
+    const identities =
+      (isClaim ? access.authenticate(scheme, Buffer.from(auth ?? ''), client) : undefined) ?? [];
     if (identities.length === 0) return refusal(name, 'Not authenticated', 401);
     const root = tree.get('/');
     const acl = root === undefined ? [] : tree.aclOf(root);

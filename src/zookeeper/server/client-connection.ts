@@ -14,7 +14,6 @@ import {
   GetSASLRequest,
   ReplyHeader,
   RequestHeader,
-  SetSASLResponse,
   WatcherEvent,
 } from '../../wire/zookeeper/protocol.ts';
 import { CreateSessionTxn } from '../../wire/zookeeper/txn.ts';
@@ -29,6 +28,7 @@ import { sessionPassword } from '../session/session-password.ts';
 import type { WatchEvent } from '../watch/watches.ts';
 import { FrameAssembler } from './frame-assembler.ts';
 import { operationLabel } from './operation-label.ts';
+import type { ClientLogin, LoginOutcome } from './security/client-login.ts';
 import { ConnectionStats, type ServerStats } from './server-stats.ts';
 
 /** How a four-letter word is answered. */
@@ -62,10 +62,9 @@ export interface ConnectionHost {
   submit(request: Request): void;
   /** Whether clients that have requests under way should not be read from. */
   isOverloaded(): boolean;
-  authenticate(scheme: string, auth: Buffer, remoteHost: string): Id[] | undefined;
   mayRead(event: WatchEvent, identities: readonly Id[]): boolean;
   /** The answer to a four-letter word; undefined when these bytes are none. */
-  fourLetterWord(word: number): FourLetterAnswer | undefined;
+  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterAnswer | undefined;
   /** Resolves when this server cannot forget the configuration that was committed last. */
   configWritten(): Promise<void>;
   /** The connection is gone. */
@@ -79,6 +78,10 @@ const INITIAL_REPLY_BYTES = 128;
 const JOIN_BELOW_BYTES = 256 * 1024;
 const NO_PASSWORD = Buffer.alloc(16);
 const WORD_BYTES = 4;
+/** Of a client that is not let in yet: twice the longest message of DIGEST-MD5. */
+const MAX_LOGIN_FRAME_BYTES = 8192;
+/** Length, xid and type. */
+const REQUEST_HEAD_BYTES = 12;
 /** Of the answer to a word, in one turn. */
 const ANSWER_PART_CHARS = 64 * 1024;
 
@@ -102,7 +105,8 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   sessionTimeoutMs = 0;
   /** Requests under way. */
   outstanding = 0;
-  identities: readonly Id[];
+  readonly isOfSecurePort: boolean;
+  private readonly login: ClientLogin;
   private readonly host: ConnectionHost;
   private readonly connection: Connection;
   private readonly assembler: FrameAssembler;
@@ -118,7 +122,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   private output: Buffer[] = [];
   private outputBytes = 0;
 
-  constructor(host: ConnectionHost, connection: Connection) {
+  constructor(host: ConnectionHost, connection: Connection, login: ClientLogin, isOfSecurePort: boolean) {
     this.host = host;
     this.connection = connection;
     this.assembler = new FrameAssembler(host.maxBufferBytes);
@@ -126,7 +130,8 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.remotePort = connection.remotePort;
     this.establishedMs = host.wallMs();
     this.acceptedAtMs = host.monotonicMs();
-    this.identities = [{ scheme: 'ip', id: connection.remoteHost }];
+    this.login = login;
+    this.isOfSecurePort = isOfSecurePort;
   }
 
   /** Lets data flow. */
@@ -172,6 +177,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     try {
       while ((this.state === 'new' || this.state === 'open') && !this.isPaused) {
         if (this.state === 'new' && this.answerFourLetterWord()) break;
+        if (!this.login.isAdmitted && !this.mayReadOutside()) break;
         if (this.state === 'open') this.checkSize();
         const frame = this.assembler.next();
         if (frame === undefined) break;
@@ -190,6 +196,22 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     }
   }
 
+  /** Of who is not let in no more than a login is read, however long the frame. Throws MalformedError. */
+  private mayReadOutside(): boolean {
+    const head = this.assembler.peek(REQUEST_HEAD_BYTES);
+    if (head === undefined) return true;
+    const [bytes, xid, type] = [head.readInt32BE(0), head.readInt32BE(4), head.readInt32BE(8)];
+    if (this.state === 'new' || type === OpCode.auth || type === OpCode.sasl) {
+      if (bytes <= MAX_LOGIN_FRAME_BYTES) return true;
+      throw new MalformedError(`a frame of ${bytes} bytes before a login`);
+    }
+    this.countReceived();
+    this.host.refused(this, 'closing a connection: it has not authenticated by a scheme that is enforced');
+    this.send(xid, 0, { error: ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH });
+    this.closeAfterReplies();
+    return false;
+  }
+
   /** Throws MalformedError for a large request while others are under way. */
   private checkSize(): void {
     const bytes = this.assembler.peekInt32();
@@ -204,7 +226,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
 
   private answerFourLetterWord(): boolean {
     const word = this.assembler.peekInt32();
-    const answer = word === undefined ? undefined : this.host.fourLetterWord(word);
+    const answer = word === undefined ? undefined : this.host.fourLetterWord(word, this.isOfSecurePort);
     if (answer === undefined) return false;
     // The rest is on its way.
     const bytes = this.assembler.peek(WORD_BYTES + answer.argumentBytes);
@@ -250,11 +272,10 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     const reader = new ByteReader(frame);
     const { xid, type } = RequestHeader.read(reader);
     if (type === OpCode.auth) {
-      this.readAuth(xid, reader);
+      const { scheme, auth } = AuthPacket.read(reader);
+      this.answerLogin(xid, this.login.auth(scheme ?? '', auth ?? Buffer.alloc(0)));
     } else if (type === OpCode.sasl) {
-      // SASL is not set up: like Apache's server without a login, answer that nothing was negotiated.
-      GetSASLRequest.read(reader);
-      this.send(xid, 0, { error: ErrorCode.OK, record: { type: SetSASLResponse, value: { token: null } } });
+      this.answerLogin(xid, this.login.sasl(GetSASLRequest.read(reader).token));
     } else if (!isKnownOperation(type)) {
       this.host.refused(this, 'closing a connection: it asks for an operation that there is not', { type });
       this.send(xid, -1, { error: ErrorCode.UNIMPLEMENTED });
@@ -264,28 +285,20 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     }
   }
 
-  private readAuth(xid: number, reader: ByteReader): void {
-    const { scheme, auth } = AuthPacket.read(reader);
-    const proven = this.host.authenticate(scheme ?? '', auth ?? Buffer.alloc(0), this.remoteHost);
-    if (proven !== undefined) {
-      this.addIdentities(proven);
-      this.send(xid, 0, { error: ErrorCode.OK });
-      return;
-    }
+  private answerLogin(xid: number, { reply, failure, closes }: LoginOutcome): void {
+    if (reply !== undefined) this.send(xid, 0, reply);
+    if (failure === undefined) return;
     this.host.stats.authFailures++;
-    this.host.refused(this, 'closing a connection: its authentication failed', { scheme });
-    this.send(xid, 0, { error: ErrorCode.AUTHFAILED });
-    this.closeAfterReplies();
-  }
-
-  private addIdentities(proven: readonly Id[]): void {
-    const isNew = (id: Id) =>
-      !this.identities.some((known) => known.scheme === id.scheme && known.id === id.id);
-    this.identities = [...this.identities, ...proven.filter(isNew)];
+    const text = closes
+      ? 'closing a connection: its authentication failed'
+      : 'a client stays whose login failed';
+    this.host.refused(this, text, failure);
+    if (closes) this.closeAfterReplies();
   }
 
   private submit(cxid: number, type: number, body: Buffer): void {
-    const { sessionId, identities } = this;
+    const { sessionId } = this;
+    const { identities } = this.login;
     // The session exists: its timeout is what was negotiated, not what the client now claims.
     const ownBody = type === OpCode.createSession ? this.createSessionBody() : body;
     this.outstanding++;
@@ -396,7 +409,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   }
 
   watchEvent(event: WatchEvent): void {
-    if (this.state !== 'open' || !this.host.mayRead(event, this.identities)) return;
+    if (this.state !== 'open' || !this.host.mayRead(event, this.login.identities)) return;
     const writer = startFrame();
     ReplyHeader.write(writer, { xid: SpecialXid.notification, zxid: event.zxid, err: ErrorCode.OK });
     WatcherEvent.write(writer, { type: event.type, state: KeeperState.syncConnected, path: event.path });

@@ -17,6 +17,7 @@ import { ZooKeeperConfigError, type ZooKeeperServerOptions } from './config.ts';
 import {
   ENSEMBLE_KEYS,
   GUARDS_OF_THE_FILE,
+  LOCKS_OF_THE_FILE,
   SETTINGS,
   type Setting,
   UNSUPPORTED_GUARDS,
@@ -26,6 +27,8 @@ import {
 import type { Warn } from './config-values.ts';
 import { nextConfigPath, versionInName } from './dynamic-config-files.ts';
 import { type EnsembleConfig, roleOf } from './ensemble-config.ts';
+import { shownValue } from './security/secrets.ts';
+import { SecurityLines, SSL_WORDS } from './security/security-lines.ts';
 
 /** What zoo.cfg and the system properties say. */
 export interface ServerConfigFile {
@@ -82,6 +85,7 @@ class ConfigReader {
   private readonly settings: Readonly<Record<string, string>> | undefined;
   private readonly values = new Map<Setting['field'], unknown>();
   private readonly quorumLines = new QuorumLines();
+  private readonly securityLines = new SecurityLines();
   private readonly ensembleValues = new Map<string, unknown>();
   private readonly warnings: string[] = [];
   private content: Buffer = Buffer.alloc(0);
@@ -127,6 +131,7 @@ class ConfigReader {
       tickTimeMs: DEFAULT_TICK_MS,
       adminEnabled: true,
       ...Object.fromEntries(this.values),
+      ...this.securityLines.options,
       initialConfig: this.content.toString(),
       systemProperties: this.properties,
       ...this.clientAddressOf(ensemble),
@@ -192,6 +197,9 @@ class ConfigReader {
     if (setting !== undefined) {
       if (keysOfFile.has(setting.name)) return;
       this.set(setting, setting.isGuard ? value : value.trim(), `-D${name}`);
+    } else if (LOCKS_OF_THE_FILE.has(key)) {
+      if (keysOfFile.has(key) || value.trim().toLowerCase() === LOCKS_OF_THE_FILE.get(key)) return;
+      throw new ZooKeeperConfigError(`-D${name} protects nothing: write ${key}=${value} into ${this.path}`);
     } else if (GUARDS_OF_THE_FILE.has(key)) {
       this.warnings.push(`-D${name} changes nothing: write ${key}=${value} into ${this.path}`);
     } else if (OUR_PROPERTIES.test(name)) {
@@ -202,7 +210,7 @@ class ConfigReader {
   private readLine({ key, value, line }: Property, keysOfFile: ReadonlySet<string>): void {
     const where = this.settings === undefined ? `${this.path}, line ${line}: ${key}` : `${this.path}: ${key}`;
     if (isQuoted(value))
-      this.warnings.push(`${where}=${shortened(value)}: the quotes belong to the value: leave them out`);
+      this.warnings.push(`${shown(where, value)}: the quotes belong to the value: leave them out`);
     const named = BY_NAME.get(key);
     const setting = named ?? BY_PROPERTY.get(key);
     if (setting !== undefined && named === undefined && (setting.isGuard || keysOfFile.has(setting.name))) {
@@ -261,6 +269,7 @@ class ConfigReader {
 
   /** Keys that set no field: those of ensembles, guards that are missing, those without effect, typing errors. */
   private readOther(key: string, value: string, where: string): void {
+    if (this.securityLines.add(key, value, (why) => this.warnings.push(`${where} ${why}`))) return;
     const guard = UNSUPPORTED_GUARDS.get(key);
     const ensembleKey = ENSEMBLE_KEYS.get(key);
     if (guard !== undefined) {
@@ -278,9 +287,7 @@ class ConfigReader {
   }
 
   private refuseMissingGuards(): void {
-    const isWithoutAdmin = this.values.get('adminEnabled') === false;
     for (const [key, request] of this.missingGuards) {
-      if (isWithoutAdmin && key.startsWith('admin.')) continue;
       if (key.startsWith('metricsProvider.') && this.values.get('metricsProvider') !== 'prometheus') continue;
       throw new ZooKeeperConfigError(`${request}, which is not supported yet: remove it`);
     }
@@ -292,10 +299,10 @@ class ConfigReader {
 
   private parse<T>(parser: (value: string, warn: Warn) => T, value: string, where: string): T {
     try {
-      return parser(value, (why) => this.warnings.push(`${where}=${shortened(value)} ${why}`));
+      return parser(value, (why) => this.warnings.push(`${shown(where, value)} ${why}`));
     } catch (error) {
       if (!(error instanceof BadValue)) throw error;
-      throw new ZooKeeperConfigError(`${where}=${shortened(value)} ${error.message}`);
+      throw new ZooKeeperConfigError(`${shown(where, value)} ${error.message}`);
     }
   }
 
@@ -452,7 +459,13 @@ class ConfigReader {
   }
 }
 
+/** `where` ends in the key. */
+function shown(where: string, value: string): string {
+  return `${where}=${shownValue(where, shortened(value))}`;
+}
+
 function suggestion(key: string): string {
-  const alike = closestWord(key, [...BY_NAME.keys(), ...ENSEMBLE_KEYS.keys()]);
+  const sslKeys = SSL_WORDS.flatMap((word) => [`ssl.${word}`, `ssl.quorum.${word}`]);
+  const alike = closestWord(key, [...BY_NAME.keys(), ...ENSEMBLE_KEYS.keys(), ...sslKeys]);
   return alike === undefined ? '' : `, perhaps ${alike}`;
 }

@@ -69,7 +69,39 @@ function guardKey<K extends keyof ZooKeeperServerConfig>(
   return { ...propertyKey(name, field, parse), isGuard: true };
 }
 
+/** An empty value is none. */
+const unlessEmpty = (value: string): string | undefined => value || undefined;
+
+const SECURITY_SETTINGS: readonly Setting[] = [
+  fileKey('secureClientPort', 'secureClientPort', (value) => (value === '-1' ? undefined : port(value))),
+  fileKey('secureClientPortAddress', 'secureClientPortAddress', unlessEmpty),
+  guardKey('client.portUnification', 'clientPortUnification', trueOrFalse),
+  propertyKey('netty.server.outstandingHandshake.limit', 'handshakeLimit', limitOrNone(decodedInteger)),
+  guardKey('X509AuthenticationProvider.superUser', 'x509SuperUser', unlessEmpty),
+  guardKey('DigestAuthenticationProvider.enabled', 'digestAuthEnabled', trueOrFalse),
+  guardKey('SASLAuthenticationProvider.superPassword', 'saslSuperPassword', (value) => value),
+  guardKey('sasl.serverconfig', 'saslSection', unlessEmpty),
+  guardKey('letAnySaslUserDoX', 'anySaslUserId', unlessEmpty),
+  guardKey('allowSaslFailedClients', 'allowSaslFailedClients', trueOrFalse),
+  guardKey('sessionRequireClientSASLAuth', 'sessionRequireClientSaslAuth', trueOrFalse),
+  guardKey('enforce.auth.enabled', 'enforceAuthEnabled', trueOrFalse),
+  guardKey('enforce.auth.schemes', 'enforceAuthSchemes', words),
+  guardKey('ensembleAuthName', 'ensembleNames', words),
+  fileKey('sslQuorum', 'sslQuorum', trueOrFalse),
+  fileKey('portUnification', 'quorumPortUnification', trueOrFalse),
+  fileKey('sslQuorumReloadCertFiles', 'sslQuorumReloadCertFiles', trueOrFalse),
+  fileKey('quorum.auth.enableSasl', 'quorumEnableSasl', trueOrFalse),
+  fileKey('quorum.auth.learnerRequireSasl', 'quorumLearnerRequireSasl', trueOrFalse),
+  fileKey('quorum.auth.serverRequireSasl', 'quorumServerRequireSasl', trueOrFalse),
+  fileKey('quorum.auth.learner.saslLoginContext', 'quorumLearnerSection', unlessEmpty),
+  fileKey('quorum.auth.server.saslLoginContext', 'quorumServerSection', unlessEmpty),
+  guardKey('admin.forceHttps', 'adminForceHttps', trueOrFalse),
+  guardKey('admin.portUnification', 'adminPortUnification', trueOrFalse),
+  guardKey('admin.needClientAuth', 'adminNeedClientAuth', trueOrFalse),
+];
+
 export const SETTINGS: readonly Setting[] = [
+  ...SECURITY_SETTINGS,
   fileKey('dataDir', 'dataDir', text),
   fileKey('dataLogDir', 'dataLogDir', text),
   fileKey('clientPort', 'clientPort', port),
@@ -195,8 +227,6 @@ export const ENSEMBLE_KEYS: ReadonlyMap<string, (value: string, warn: Warn) => u
   ['multiAddress.reachabilityCheckEnabled', trueOrFalse],
   ['multiAddress.reachabilityCheckTimeoutMs', millis],
   ['quorum.cnxn.threads.size', integer(1, MAX_INT)],
-  ['portUnification', trueOrFalse],
-  ['sslQuorumReloadCertFiles', trueOrFalse],
   ['leaderServes', yesUnlessNo],
   ['readonlymode.enabled', trueOrFalse],
   ['cnxTimeout', integer(1, MAX_INT)],
@@ -207,56 +237,49 @@ export const ENSEMBLE_KEYS: ReadonlyMap<string, (value: string, warn: Warn) => u
 ]);
 
 /** Those that open something, and which Apache's server reads from the file alone, not from system properties. */
-export const GUARDS_OF_THE_FILE: ReadonlySet<string> = new Set(['quorumListenOnAllIPs']);
+export const GUARDS_OF_THE_FILE: ReadonlySet<string> = new Set([
+  'portUnification',
+  'quorumListenOnAllIPs',
+  'sslQuorumReloadCertFiles',
+]);
+
+/** Those that shut something and are read from the file alone, with the value that asks for nothing. */
+export const LOCKS_OF_THE_FILE: ReadonlyMap<string, string> = new Map([
+  ['secureClientPort', '-1'],
+  ['secureClientPortAddress', ''],
+  ['sslQuorum', 'false'],
+  ['quorum.auth.enableSasl', 'false'],
+  ['quorum.auth.learnerRequireSasl', 'false'],
+  ['quorum.auth.serverRequireSasl', 'false'],
+]);
 
 /**
  * Keys that keep clients or servers out. To ignore them would leave a door open that the operator believes shut,
  * so anything but `harmless` is refused.
  */
 export const UNSUPPORTED_GUARDS: ReadonlyMap<string, { harmless: string; what: string }> = new Map([
-  ['secureClientPort', { harmless: '-1', what: 'TLS for clients' }],
-  ['secureClientPortAddress', { harmless: '', what: 'TLS for clients' }],
-  ['sslQuorum', { harmless: 'false', what: 'TLS between servers' }],
-  ['client.portUnification', { harmless: 'false', what: 'TLS for clients' }],
-  ['sessionRequireClientSASLAuth', { harmless: 'false', what: 'SASL' }],
-  ['enforce.auth.enabled', { harmless: 'false', what: 'enforced authentication' }],
-  ['requireClientAuthScheme', { harmless: '', what: 'SASL' }],
-  [
-    'DigestAuthenticationProvider.enabled',
-    { harmless: 'true', what: 'a server without digest authentication' },
-  ],
-  ['admin.forceHttps', { harmless: 'false', what: 'HTTPS for the AdminServer' }],
-  ['admin.needClientAuth', { harmless: 'false', what: 'certificates for the AdminServer' }],
   ['metricsProvider.httpsPort', { harmless: '-1', what: 'HTTPS for metrics' }],
-  ['quorum.auth.enableSasl', { harmless: 'false', what: 'SASL between servers' }],
-  ['quorum.auth.serverRequireSasl', { harmless: 'false', what: 'SASL between servers' }],
-  ['quorum.auth.learnerRequireSasl', { harmless: 'false', what: 'SASL between servers' }],
 ]);
 
 /** Keys of Apache 3.9 that mean something there and change nothing here, by name. */
 export const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   'IPAuthenticationProvider.usexforwardedfor',
-  'SASLAuthenticationProvider.superPassword',
-  'X509AuthenticationProvider.superUser',
   'admin.httpVersion',
-  'admin.portUnification',
   'admin.restore.enabled',
-  'allowSaslFailedClients',
   'bitHashCacheSize',
   'clientTcpKeepAlive',
   'closeSessionTxn.enabled',
   'commitLogCount',
   'emulate353TTLNodes',
   'enableEagerACLCheck',
-  'enforce.auth.schemes',
-  'ensembleAuthName',
+  'fips-mode',
   'flushDelay',
   'follower.nodelay',
   'follower.skipLearnerRequestToNextProcessor',
   'forceSnapshotSync',
   'intBufferStartingSizeBytes',
+  'jaasLoginRenew',
   'leaderConnectDelayDuringRetryMs',
-  'letAnySaslUserDoX',
   'maxBatchSize',
   'maxGetChildrenResponseCacheSize',
   'maxInProcessingDeadWatchers',
@@ -266,13 +289,14 @@ export const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   'quorumCnxnTimeoutMs',
   'request.timeout',
   'requireKerberosConfig',
-  'sasl.serverconfig',
   'serializeLastProcessedZxid.enabled',
   'server.principal',
   'server.realm',
   'serverCnxnFactory',
   'snapshotSizeFactor',
-  'superUser',
+  'ssl.handshakeDetectionTimeoutMillis',
+  'ssl.quorum.handshakeDetectionTimeoutMillis',
+  'ssl.sslProvider',
   'tcpKeepAlive',
   'throttled_op_wait_time',
   'watchManagerName',
@@ -284,7 +308,6 @@ export const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
 /** The same, by how their names begin. */
 export const WITHOUT_EFFECT_PREFIXES: readonly string[] = [
   'audit.',
-  'authProvider.',
   'client.',
   'commitProcessor.',
   'jmx.',
@@ -302,5 +325,4 @@ export const WITHOUT_EFFECT_PREFIXES: readonly string[] = [
   'quorum.auth.',
   'request_',
   'security.',
-  'ssl.',
 ];

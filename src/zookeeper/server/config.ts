@@ -3,16 +3,18 @@ import type { SnapshotCompression } from '../persistence/file-names.ts';
 import { MAX_EXTENDED_SERVER_ID } from '../tree/ephemeral-type.ts';
 import type { ConnectionThrottleConfig } from './connection-throttle.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
+import { faultOfSecurity, withImpliedSchemes } from './security/check-security.ts';
+import type { SecurityConfig } from './security/security-config.ts';
 
 /**
  * Everything a server can be told, complete and frozen. The names are those of zoo.cfg, or of the
  * `zookeeper.*` system properties, with the unit added.
  */
-export interface ZooKeeperServerConfig extends ConnectionThrottleConfig {
+export interface ZooKeeperServerConfig extends ConnectionThrottleConfig, SecurityConfig {
   readonly dataDir: string;
   /** Where transaction logs go. */
   readonly dataLogDir: string;
-  /** 0 takes a free port. */
+  /** 0 takes a free port; -1 none, beside a `secureClientPort`. */
   readonly clientPort: number;
   /** Undefined listens on every interface. */
   readonly clientPortAddress: string | undefined;
@@ -125,7 +127,7 @@ export function completeConfig(options: ZooKeeperServerOptions): ZooKeeperServer
   const tickTimeMs = options.tickTimeMs ?? DEFAULT_TICK_MS;
   const config: ZooKeeperServerConfig = {
     dataLogDir: options.dataDir,
-    clientPort: 2181,
+    clientPort: options.secureClientPort === undefined ? 2181 : -1,
     clientPortAddress: undefined,
     clientPortListenBacklog: -1,
     tickTimeMs,
@@ -189,7 +191,7 @@ export function completeConfig(options: ZooKeeperServerOptions): ZooKeeperServer
     purgeIntervalHours: 0,
     ensemble: undefined,
     serverId: options.ensemble?.serverId ?? 0,
-    ...withoutUndefined(options),
+    ...withImpliedSchemes(withoutUndefined(options)),
   };
   check(config);
   return Object.freeze(config);
@@ -220,7 +222,8 @@ function check(config: ZooKeeperServerConfig): void {
         'or remove extendedTypesEnabled',
     );
   }
-  if (!Number.isInteger(clientPort) || clientPort < 0 || clientPort > 65_535) {
+  const leastPort = config.secureClientPort === undefined ? 0 : -1;
+  if (!Number.isInteger(clientPort) || clientPort < leastPort || clientPort > 65_535) {
     throw new ZooKeeperConfigError(`clientPort is ${clientPort}: give 0 to 65535`);
   }
   if (config.containerMaxPerMinute < 1) {
@@ -228,6 +231,8 @@ function check(config: ZooKeeperServerConfig): void {
       `znode.container.maxPerMinute is ${config.containerMaxPerMinute}: give 1 or more`,
     );
   }
+  const fault = faultOfSecurity(config);
+  if (fault !== undefined) throw new ZooKeeperConfigError(fault);
   if (config.snapCount < 2) {
     throw new ZooKeeperConfigError(`snapCount is ${config.snapCount}: give 2 or more`);
   }

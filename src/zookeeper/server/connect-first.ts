@@ -6,7 +6,7 @@ import type { Connection, Net } from '../../env/net.ts';
  * the errors of all addresses.
  */
 export async function connectFirst(
-  net: Net,
+  net: Pick<Net, 'connect'>,
   addresses: readonly { readonly host: string; readonly port: number }[],
   timeoutMs: number,
 ): Promise<Connection> {

@@ -2,6 +2,7 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection, ConnectionHandler, Listener } from '../../env/net.ts';
 import { decodeInitialMessage, type InitialMessage } from '../../wire/zookeeper/election.ts';
+import type { PeerSecurity } from './security/peer-security.ts';
 
 /** Where to listen; `host` undefined for every interface. */
 export interface BindAddress {
@@ -15,10 +16,13 @@ export interface IdentifiedConnection {
   readonly message: InitialMessage;
   /** Hands all further events to a handler, beginning with what has already arrived. */
   passTo(handler: ConnectionHandler): void;
+  /** Closes, behind the end of the login. */
+  hangUp(): void;
 }
 
 export interface ElectionListenerOptions {
   readonly env: Pick<Env, 'net' | 'timers' | 'log'>;
+  readonly security?: PeerSecurity | undefined;
   readonly addresses: readonly BindAddress[];
   /** electionPortBindRetry: attempts for each address; 0 for any number. */
   readonly bindAttempts: number;
@@ -80,12 +84,13 @@ export class ElectionListener {
   }
 
   private async bind(address: BindAddress): Promise<void> {
-    const { env, bindAttempts } = this.options;
+    const { env, security, bindAttempts } = this.options;
+    const net = security?.electionNet ?? env.net;
     const { host, port } = address;
     for (let attempt = 1; !this.isClosed; attempt++) {
       try {
         const where = host === undefined ? { port } : { host, port };
-        const listener = await env.net.listen(where, (connection) => this.accept(connection));
+        const listener = await net.listen(where, (connection) => this.accept(connection));
         this.listeners.push(listener);
         // Closed while the system was binding it.
         if (this.isClosed) await this.close();
@@ -110,30 +115,53 @@ export class ElectionListener {
       connection.destroy();
       return;
     }
-    const { env, identifyTimeoutMs } = this.options;
+    const { env, security, identifyTimeoutMs } = this.options;
     this.unidentified.add(connection);
     const [oldest] = this.unidentified;
     if (this.unidentified.size > MAX_UNIDENTIFIED && oldest !== undefined) {
       this.refuse(oldest, `more than ${MAX_UNIDENTIFIED} connections have not said who they are`);
     }
-    const timer = env.timers.after(identifyTimeoutMs, () => {
-      this.refuse(connection, `no server id within ${identifyTimeoutMs} ms`);
-    });
+    const login = security?.answerLogin?.(connection);
     let received = Buffer.alloc(0);
+    let message: InitialMessage | undefined;
     let next: ConnectionHandler | undefined;
-    const identify = (bytes: Buffer): void => {
-      received = Buffer.concat([received, bytes]);
-      const decoded = decodeInitialMessage(received);
-      if (decoded === undefined) return;
+    const identified = (message: InitialMessage, rest: Buffer): void => {
       timer.cancel();
       this.unidentified.delete(connection);
       const passTo = (handler: ConnectionHandler): void => {
         next = handler;
-        const rest = received.subarray(decoded.byteLength);
         if (rest.length > 0) handler.data(rest);
       };
-      this.options.identified({ connection, message: decoded.message, passTo });
+      const hangUp = (): void => (login === undefined ? connection.destroy() : connection.end());
+      this.options.identified({ connection, message, passTo, hangUp });
     };
+    const identify = (bytes: Buffer): void => {
+      let rest: Buffer | undefined = bytes;
+      if (message === undefined) {
+        received = Buffer.concat([received, bytes]);
+        const decoded = decodeInitialMessage(received);
+        if (decoded === undefined) return;
+        message = decoded.message;
+        rest = received.subarray(decoded.byteLength);
+      }
+      if (login !== undefined) rest = login.data(rest);
+      if (rest !== undefined) identified(message, rest);
+    };
+    // A server that does not log in may say nothing behind its id, or hang up to be called back.
+    const takeAsItIs = (): boolean => {
+      const known = message;
+      if (known === undefined || login?.isDispensable !== true || !this.unidentified.has(connection))
+        return false;
+      this.guard(connection, () => identified(known, Buffer.alloc(0)));
+      return true;
+    };
+    const timer = env.timers.after(identifyTimeoutMs, () => {
+      if (takeAsItIs()) return;
+      this.refuse(
+        connection,
+        `no ${message === undefined ? 'server id' : 'login'} within ${identifyTimeoutMs} ms`,
+      );
+    });
     connection.start({
       data: (bytes) => {
         if (next !== undefined) next.data(bytes);
@@ -142,6 +170,7 @@ export class ElectionListener {
       drain: () => next?.drain?.(),
       close: (error) => {
         timer.cancel();
+        takeAsItIs();
         this.unidentified.delete(connection);
         next?.close(error);
       },

@@ -13,6 +13,7 @@ import { type Notification, PEER_STATES } from '../election/vote.ts';
 import { connectFirst } from './connect-first.ts';
 import { ElectionLink } from './election-link.ts';
 import { type BindAddress, ElectionListener, type IdentifiedConnection } from './election-listener.ts';
+import type { PeerSecurity } from './security/peer-security.ts';
 
 export interface HostAndPort {
   readonly host: string;
@@ -21,6 +22,7 @@ export interface HostAndPort {
 
 export interface ElectionPortOptions {
   readonly env: Pick<Env, 'net' | 'timers' | 'log'>;
+  readonly security?: PeerSecurity;
   readonly serverId: number;
   readonly listenOn: readonly BindAddress[];
   /** The own election addresses that the other servers are told; only the first without `multiAddressEnabled`. */
@@ -82,6 +84,7 @@ export class ElectionPort {
     this.options = options;
     this.listener = new ElectionListener({
       env: options.env,
+      security: options.security,
       addresses: options.listenOn,
       bindAttempts: options.bindAttempts ?? BIND_ATTEMPTS,
       identifyTimeoutMs: options.identifyTimeoutMs ?? CONNECT_TIMEOUT_MS,
@@ -165,30 +168,42 @@ export class ElectionPort {
     });
   }
 
-  /** Undefined when none of the addresses answers. */
+  /** Undefined when none of the addresses answers, or the login fails. */
   private async connect(id: number, addresses: readonly HostAndPort[]): Promise<Connection | undefined> {
-    const { env, connectTimeoutMs = CONNECT_TIMEOUT_MS } = this.options;
+    const { env, security, connectTimeoutMs = CONNECT_TIMEOUT_MS } = this.options;
     try {
-      return await connectFirst(env.net, addresses, connectTimeoutMs);
+      const connection = await connectFirst(security?.electionNet ?? env.net, addresses, connectTimeoutMs);
+      const isWanted = !this.isClosed && !this.links.has(id);
+      return security?.logIn !== undefined && isWanted
+        ? await security.logIn(connection, this.hello())
+        : connection;
     } catch (error) {
       env.log.debug('cannot reach the election port of a server', { id, error: String(error) });
       return undefined;
     }
   }
 
-  private introduce(id: number, connection: Connection): void {
+  private hello(): Buffer {
     const { announced, multiAddressEnabled = false, serverId } = this.options;
     const protocol = multiAddressEnabled ? ElectionProtocol.V2 : ElectionProtocol.V1;
     const addresses = (multiAddressEnabled ? announced : announced.slice(0, 1)).map(formatHostAndPort);
-    const hello = encodeInitialMessage({ protocol, serverId, addresses: addresses.join('|') });
+    return encodeInitialMessage({ protocol, serverId, addresses: addresses.join('|') });
+  }
+
+  private introduce(id: number, connection: Connection): void {
+    const { security, serverId } = this.options;
+    const sayHello = (): void => {
+      // Else it has gone in front of the login.
+      if (security?.logIn === undefined) connection.write([this.hello()]);
+    };
     if (id < serverId) {
       const link = this.makeLink(id, connection);
       connection.start(link);
-      connection.write([hello]);
+      sayHello();
       this.adopt(id, link);
     } else {
       connection.start({ data: () => undefined, close: () => undefined });
-      connection.write([hello]);
+      sayHello();
       connection.end();
       this.retryLater(id);
     }
@@ -220,7 +235,7 @@ export class ElectionPort {
     } else {
       this.links.get(id)?.destroy();
       this.links.delete(id);
-      connection.destroy();
+      incoming.hangUp();
       if (!this.dialing.has(id)) {
         this.dial(id, addresses.length > 0 ? addresses : this.options.addressesOf(id));
       }

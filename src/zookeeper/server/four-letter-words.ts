@@ -40,36 +40,36 @@ function refusal(word: string): FourLetterAnswer {
 export class FourLetterWords implements OperatorWords {
   private readonly server: ServerCore;
   private readonly env: Env;
-  private readonly words: ReadonlyMap<number, { word: string; answer: () => Answer }>;
+  private readonly words: ReadonlyMap<number, { word: string; answer: (isSecure: boolean) => Answer }>;
   private readonly setTraceMask: FourLetterAnswer;
   private readonly enabled: ReadonlySet<string>;
 
   constructor(server: ServerCore, env: Env) {
     this.server = server;
     this.env = env;
-    const served: Readonly<Record<string, (role: ServerRole) => Answer>> = {
+    const served: Readonly<Record<string, (role: ServerRole, isSecure: boolean) => Answer>> = {
       conf: () => this.conf(),
-      cons: () => this.cons(),
-      crst: () => this.crst(),
+      cons: (_, isSecure) => this.cons(isSecure),
+      crst: (_, isSecure) => this.crst(isSecure),
       dirs: () => this.dirs(),
       dump: (role) => this.dump(role),
       hash: () => this.hash(),
       mntr: () => this.mntr(),
       srst: () => this.srst(),
       srvr: (role) => lines(`Zookeeper version: ${SERVER_VERSION}`) + this.status(role),
-      stat: (role) => this.stat(role),
+      stat: (role, isSecure) => this.stat(role, isSecure),
       wchc: () => this.wchc(),
       wchp: () => this.wchp(),
       wchs: () => this.wchs(),
     };
-    const answers: Record<string, () => Answer> = {
+    const answers: Record<string, (isSecure: boolean) => Answer> = {
       envi: () => this.envi(),
       gtmk: () => String(server.traceMask),
       isro: () => this.isReadOnly(),
       ruok: () => 'imok',
     };
     for (const [word, answer] of Object.entries(served)) {
-      answers[word] = () => (server.role === undefined ? NOT_SERVING : answer(server.role));
+      answers[word] = (isSecure) => (server.role === undefined ? NOT_SERVING : answer(server.role, isSecure));
     }
     this.words = new Map(Object.entries(answers).map(([word, answer]) => [codeOf(word), { word, answer }]));
     const { fourLetterWhitelist } = server.config;
@@ -86,12 +86,13 @@ export class FourLetterWords implements OperatorWords {
     this.enabled = new Set([...all, 'srvr', ...isro]);
   }
 
-  answer(code: number): FourLetterAnswer | undefined {
+  /** Words about connections tell of those of the port that they came by. */
+  answer(code: number, isSecure: boolean): FourLetterAnswer | undefined {
     if (code === SET_TRACE_MASK) return this.enabled.has('stmk') ? this.setTraceMask : refusal('stmk');
     const found = this.words.get(code);
     if (found === undefined) return undefined;
     const { word, answer } = found;
-    return this.enabled.has(word) ? { argumentBytes: 0, text: answer } : refusal(word);
+    return this.enabled.has(word) ? { argumentBytes: 0, text: () => answer(isSecure) } : refusal(word);
   }
 
   private isReadOnly(): string {
@@ -103,8 +104,8 @@ export class FourLetterWords implements OperatorWords {
   private conf(): string {
     const { config, storage } = this.server;
     return lines(
-      `clientPort=${this.server.port}`,
-      'secureClientPort=-1',
+      `clientPort=${this.server.plainPort.port}`,
+      `secureClientPort=${this.server.securePort.port}`,
       `dataDir=${config.dataDir}/version-2`,
       `dataDirSize=${storage.dataDirBytes()}`,
       `dataLogDir=${config.dataLogDir}/version-2`,
@@ -167,20 +168,21 @@ export class FourLetterWords implements OperatorWords {
     );
   }
 
-  private stat(role: ServerRole): string {
-    const clients = [...this.server.connections]
+  private stat(role: ServerRole, isSecure: boolean): string {
+    const clients = this.server
+      .connectionsOf(isSecure)
       .map((connection) => `${describe(connection, true)}\n`)
       .join('');
     return `${lines(`Zookeeper version: ${SERVER_VERSION}`, 'Clients:')}${clients}\n${this.status(role)}`;
   }
 
-  private cons(): string {
-    const all = [...this.server.connections].map((connection) => `${describe(connection, false)}\n`);
+  private cons(isSecure: boolean): string {
+    const all = this.server.connectionsOf(isSecure).map((connection) => `${describe(connection, false)}\n`);
     return `${all.join('')}\n`;
   }
 
-  private crst(): string {
-    for (const connection of this.server.connections) connection.stats.reset();
+  private crst(isSecure: boolean): string {
+    for (const connection of this.server.connectionsOf(isSecure)) connection.stats.reset();
     return lines('Connection stats reset.');
   }
 

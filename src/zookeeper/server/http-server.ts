@@ -1,5 +1,5 @@
 import type { Env } from '../../env/env.ts';
-import type { Connection, Listener } from '../../env/net.ts';
+import type { Connection, Listener, Net, TlsSession } from '../../env/net.ts';
 import type { Timer } from '../../env/timers.ts';
 
 export interface HttpRequest {
@@ -10,6 +10,7 @@ export interface HttpRequest {
   /** By names in lower case. */
   readonly headers: ReadonlyMap<string, string>;
   readonly remoteHost: string;
+  readonly tls?: TlsSession | undefined;
 }
 
 export interface HttpResponse {
@@ -27,6 +28,8 @@ export interface HttpServerOptions {
   readonly port: number;
   /** A connection without a whole request ends after this. */
   readonly idleTimeoutMs: number;
+  /** In the place of the network's, for TLS. */
+  readonly listen?: Net['listen'];
   /** Rejections become status 500 and are logged. */
   answer(request: HttpRequest): Promise<HttpResponse>;
 }
@@ -62,8 +65,8 @@ export class HttpServer {
 
   /** Rejects when the port cannot be had. */
   async start(): Promise<void> {
-    const { env, host, port } = this.options;
-    this.listener = await env.net.listen({ host, port }, (connection) => this.accept(connection));
+    const { env, host, port, listen = env.net.listen.bind(env.net) } = this.options;
+    this.listener = await listen({ host, port }, (connection) => this.accept(connection));
   }
 
   get port(): number {
@@ -125,7 +128,7 @@ class HttpConnection {
     const end = this.head.indexOf('\r\n\r\n');
     if (end < 0 && this.head.length <= MAX_HEAD_BYTES) return;
     this.isAnswering = true;
-    const request = end < 0 ? 431 : parseHead(this.head.toString('latin1', 0, end), this.socket.remoteHost);
+    const request = end < 0 ? 431 : parseHead(this.head.toString('latin1', 0, end), this.socket);
     void this.answer(request);
   }
 
@@ -151,6 +154,9 @@ class HttpConnection {
     const lines = [
       `HTTP/1.1 ${status} ${REASONS[status] ?? ''}`,
       `Date: ${new Date(this.options.env.clock.nowMs()).toUTCString()}`,
+      ...(this.socket.tls === undefined
+        ? []
+        : ['Strict-Transport-Security: max-age=86400; includeSubDomains']),
       ...Object.entries(headers ?? {}).map(([name, value]) => `${name}: ${value}`),
       ...(contentType === undefined ? [] : [`Content-Type: ${contentType}`]),
       `Content-Length: ${length}`,
@@ -184,7 +190,7 @@ class HttpConnection {
 }
 
 /** The request, or the status that refuses it. */
-function parseHead(text: string, remoteHost: string): HttpRequest | number {
+function parseHead(text: string, { remoteHost, tls }: Connection): HttpRequest | number {
   const [first = '', ...lines] = text.split('\r\n');
   const match = /^([A-Z]+) (\/\S*) HTTP\/1\.[01]$/.exec(first);
   if (match === null) return 400;
@@ -203,6 +209,7 @@ function parseHead(text: string, remoteHost: string): HttpRequest | number {
       query: new Map(url.searchParams),
       headers,
       remoteHost,
+      tls,
     };
   } catch {
     return 400;

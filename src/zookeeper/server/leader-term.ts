@@ -157,11 +157,13 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
   }
 
   private async listen(): Promise<void> {
-    const { env, ensemble, config } = this.host;
+    const { core, ensemble, config } = this.host;
+    const { quorumNet } = core.security.peers;
     const { serverId, quorumListenOnAllIPs } = ensemble;
     for (const { host, quorumPort: port } of config.members.get(serverId)?.addresses ?? []) {
-      const listener = await env.net.listen(quorumListenOnAllIPs ? { port } : { host, port }, (connection) =>
-        this.accept(connection),
+      const listener = await quorumNet.listen(
+        quorumListenOnAllIPs ? { port } : { host, port },
+        (connection) => this.accept(connection),
       );
       if (this.isStopped) await listener.close();
       else this.listeners.push(listener);

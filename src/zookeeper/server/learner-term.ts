@@ -125,7 +125,7 @@ export class LearnerTerm implements PeerTerm {
       const timeoutMs = untilMs - env.clock.monotonicMs();
       if (timeoutMs <= 0) return undefined;
       try {
-        return await connectFirst(env.net, addresses, timeoutMs);
+        return await connectFirst(core.security.peers.quorumNet, addresses, timeoutMs);
       } catch (error) {
         env.log.info('cannot reach the leader', {
           id: this.options.leaderId,

@@ -29,6 +29,7 @@ import { PeerDatabase } from './peer-database.ts';
 import { PeerEpochs } from './peer-epochs.ts';
 import type { ObserverView, PeerTerm, TermHost } from './peer-term.ts';
 import { ReadOnlyServer } from './read-only-server.ts';
+import type { ServerSecurity } from './security/load-security.ts';
 import { ServerCore } from './server-core.ts';
 
 export interface QuorumPeerOptions {
@@ -36,6 +37,7 @@ export interface QuorumPeerOptions {
   config: ZooKeeperServerConfig;
   ensemble: EnsembleConfig;
   store: Store;
+  security: ServerSecurity;
   observer?: TxnObserver | undefined;
   /** Taken out of those that always hold. */
   guards?: Partial<ZabGuards> | undefined;
@@ -105,6 +107,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
       tree,
       sessionTimeouts,
       storage,
+      security: options.security,
       firstZxidOfEpoch: () => makeZxid(this.epochs.current, 0),
       configWritten: () => membership.decided,
     });
@@ -150,6 +153,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     const announced = own === undefined ? [] : electionAddressesOf(own);
     return new ElectionPort({
       env,
+      security: options.security.peers,
       serverId: ensemble.serverId,
       announced,
       listenOn: announced.map(({ host, port }) => ({
@@ -182,7 +186,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     await this.electionPort.start();
     // The configuration that counts may be a later one than the one that this server was started with.
     const { client } = this.config.members.get(this.id) ?? {};
-    if (this.config !== this.ensemble.quorum && client !== undefined) void this.core.moveTo(client);
+    if (this.config !== this.ensemble.quorum && client !== undefined) void this.core.plainPort.moveTo(client);
     this.beginLooking();
   }
 
@@ -314,7 +318,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   private moveTo(before: PeerSpec | undefined, now: PeerSpec | undefined): void {
     if (now === undefined) return;
     if (before === undefined || electionAddresses(before) !== electionAddresses(now)) this.moveElectionPort();
-    if (now.client !== undefined) void this.core.moveTo(now.client);
+    if (now.client !== undefined) void this.core.plainPort.moveTo(now.client);
   }
 
   private moveElectionPort(): void {

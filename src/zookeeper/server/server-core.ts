@@ -1,7 +1,7 @@
 import { RefusalLog } from '../../base/refusal-log.ts';
 import type { Env } from '../../env/env.ts';
 import type { LogFields } from '../../env/log.ts';
-import type { Connection, Listener } from '../../env/net.ts';
+import type { Listener } from '../../env/net.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
 import type { Timer } from '../../env/timers.ts';
 import type { Id } from '../../wire/zookeeper/data.ts';
@@ -17,10 +17,14 @@ import type { DataTree } from '../tree/data-tree.ts';
 import { topNamespace } from '../tree/path.ts';
 import { type WatchEvent, Watches } from '../watch/watches.ts';
 import { ClientConnection, type ConnectionHost, type FourLetterAnswer } from './client-connection.ts';
+import { type Arrival, ClientPort } from './client-port.ts';
 import type { ZooKeeperServerConfig } from './config.ts';
 import { ConnectionThrottle } from './connection-throttle.ts';
 import { LargeRequests } from './large-requests.ts';
 import { QuotaLog } from './quota-log.ts';
+import { ClientLogin, type LoginRules } from './security/client-login.ts';
+import type { ServerSecurity } from './security/load-security.ts';
+import { enforcedSchemes } from './security/security-config.ts';
 import type { ServerRole } from './server-role.ts';
 import { ServerStats } from './server-stats.ts';
 import type { ServerStorage } from './server-storage.ts';
@@ -28,7 +32,7 @@ import type { ServerStorage } from './server-storage.ts';
 /** Answers operators, who send a word over the client port instead of a first frame. */
 export interface OperatorWords {
   /** Undefined when `code` is no word. */
-  answer(code: number): FourLetterAnswer | undefined;
+  answer(code: number, isOfSecurePort: boolean): FourLetterAnswer | undefined;
 }
 
 /** A connection that collects what is sent in a turn. */
@@ -43,6 +47,7 @@ export interface ServerCoreOptions {
   /** Open sessions with their timeouts in milliseconds; kept up to date for snapshots. */
   sessionTimeouts: Map<bigint, number>;
   storage: ServerStorage;
+  security: ServerSecurity;
   /** The first zxid of the epoch whose history this server has; absent for a server that is alone. */
   firstZxidOfEpoch?: () => number;
   /** Resolves when the last committed configuration is on disk; absent for a server that is alone. */
@@ -75,6 +80,10 @@ export class ServerCore implements ConnectionHost {
   readonly storage: ServerStorage;
   readonly sessionTimeouts: Map<bigint, number>;
   readonly access: AccessControl;
+  readonly security: ServerSecurity;
+  readonly plainPort: ClientPort;
+  readonly securePort: ClientPort;
+  private readonly loginRules: LoginRules;
   /** The identity of this server among the owners of sessions. */
   readonly owner: unknown = this;
   readonly startedAtMs: number;
@@ -95,19 +104,15 @@ export class ServerCore implements ConnectionHost {
   private readonly quotaLog: QuotaLog;
   private readonly refusals: RefusalLog;
   private readonly connectionsBySession = new Map<bigint, ClientConnection>();
-  private readonly connectionsByAddress = new Map<string, number>();
   private readonly withOutput = new Set<Flushable>();
   private readonly behindTurn: (() => void)[] = [];
-  private listener: Listener | undefined;
-  /** The address that the listener is bound to; undefined for every interface. */
-  private clientHost: string | undefined;
   private sessionlessTimer: Timer | undefined;
   private isInTurn = false;
   private inProcess = 0;
   private isStopped = false;
 
   constructor(options: ServerCoreOptions) {
-    const { env, config, tree, sessionTimeouts, storage } = options;
+    const { env, config, tree, sessionTimeouts, storage, security } = options;
     this.env = env;
     this.stats = new ServerStats(env.clock);
     this.config = config;
@@ -125,6 +130,24 @@ export class ServerCore implements ConnectionHost {
     this.largeRequests = new LargeRequests(config);
     this.quotaLog = new QuotaLog(env);
     this.refusals = new RefusalLog(env);
+    this.security = security;
+    this.loginRules = { access: this.access, config, sasl: security.sasl, enforced: enforcedSchemes(config) };
+    this.plainPort = this.newPort(false);
+    this.securePort = this.newPort(true);
+  }
+
+  private newPort(isSecure: boolean): ClientPort {
+    const { env, config, stats, refusals } = this;
+    const tls = isSecure || config.clientPortUnification === true ? this.security.clientTls : undefined;
+    return new ClientPort({
+      env,
+      config,
+      stats,
+      refusals,
+      isSecure,
+      tls,
+      arrived: (arrival) => this.accept(arrival),
+    });
   }
 
   private newCommitter(): Committer {
@@ -140,48 +163,25 @@ export class ServerCore implements ConnectionHost {
     });
   }
 
-  /** Listens for clients and operators. Rejects when the port cannot be had. */
+  /** Listens for clients and operators; gives `clientPort` where there is one. Rejects when a port cannot be had. */
   async listen(operatorWords: OperatorWords): Promise<Listener> {
+    const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = this.config;
     this.operatorWords = operatorWords;
-    const listener = await this.bind(this.config.clientPortAddress, this.config.clientPort);
-    this.sessionlessTimer = this.env.timers.every(this.config.tickTimeMs, () => this.expireSessionless());
-    return listener;
-  }
-
-  private async bind(host: string | undefined, port: number): Promise<Listener> {
-    const { clientPortListenBacklog: backlog } = this.config;
-    const listener = await this.env.net.listen(
-      { port, ...(host === undefined ? {} : { host }), ...(backlog < 0 ? {} : { backlog }) },
-      (connection) => this.accept(connection),
-    );
-    this.listener = listener;
-    this.clientHost = host;
-    if (this.isStopped) await listener.close();
-    return listener;
-  }
-
-  /** Listens for clients at another address from now on; connections that are there live on. */
-  async moveTo(address: { readonly host: string; readonly port: number }): Promise<void> {
-    const old = this.listener;
-    const isEverywhere = address.host === '0.0.0.0' || address.host === '::';
-    const host = isEverywhere ? undefined : address.host;
-    const isThere = old?.port === address.port && this.clientHost === host;
-    if (old === undefined || isThere || this.isStopped) return;
     try {
-      // One port on all interfaces and on one of them exclude each other.
-      if (old.port === address.port) await old.close();
-      await this.bind(host, address.port);
-      await old.close();
+      const secure =
+        secureClientPort === undefined
+          ? undefined
+          : await this.securePort.bind(secureClientPortAddress, secureClientPort);
+      const listener =
+        secure !== undefined && clientPort < 0
+          ? secure
+          : await this.plainPort.bind(clientPortAddress, clientPort);
+      this.sessionlessTimer = this.env.timers.every(this.config.tickTimeMs, () => this.expireSessionless());
+      return listener;
     } catch (error) {
-      this.env.log.error('cannot listen where the new configuration says: free the port, or reconfigure', {
-        ...address,
-        error: String(error),
-      });
+      await this.close();
+      throw error;
     }
-  }
-
-  get port(): number {
-    return this.listener?.port ?? this.config.clientPort;
   }
 
   /** Whether it is one of an ensemble. */
@@ -214,7 +214,7 @@ export class ServerCore implements ConnectionHost {
     this.isStopped = true;
     this.sessionlessTimer?.cancel();
     this.retire();
-    await this.listener?.close();
+    await Promise.all([this.plainPort.close(), this.securePort.close()]);
   }
 
   // Turns
@@ -271,36 +271,25 @@ export class ServerCore implements ConnectionHost {
     return this.config.maxBufferBytes;
   }
 
-  private accept(socket: Connection): void {
+  private accept({ socket, subject, isOfSecurePort }: Arrival): void {
     if (this.isStopped) {
       socket.destroy();
       return;
     }
-    const address = socket.remoteHost;
-    const count = this.connectionsByAddress.get(address) ?? 0;
-    const { maxClientCnxns, maxCnxns } = this.config;
-    if (maxCnxns > 0 && this.connections.size >= maxCnxns) {
-      this.stats.connectionsRejected++;
-      this.refusals.warn('too many connections: raise maxCnxns if they are meant', {
-        client: address,
-        maxCnxns,
-      });
-      socket.destroy();
-      return;
-    }
-    if (maxClientCnxns > 0 && count >= maxClientCnxns) {
-      this.stats.connectionsRejected++;
-      this.refusals.warn('too many connections from one address: raise maxClientCnxns if they are meant', {
-        client: address,
-        maxClientCnxns,
-      });
-      socket.destroy();
-      return;
-    }
-    this.connectionsByAddress.set(address, count + 1);
-    const connection = new ClientConnection(this, socket);
+    const client = { remoteHost: socket.remoteHost, subject, key: () => this.tree.get('/key')?.data };
+    const connection = new ClientConnection(
+      this,
+      socket,
+      new ClientLogin(this.loginRules, client),
+      isOfSecurePort,
+    );
     this.connections.add(connection);
     connection.start();
+  }
+
+  /** Those of `secureClientPort`, or of `clientPort`. */
+  connectionsOf(isOfSecurePort: boolean): ClientConnection[] {
+    return [...this.connections].filter((connection) => connection.isOfSecurePort === isOfSecurePort);
   }
 
   closed(connection: ClientConnection): void {
@@ -310,9 +299,7 @@ export class ServerCore implements ConnectionHost {
     if (this.connectionsBySession.get(connection.sessionId) === connection) {
       this.connectionsBySession.delete(connection.sessionId);
     }
-    const count = this.connectionsByAddress.get(connection.remoteHost) ?? 0;
-    if (count > 1) this.connectionsByAddress.set(connection.remoteHost, count - 1);
-    else this.connectionsByAddress.delete(connection.remoteHost);
+    (connection.isOfSecurePort ? this.securePort : this.plainPort).left(connection.remoteHost);
   }
 
   /** Clients are told when their session may not write. */
@@ -320,12 +307,8 @@ export class ServerCore implements ConnectionHost {
     return this.currentRole?.mode === 'read-only';
   }
 
-  fourLetterWord(word: number): FourLetterAnswer | undefined {
-    return this.operatorWords?.answer(word);
-  }
-
-  authenticate(scheme: string, auth: Buffer, remoteHost: string): Id[] | undefined {
-    return this.access.authenticate(scheme, auth, remoteHost);
+  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterAnswer | undefined {
+    return this.operatorWords?.answer(word, isOfSecurePort);
   }
 
   mayRead(event: WatchEvent, identities: readonly Id[]): boolean {

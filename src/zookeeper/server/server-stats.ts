@@ -50,6 +50,8 @@ export class ServerStats {
   sessionlessExpired = 0;
   sessionsRevalidated = 0;
   authFailures = 0;
+  handshakesFailed = 0;
+  handshakesExceeded = 0;
   commits = 0;
   staleSessionsExpired = 0;
   containersDeleted = 0;

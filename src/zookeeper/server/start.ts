@@ -13,6 +13,7 @@ import type { EnsembleConfig } from './ensemble-config.ts';
 import { FourLetterWords } from './four-letter-words.ts';
 import { openOperatorPorts } from './operator-ports.ts';
 import { QuorumPeer } from './quorum-peer.ts';
+import { loadSecurity, type ServerSecurity } from './security/load-security.ts';
 import { ServerCore } from './server-core.ts';
 import type { ServerMode } from './server-role.ts';
 import { StandaloneServer } from './standalone-server.ts';
@@ -23,8 +24,10 @@ export interface RunningZooKeeperServer extends AsyncDisposable {
   /** `host:port` for connect strings on this machine. */
   readonly address: string;
   readonly host: string;
-  /** The port in fact bound. */
+  /** The port in fact bound: `clientPort`, or where there is none `secureClientPort`. */
   readonly port: number;
+  /** `secureClientPort` as it is bound. */
+  readonly securePort?: number | undefined;
   readonly config: ZooKeeperServerConfig;
   /** The data, as far as it is committed. For reading only. */
   readonly tree: DataTree;
@@ -64,7 +67,20 @@ export async function startZooKeeperServer(
   hooks: ZooKeeperServerHooks = {},
 ): Promise<RunningZooKeeperServer> {
   const config = completeConfig(options);
-  const store = Store.open(env, {
+  const security = await loadSecurity(env, config);
+  let store: Store | undefined;
+  try {
+    store = openStore(env, config, hooks);
+    return await serve({ env, config, store, security, hooks });
+  } catch (error) {
+    security.close();
+    await store?.close();
+    throw error;
+  }
+}
+
+function openStore(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServerHooks): Store {
+  return Store.open(env, {
     dataDir: config.dataDir,
     dataLogDir: config.dataLogDir,
     preAllocSizeBytes: config.preAllocSizeBytes,
@@ -79,20 +95,10 @@ export async function startZooKeeperServer(
     pace: { ...TREE_PACE, ...hooks.treePace },
     guards: { ...ZAB_GUARDS, ...hooks.guards },
   });
-  try {
-    return await serve(env, config, store, hooks);
-  } catch (error) {
-    await store.close();
-    throw error;
-  }
 }
 
-async function serve(
-  env: Env,
-  config: ZooKeeperServerConfig,
-  store: Store,
-  hooks: ZooKeeperServerHooks,
-): Promise<RunningZooKeeperServer> {
+async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServer> {
+  const { env, config, store, security, hooks } = given;
   let hasFailed = false;
   let fail: (error: unknown) => void = () => {};
   const failure = new Promise<unknown>((resolve) => {
@@ -104,7 +110,7 @@ async function serve(
     fail(error);
   };
   void store.lost.then(failed);
-  const parts = { env, config, store, hooks, failed };
+  const parts = { failed, ...given };
   const { ensemble } = config;
   const server = await (ensemble === undefined ? standalone(parts) : member(parts, ensemble));
   const { core, listener } = server;
@@ -112,12 +118,15 @@ async function serve(
   const host = reachableHost(listener.host);
   const address = `${host.includes(':') ? `[${host}]` : host}:${listener.port}`;
   env.log.info('listening for clients', { address, zxid: `0x${tree.lastProcessedZxid.toString(16)}` });
+  const securePort = config.secureClientPort === undefined ? undefined : core.securePort.port;
+  if (securePort !== undefined) env.log.info('listening for clients by TLS', { port: securePort });
   core.process = hooks.process;
   const ports = await openOperatorPorts({ env, core, process: hooks.process, ensemble: server.ensemble });
   let closing: Promise<void> | undefined;
   const purging = startPurging(env, config, store);
   const closeAll = async () => {
     purging?.cancel();
+    security.close();
     await ports.close();
     await server.stop();
     try {
@@ -135,6 +144,7 @@ async function serve(
     address,
     host,
     port: listener.port,
+    securePort,
     config,
     tree,
     adminPort: ports.adminPort,
@@ -152,6 +162,7 @@ interface Parts {
   env: Env;
   config: ZooKeeperServerConfig;
   store: Store;
+  security: ServerSecurity;
   hooks: ZooKeeperServerHooks;
   failed(error: unknown): void;
 }
@@ -164,7 +175,7 @@ interface Started {
   stop(): Promise<void>;
 }
 
-async function standalone({ env, config, store, hooks, failed }: Parts): Promise<Started> {
+async function standalone({ env, config, store, security, hooks, failed }: Parts): Promise<Started> {
   const { extendedTypesEnabled: extendedTypes, digestEnabled: digest } = config;
   const deletesSubtrees = hooks.guards?.replayDeletesSubtrees ?? true;
   const tree = new DataTree({
@@ -178,7 +189,7 @@ async function standalone({ env, config, store, hooks, failed }: Parts): Promise
   const sessionTimeouts = recovered.sessions;
   const storage = new StoreStorage({ env, config, store, tree, sessionTimeouts });
   storage.recovered(recovered);
-  const core = new ServerCore({ env, config, tree, sessionTimeouts, storage });
+  const core = new ServerCore({ env, config, tree, sessionTimeouts, storage, security });
   const server = new StandaloneServer(core, failed);
   await leaveSnapshot(core);
   const listener = await core.listen(new FourLetterWords(core, env));
@@ -192,11 +203,11 @@ async function standalone({ env, config, store, hooks, failed }: Parts): Promise
 }
 
 async function member(parts: Parts, ensemble: EnsembleConfig): Promise<Started> {
-  const { env, config, store, hooks, failed } = parts;
+  const { env, config, store, security, hooks, failed } = parts;
   const { observer, guards } = hooks;
   // The other members go on when this one's disk stalls, and so must its clients.
   for (const directory of [config.dataDir, config.dataLogDir]) env.disk.distrust?.(`${directory}/version-2`);
-  const peer = await QuorumPeer.load({ env, config, ensemble, store, observer, guards, failed });
+  const peer = await QuorumPeer.load({ env, config, ensemble, store, security, observer, guards, failed });
   const { core } = peer;
   await leaveSnapshot(core);
   const listener = await core.listen(new FourLetterWords(core, env));

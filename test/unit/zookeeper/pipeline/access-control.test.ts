@@ -4,9 +4,9 @@ import { Perms } from '../../../../src/wire/zookeeper/op-codes.ts';
 import {
   AccessControl,
   DEFAULT_ACCESS,
-  digestId,
   maskedAcl,
 } from '../../../../src/zookeeper/pipeline/access-control.ts';
+import { digestId } from '../../../../src/zookeeper/pipeline/auth-schemes.ts';
 
 const ip = { scheme: 'ip', id: '10.1.2.3' };
 const user = { scheme: 'digest', id: digestId('user:password') };
@@ -70,11 +70,13 @@ describe('AccessControl', () => {
   it('lets the superuser do everything, known by the digest of the configuration alone', () => {
     const access = new AccessControl({ ...DEFAULT_ACCESS, superDigest: digestId('super:secret') });
     const nobody = [{ perms: Perms.ALL, id: user }];
-    const proven = access.authenticate('digest', Buffer.from('super:secret'), '10.0.0.1') ?? [];
+    const proven =
+      access.authenticate('digest', Buffer.from('super:secret'), { remoteHost: '10.0.0.1' }) ?? [];
     assert.equal(access.permits(nobody, Perms.ADMIN, proven), true);
-    const guessed = access.authenticate('digest', Buffer.from('super:guess'), '10.0.0.1') ?? [];
+    const guessed =
+      access.authenticate('digest', Buffer.from('super:guess'), { remoteHost: '10.0.0.1' }) ?? [];
     assert.equal(access.permits(nobody, Perms.ADMIN, guessed), false);
-    assert.equal(access.authenticate('nosuch', Buffer.alloc(0), '10.0.0.1'), undefined);
+    assert.equal(access.authenticate('nosuch', Buffer.alloc(0), { remoteHost: '10.0.0.1' }), undefined);
   });
 
   it('shows digest entries without their hashes to those who may not change them', () => {

@@ -1,0 +1,98 @@
+import type { LogFields } from '../../../env/log.ts';
+import { type SaslServer, type ServerMechanism, shownName } from '../../../security/sasl/exchange.ts';
+import type { Id } from '../../../wire/zookeeper/data.ts';
+import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
+import { SetSASLResponse } from '../../../wire/zookeeper/protocol.ts';
+import type { AccessControl } from '../../pipeline/access-control.ts';
+import type { Claimant } from '../../pipeline/auth-schemes.ts';
+import type { Reply } from '../../pipeline/request.ts';
+import type { SecurityConfig } from './security-config.ts';
+
+/** What the logins of all clients of a server share. */
+export interface LoginRules {
+  readonly access: AccessControl;
+  readonly config: SecurityConfig;
+  /** Undefined without users. */
+  readonly sasl: ServerMechanism | undefined;
+  /** See `enforcedSchemes`. */
+  readonly enforced: readonly string[];
+}
+
+export interface LoginOutcome {
+  /** Undefined where there is no answer. */
+  readonly reply: Reply | undefined;
+  /** For the log, where it has failed. */
+  readonly failure?: LogFields;
+  readonly closes?: boolean;
+}
+
+/** Each may add an identity, and who is not let in is to take little memory. */
+const MAX_ATTEMPTS_OUTSIDE = 32;
+const NOTHING = Buffer.alloc(0);
+
+/** Who the client of one connection has shown to be (ZooKeeperServer.processSasl, AuthenticationHelper). */
+export class ClientLogin {
+  identities: readonly Id[] = [];
+  /** Whether it may ask for more than to log in. */
+  isAdmitted: boolean;
+  private readonly rules: LoginRules;
+  private readonly client: Claimant;
+  private exchange: SaslServer | undefined;
+  private attempts = 0;
+
+  constructor(rules: LoginRules, client: Claimant) {
+    this.rules = rules;
+    this.client = client;
+    this.isAdmitted = rules.enforced.length === 0;
+    this.add([{ scheme: 'ip', id: client.remoteHost }]);
+    this.add(rules.access.authenticate('x509', NOTHING, client) ?? []);
+  }
+
+  auth(scheme: string, auth: Buffer): LoginOutcome {
+    const { access } = this.rules;
+    const isTooMany = !this.isAdmitted && ++this.attempts > MAX_ATTEMPTS_OUTSIDE;
+    const proven = isTooMany ? undefined : access.authenticate(scheme, auth, this.client);
+    if (proven !== undefined) {
+      this.add(proven);
+      return { reply: { error: ErrorCode.OK } };
+    }
+    // Who has met the wrong ensemble is to try another server, not to give up.
+    const isAstray = scheme === 'ensemble' && access.serves(scheme);
+    const failure = { scheme: access.serves(scheme) ? scheme : shownName(scheme) };
+    return { reply: isAstray ? undefined : { error: ErrorCode.AUTHFAILED }, failure, closes: true };
+  }
+
+  sasl(token: Buffer | null): LoginOutcome {
+    const { sasl, config, enforced } = this.rules;
+    // Apache's server answers so too: nothing was negotiated.
+    if (sasl === undefined || token === null) return { reply: saslReply(ErrorCode.OK, null) };
+    this.exchange ??= sasl.start();
+    const step = this.exchange.step(token);
+    if (step.kind === 'failed') {
+      const failure = { scheme: 'sasl', reason: step.reason };
+      const isRequired = enforced.includes('sasl');
+      if (config.allowSaslFailedClients === true && !isRequired) {
+        return { reply: saslReply(ErrorCode.OK, null), failure };
+      }
+      const error = isRequired ? ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH : ErrorCode.AUTHFAILED;
+      return { reply: saslReply(error, null), failure, closes: true };
+    }
+    if (step.kind === 'done') {
+      const { name } = step.identity;
+      this.add([{ scheme: 'sasl', id: name }]);
+      if (name !== '' && config.saslSuperUsers?.includes(name)) this.add([{ scheme: 'super', id: '' }]);
+    }
+    return { reply: saslReply(ErrorCode.OK, step.bytes) };
+  }
+
+  private add(proven: readonly Id[]): void {
+    const isNew = (id: Id) =>
+      !this.identities.some((known) => known.scheme === id.scheme && known.id === id.id);
+    this.identities = [...this.identities, ...proven.filter(isNew)];
+    this.isAdmitted ||= proven.some(({ scheme }) => this.rules.enforced.includes(scheme ?? ''));
+  }
+}
+
+function saslReply(error: number, token: Buffer | null): Reply {
+  return { error, record: { type: SetSASLResponse, value: { token } } };
+}

@@ -1,0 +1,179 @@
+import { X509Certificate } from 'node:crypto';
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import type { Env } from '../../../env/env.ts';
+import { faultOfChain } from '../../../env/handshake/certificates.ts';
+import type { Net } from '../../../env/net.ts';
+import {
+  digestLogin,
+  digestServer,
+  ZOOKEEPER_CLIENT_PORT,
+  ZOOKEEPER_QUORUM,
+} from '../../../security/sasl/digest-md5.ts';
+import type { ServerMechanism } from '../../../security/sasl/exchange.ts';
+import { JAAS_FILE_PROPERTY, readJaasFile } from '../../../security/sasl/jaas/jaas-file.ts';
+import { userAndPasswordOf, usersOf } from '../../../security/sasl/jaas/login-modules.ts';
+import type { JaasEntry, JaasSections } from '../../../security/sasl/jaas/parse.ts';
+import { ZooKeeperConfigError, type ZooKeeperServerConfig } from '../config.ts';
+import { guardedListen } from './guarded-listen.ts';
+import { type PeerSecurity, type PeerSecurityOptions, peerSecurity } from './peer-security.ts';
+import { PortTls } from './port-tls.ts';
+import { enforcedSchemes, hasClientTls } from './security-config.ts';
+
+/** TLS of the ports for clients. */
+export interface ClientTls {
+  readonly port: PortTls;
+  /** As Java prints it. Throws MalformedError. */
+  subjectOf(certificate: Buffer): string;
+}
+
+/** What a server has read of stores and JAAS, ready for use. */
+export interface ServerSecurity {
+  readonly clientTls: ClientTls | undefined;
+  /** Of the ports for clients; undefined without users. */
+  readonly sasl: ServerMechanism | undefined;
+  readonly peers: PeerSecurity;
+  readonly adminListen: Net['listen'];
+  /** The subject of a certificate shown to the AdminServer, where the trust store for clients believes it too. */
+  believedSubject(certificates: readonly Buffer[]): string | undefined;
+  close(): void;
+}
+
+/** Apache's limit for telling TLS from the rest. */
+const LEAST_PEER_TIMEOUT_MS = 5000;
+
+/** Rejects with ZooKeeperConfigError. */
+export async function loadSecurity(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecurity> {
+  try {
+    return await load(env, config);
+  } catch (cause) {
+    throw cause instanceof ConfigError ? new ZooKeeperConfigError(cause.message, { cause }) : cause;
+  }
+}
+
+async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecurity> {
+  const { ensemble, sslQuorum = false, quorumPortUnification = false, adminForceHttps = false } = config;
+  const jaas = readJaasFile(env.disk, config.systemProperties);
+  const sasl = clientSasl(env, config, jaas);
+  const logins = quorumSasl(env, config, jaas);
+  const forPeers = ensemble !== undefined && (sslQuorum || quorumPortUnification);
+  const forAdmin = config.adminEnabled && (adminForceHttps || config.adminPortUnification === true);
+  const properties = config.sslProperties ?? new Map<string, string>();
+  const askedBy = forPeers ? (sslQuorum ? 'sslQuorum' : 'portUnification') : 'HTTPS of the AdminServer';
+  const quorumTls =
+    forPeers || forAdmin
+      ? await PortTls.load(env, { prefix: 'ssl.quorum.', properties, given: config.quorumTls, askedBy })
+      : undefined;
+  const judgesAdmins = forAdmin && config.authSchemes?.includes('x509') === true;
+  const clientTls =
+    hasClientTls(config) || judgesAdmins ? await loadClientTls(env, config, properties) : undefined;
+  if (forAdmin && config.adminNeedClientAuth === true && !adminForceHttps) {
+    env.log.warn('admin.needClientAuth does not keep out who speaks plain HTTP: add admin.forceHttps=true');
+  }
+  // NettyServerCnxnFactory reads the stores for each connection, also without `client.certReload`.
+  clientTls?.port.stores.watch();
+  if (config.sslQuorumReloadCertFiles === true) quorumTls?.stores.watch();
+  return {
+    clientTls,
+    sasl,
+    peers: peerSecurity(env, {
+      tls: forPeers ? quorumTls : undefined,
+      allowsPlain: quorumPortUnification,
+      connectsByTls: sslQuorum,
+      timeoutMs: Math.max(LEAST_PEER_TIMEOUT_MS, config.tickTimeMs * (ensemble?.syncLimit ?? 0)),
+      ...logins,
+    }),
+    adminListen: adminListen(env, config, forAdmin ? quorumTls : undefined),
+    believedSubject(certificates) {
+      const [own, ...signers] = certificates.map((certificate) => new X509Certificate(certificate));
+      if (own === undefined || clientTls === undefined) return undefined;
+      const trusted = (clientTls.port.stores.trusted ?? []).map((pem) => new X509Certificate(pem));
+      const fault = faultOfChain('client', [own, ...signers], trusted, env.clock.nowMs());
+      return fault === undefined ? clientTls.subjectOf(own.raw) : undefined;
+    },
+    close() {
+      clientTls?.port.stores.close();
+      quorumTls?.stores.close();
+    },
+  };
+}
+
+async function loadClientTls(
+  env: Env,
+  config: ZooKeeperServerConfig,
+  properties: ReadonlyMap<string, string>,
+): Promise<ClientTls> {
+  const key = config.secureClientPort === undefined ? 'client.portUnification' : 'secureClientPort';
+  const askedBy = hasClientTls(config) ? key : undefined;
+  const port = await PortTls.load(env, { prefix: 'ssl.', properties, given: config.clientTls, askedBy });
+  if (port.checks.clientAuth !== 'none' && port.stores.trusted?.length === 0) {
+    env.log.warn(
+      'no certificate of a client is believed: add ssl.trustStore.location, or ssl.clientAuth=none',
+    );
+  }
+  const { subjectOf } = await import('../../../security/tls/certificate-names.ts');
+  return { port, subjectOf };
+}
+
+function adminListen(env: Env, config: ZooKeeperServerConfig, tls: PortTls | undefined): Net['listen'] {
+  if (tls === undefined) return (where, accept) => env.net.listen(where, accept);
+  return guardedListen(env, 'the AdminServer', (socket) =>
+    tls.stores.context.accept(socket, {
+      clientAuth: config.adminNeedClientAuth === true ? 'need' : 'none',
+      allowsPlain: config.adminForceHttps !== true,
+      timeoutMs: config.adminIdleTimeoutMs,
+    }),
+  );
+}
+
+function clientSasl(
+  env: Env,
+  config: ZooKeeperServerConfig,
+  jaas: JaasSections | undefined,
+): ServerMechanism | undefined {
+  const { saslUsers, saslSection = 'Server', saslSuperPassword } = config;
+  const entries = jaas?.get(saslSection);
+  const users = saslUsers
+    ? new Map(Object.entries(saslUsers))
+    : entries && usersOf(entries, `the JAAS section ${saslSection}`);
+  if (users === undefined) {
+    if (enforcedSchemes(config).includes('sasl') || config.saslSection !== undefined) {
+      env.log.warn(
+        `nobody can log in by SASL: let -D${JAAS_FILE_PROPERTY} name a file with a section ${saslSection}`,
+      );
+    }
+    return undefined;
+  }
+  if (saslSuperPassword !== undefined && users.has('super')) users.set('super', saslSuperPassword);
+  return digestServer(env, ZOOKEEPER_CLIENT_PORT, users);
+}
+
+function quorumSasl(
+  env: Env,
+  config: ZooKeeperServerConfig,
+  jaas: JaasSections | undefined,
+): Pick<PeerSecurityOptions, 'answers' | 'login'> {
+  if (config.ensemble === undefined || config.quorumEnableSasl !== true) {
+    return { answers: undefined, login: undefined };
+  }
+  const section = (name: string): [entries: readonly JaasEntry[], where: string] => {
+    const entries = jaas?.get(name);
+    if (entries !== undefined) return [entries, `the JAAS section ${name}`];
+    throw new ConfigError(
+      `quorum.auth.enableSasl=true needs a JAAS section ${name}: let -D${JAAS_FILE_PROPERTY} name a file that has it`,
+    );
+  };
+  const {
+    quorumUsers,
+    quorumServerSection = 'QuorumServer',
+    quorumLearnerSection = 'QuorumLearner',
+  } = config;
+  const users = quorumUsers ? new Map(Object.entries(quorumUsers)) : usersOf(...section(quorumServerSection));
+  const own = config.quorumLogin ?? userAndPasswordOf(...section(quorumLearnerSection));
+  return {
+    answers: {
+      mechanism: digestServer(env, ZOOKEEPER_QUORUM, users),
+      isRequired: config.quorumServerRequireSasl === true,
+    },
+    login: config.quorumLearnerRequireSasl === true ? digestLogin(env, ZOOKEEPER_QUORUM, own) : undefined,
+  };
+}

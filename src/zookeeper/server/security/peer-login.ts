@@ -1,0 +1,98 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
+import type { Connection } from '../../../env/net.ts';
+import { NO_BYTES, type SaslClient, type SaslServer } from '../../../security/sasl/exchange.ts';
+import {
+  AuthStatus,
+  beginsWithAuthPacket,
+  decodeAuthPacket,
+  encodeAuthPacket,
+} from '../../../wire/zookeeper/quorum-auth.ts';
+
+/** One side of SASL between two servers, which reads the beginning of their connection. */
+export interface PeerLogin {
+  /** What is left for the owner of the connection once the login is over; until then undefined. Throws MalformedError. */
+  data(bytes: Buffer): Buffer | undefined;
+}
+
+type Output = Pick<Connection, 'write'>;
+
+/** The side that is connected to (SaslQuorumAuthServer). */
+export class AnsweringLogin implements PeerLogin {
+  private readonly output: Output;
+  private readonly exchange: SaslServer;
+  private readonly isRequired: boolean;
+  private received: Buffer = NO_BYTES;
+  private hasBegun = false;
+
+  constructor(output: Output, exchange: SaslServer, isRequired: boolean) {
+    this.output = output;
+    this.exchange = exchange;
+    this.isRequired = isRequired;
+  }
+
+  /** Whether the other server may be taken as it is, should it say no more. */
+  get isDispensable(): boolean {
+    return !this.isRequired && this.received.length === 0 && !this.hasBegun;
+  }
+
+  data(bytes: Buffer): Buffer | undefined {
+    this.received = Buffer.concat([this.received, bytes]);
+    if (!this.hasBegun && beginsWithAuthPacket(this.received) === false) {
+      if (!this.isRequired) return this.received;
+      throw new MalformedError('it does not log in: set quorum.auth.learnerRequireSasl=true there');
+    }
+    for (let packet = decodeAuthPacket(this.received); packet; packet = decodeAuthPacket(this.received)) {
+      this.hasBegun = true;
+      this.received = packet.rest;
+      const step = this.exchange.step(packet.token);
+      if (step.kind === 'failed') {
+        this.output.write([encodeAuthPacket(AuthStatus.ERROR, NO_BYTES)]);
+        throw new MalformedError(`its login failed: ${step.reason}`);
+      }
+      const isDone = step.kind === 'done';
+      this.output.write([encodeAuthPacket(isDone ? AuthStatus.SUCCESS : AuthStatus.IN_PROGRESS, step.bytes)]);
+      if (isDone) return this.received;
+    }
+    return undefined;
+  }
+}
+
+/** The side that connects (SaslQuorumAuthLearner). It begins at once. */
+export class CallingLogin implements PeerLogin {
+  private readonly output: Output;
+  private readonly exchange: SaslClient;
+  private received: Buffer = NO_BYTES;
+
+  constructor(output: Output, exchange: SaslClient) {
+    this.output = output;
+    this.exchange = exchange;
+    this.step(AuthStatus.IN_PROGRESS, NO_BYTES);
+  }
+
+  data(bytes: Buffer): Buffer | undefined {
+    this.received = Buffer.concat([this.received, bytes]);
+    if (beginsWithAuthPacket(this.received) === false) {
+      throw new MalformedError('it does not answer the login: set quorum.auth.enableSasl=true there');
+    }
+    for (let packet = decodeAuthPacket(this.received); packet; packet = decodeAuthPacket(this.received)) {
+      this.received = packet.rest;
+      if (this.step(packet.status, packet.token)) return this.received;
+    }
+    return undefined;
+  }
+
+  /** True when both sides have shown that they know the password. */
+  private step(status: number, token: Buffer): boolean {
+    if (status !== AuthStatus.IN_PROGRESS && status !== AuthStatus.SUCCESS) {
+      throw new MalformedError(
+        'it refuses the login: its QuorumServer needs the user and password of QuorumLearner',
+      );
+    }
+    const step = this.exchange.step(token);
+    if (step.kind === 'failed') throw new MalformedError(step.reason);
+    const isDone = step.kind === 'done';
+    if (isDone !== (status === AuthStatus.SUCCESS)) throw new MalformedError('its login is out of step');
+    if (!isDone) this.output.write([encodeAuthPacket(AuthStatus.IN_PROGRESS, step.bytes)]);
+    return isDone;
+  }
+}

@@ -1,0 +1,129 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { RefusalLog } from '../../../base/refusal-log.ts';
+import type { Env } from '../../../env/env.ts';
+import { Relay } from '../../../env/handshake/relay.ts';
+import type { Connection, ConnectOptions, Net } from '../../../env/net.ts';
+import { TlsError } from '../../../env/tls.ts';
+import type { SaslClient, ServerMechanism } from '../../../security/sasl/exchange.ts';
+import { guardedListen } from './guarded-listen.ts';
+import { AnsweringLogin, CallingLogin, type PeerLogin } from './peer-login.ts';
+import type { PortTls } from './port-tls.ts';
+
+export type PeerNet = Pick<Net, 'listen' | 'connect'>;
+
+/** How a member of an ensemble meets the others. */
+export interface PeerSecurity {
+  /** Between leader and learners: its connections are through with handshake and login. */
+  readonly quorumNet: PeerNet;
+  /** Its connections are through with the handshake. The login follows the first message. */
+  readonly electionNet: PeerNet;
+  /** Undefined where no logins are answered. */
+  readonly answerLogin?: ((connection: Connection) => AnsweringLogin) | undefined;
+  /** Sends the first message of an election connection and logs in; undefined where this server does not. */
+  readonly logIn?: ((connection: Connection, hello: Buffer) => Promise<Connection>) | undefined;
+}
+
+export interface PeerSecurityOptions {
+  /** For those who connect; undefined without `sslQuorum` and `portUnification`. */
+  readonly tls: PortTls | undefined;
+  readonly allowsPlain: boolean;
+  readonly connectsByTls: boolean;
+  readonly answers: { readonly mechanism: ServerMechanism; readonly isRequired: boolean } | undefined;
+  readonly login: { start(): SaslClient } | undefined;
+  /** For a handshake, and for a login. */
+  readonly timeoutMs: number;
+}
+
+export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecurity {
+  const { tls, allowsPlain, connectsByTls, answers, login, timeoutMs } = options;
+  if (tls === undefined && answers === undefined) return { quorumNet: env.net, electionNet: env.net };
+  const refusals = new RefusalLog(env);
+  const told = (socket: Connection, opening: Promise<Connection>): Promise<Connection> =>
+    opening.catch((error: unknown) => {
+      refusals.warn('a connection to another server cannot be secured', {
+        remote: `${socket.remoteHost}:${socket.remotePort}`,
+        reason: error instanceof Error ? error.message : String(error),
+      });
+      throw error;
+    });
+  const answerLogin =
+    answers &&
+    ((connection: Connection) =>
+      new AnsweringLogin(connection, answers.mechanism.start(), answers.isRequired));
+  const logIn =
+    login &&
+    ((connection: Connection, hello?: Buffer) => {
+      const call = (relay: Connection): PeerLogin => {
+        if (hello !== undefined) relay.write([hello]);
+        return new CallingLogin(relay, login.start());
+      };
+      return told(connection, afterLogin(env, connection, call, timeoutMs));
+    });
+  const accept = async (socket: Connection) =>
+    (await tls?.accept(socket, { allowsPlain, timeoutMs })) ?? socket;
+  const connect = async (to: ConnectOptions): Promise<Connection> => {
+    const socket = await env.net.connect(to);
+    return tls !== undefined && connectsByTls
+      ? told(socket, tls.connect(socket, to.host, timeoutMs))
+      : socket;
+  };
+  return {
+    answerLogin,
+    logIn,
+    electionNet: { listen: guardedListen(env, 'the election port', accept), connect },
+    quorumNet: {
+      listen: guardedListen(env, 'the quorum port', async (socket) => {
+        const connection = await accept(socket);
+        return answerLogin === undefined ? connection : afterLogin(env, connection, answerLogin, timeoutMs);
+      }),
+      async connect(to) {
+        const connection = await connect(to);
+        return logIn?.(connection) ?? connection;
+      },
+    },
+  };
+}
+
+/** The connection to use once a login on it has succeeded; else it is closed. */
+function afterLogin(
+  { timers }: Env,
+  connection: Connection,
+  begin: (relay: Connection) => PeerLogin,
+  timeoutMs: number,
+): Promise<Connection> {
+  return new Promise((resolve, reject) => {
+    const relay = new Relay(connection, timers);
+    const login = begin(relay);
+    let hasFailed = false;
+    const timer = timers.after(timeoutMs, () => {
+      reject(new Error(`no login within ${timeoutMs} ms`));
+      relay.destroy();
+    });
+    relay.readBy({
+      data(bytes) {
+        if (hasFailed) return undefined;
+        try {
+          const rest = login.data(bytes);
+          if (rest === undefined) return undefined;
+          timer.cancel();
+          resolve(relay);
+          return rest;
+        } catch (error) {
+          if (!(error instanceof MalformedError)) throw error;
+          hasFailed = true;
+          reject(error);
+          // Behind the refusal, for the other side's log.
+          relay.end();
+          return undefined;
+        }
+      },
+      close(error) {
+        timer.cancel();
+        reject(
+          error ??
+            new TlsError('closed', 'it was closed during the login: compare quorum.auth.* and sslQuorum'),
+        );
+      },
+    });
+  });
+}

@@ -1,0 +1,96 @@
+import { X509Certificate } from 'node:crypto';
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { shortened } from '../../../base/shortened.ts';
+import type { Env } from '../../../env/env.ts';
+import { faultOfHost } from '../../../env/handshake/host-check.ts';
+import type { Connection } from '../../../env/net.ts';
+import { type TlsAcceptOptions, TlsError } from '../../../env/tls.ts';
+import { parseIpAddress } from '../../pipeline/ip-address.ts';
+import { TlsStores, type TlsStoresOptions } from './tls-stores.ts';
+
+interface Checks {
+  readonly clientAuth: TlsAcceptOptions['clientAuth'];
+  readonly verifiesServers: boolean;
+  readonly verifiesClients: boolean;
+  readonly looksUpNames: boolean;
+}
+
+/**
+ * Handshakes at one kind of port, with the checks of host names that ZKTrustManager makes. Departs from 3.9.5 in making
+ * them whatever `fips-mode` says, whose default there leaves them out between servers.
+ */
+export class PortTls {
+  readonly stores: TlsStores;
+  readonly checks: Checks;
+  private readonly env: Env;
+  private readonly prefix: string;
+
+  private constructor(env: Env, prefix: string, checks: Checks, stores: TlsStores) {
+    this.env = env;
+    this.prefix = prefix;
+    this.checks = checks;
+    this.stores = stores;
+  }
+
+  /** Rejects with ConfigError. */
+  static async load(env: Env, options: TlsStoresOptions): Promise<PortTls> {
+    return new PortTls(env, options.prefix, checksOf(options), await TlsStores.load(env, options));
+  }
+
+  /** As `TlsContext.accept`. */
+  async accept(socket: Connection, options: Omit<TlsAcceptOptions, 'clientAuth'>): Promise<Connection> {
+    const { clientAuth, verifiesClients } = this.checks;
+    const connection = await this.stores.context.accept(socket, { clientAuth, ...options });
+    if (verifiesClients) await this.checkHost(connection, undefined, 'clientHostnameVerification');
+    return connection;
+  }
+
+  /** As `TlsContext.connect`. */
+  async connect(socket: Connection, host: string, timeoutMs: number): Promise<Connection> {
+    const connection = await this.stores.context.connect(socket, { host, timeoutMs, verifies: 'chain' });
+    const name = parseIpAddress(host) === undefined ? host : undefined;
+    if (this.checks.verifiesServers) await this.checkHost(connection, name, 'hostnameVerification');
+    return connection;
+  }
+
+  /** A certificate has to name the other side's address, or else its name: the one that was dialled, or that of the address. */
+  private async checkHost(connection: Connection, dialled: string | undefined, key: string): Promise<void> {
+    const own = connection.tls?.certificates[0];
+    if (own === undefined) return;
+    const certificate = new X509Certificate(own);
+    const address = connection.remoteHost;
+    const isCommonName =
+      certificate.subjectAltName === undefined && certificate.subject.split('\n').includes(`CN=${address}`);
+    if (isCommonName || faultOfHost(certificate, address) === undefined) return;
+    const name = dialled ?? (this.checks.looksUpNames ? await this.env.net.reverse?.(address) : undefined);
+    if (name !== undefined && faultOfHost(certificate, name) === undefined) return;
+    connection.destroy();
+    throw new TlsError(
+      'certificate',
+      `the certificate of ${JSON.stringify(shortened(certificate.subject))} does not name ` +
+        `${name === undefined ? address : `${address} or ${name}`}: have one made that does, or set ${this.prefix}${key}=false`,
+    );
+  }
+}
+
+function checksOf({ prefix, properties, given }: TlsStoresOptions): Checks {
+  function choice<T extends string>(word: string, choices: readonly T[]): T | undefined {
+    const value = properties.get(prefix + word);
+    const chosen = choices.find((each) => each === value?.toLowerCase());
+    if (chosen !== undefined || !value) return chosen;
+    throw new ConfigError(
+      `${prefix}${word}=${shortened(value)} is not supported: give ${choices.join(' or ')}`,
+    );
+  }
+  const flag = (word: string, fallback: boolean): boolean =>
+    (choice(word, ['true', 'false']) ?? String(fallback)) === 'true';
+  choice('authProvider', ['x509']);
+  const isQuorum = prefix === 'ssl.quorum.';
+  const verifiesServers = flag('hostnameVerification', true);
+  return {
+    clientAuth: given?.clientAuth ?? choice('clientAuth', ['need', 'want', 'none']) ?? 'need',
+    verifiesServers,
+    verifiesClients: flag('clientHostnameVerification', isQuorum) && verifiesServers,
+    looksUpNames: flag('allowReverseDnsLookup', isQuorum),
+  };
+}

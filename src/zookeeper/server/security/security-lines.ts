@@ -1,0 +1,65 @@
+import type { SchemeName } from '../../pipeline/auth-schemes.ts';
+import type { SecurityConfig } from './security-config.ts';
+
+const PROVIDERS: ReadonlyMap<string, SchemeName> = new Map(
+  (['Digest', 'Ensemble', 'IP', 'Key', 'SASL', 'X509'] as const).map((name) => [
+    `org.apache.zookeeper.server.auth.${name}AuthenticationProvider`,
+    name.toLowerCase() as SchemeName,
+  ]),
+);
+
+const STORE_WORDS = ['location', 'password', 'passwordPath', 'type'];
+
+/** What may follow `ssl.` and `ssl.quorum.`. */
+export const SSL_WORDS: readonly string[] = [
+  ...['keyStore', 'trustStore'].flatMap((store) => STORE_WORDS.map((word) => `${store}.${word}`)),
+  'allowReverseDnsLookup',
+  'authProvider',
+  'ciphersuites',
+  'clientAuth',
+  'clientHostnameVerification',
+  'context.supplier.class',
+  'crl',
+  'enabledProtocols',
+  'hostnameVerification',
+  'ocsp',
+  'protocol',
+];
+
+/** Gathers the keys of security of which there are many: `ssl.*`, `authProvider.N` and `superUser.N`. The last value counts. */
+export class SecurityLines {
+  private readonly ssl = new Map<string, string>();
+  private readonly providers = new Map<string, SchemeName | undefined>();
+  private readonly superUsers = new Map<string, string>();
+
+  /** False for other keys. `warn` is given words to put behind the key. */
+  add(key: string, value: string, warn: (why: string) => void): boolean {
+    if (key.startsWith('ssl.') && SSL_WORDS.includes(key.replace(/^ssl\.(quorum\.)?/, ''))) {
+      this.ssl.set(key, value);
+    } else if (key.startsWith('authProvider.')) {
+      this.providers.set(key, PROVIDERS.get(value));
+      if (!PROVIDERS.has(value)) {
+        warn(
+          "names none of Apache's own providers, and no classes of Java are loaded: nobody can log in by its scheme, " +
+            'or use the nodes that it guards',
+        );
+      }
+    } else if (key === 'superUser' || key.startsWith('superUser.')) {
+      this.superUsers.set(key, value);
+    } else if (key === 'requireClientAuthScheme') {
+      warn("keeps nobody out, in Apache's server neither: write sessionRequireClientSASLAuth=true");
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  get options(): SecurityConfig {
+    const authSchemes = [...this.providers.values()].filter((scheme) => scheme !== undefined);
+    return {
+      ...(this.ssl.size > 0 && { sslProperties: this.ssl }),
+      ...(authSchemes.length > 0 && { authSchemes }),
+      ...(this.superUsers.size > 0 && { saslSuperUsers: [...this.superUsers.values()] }),
+    };
+  }
+}

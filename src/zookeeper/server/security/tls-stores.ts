@@ -1,0 +1,135 @@
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import type { Env } from '../../../env/env.ts';
+import { statAsync } from '../../../env/off-thread.ts';
+import type { Timer } from '../../../env/timers.ts';
+import { type TlsContext, TlsError, type TlsSettings, tlsContext } from '../../../env/tls.ts';
+import { zooKeeperTlsSettings } from '../../../security/tls/zookeeper-settings.ts';
+import type { PortTlsConfig } from './security-config.ts';
+
+export interface TlsStoresOptions {
+  readonly prefix: 'ssl.' | 'ssl.quorum.';
+  readonly properties: ReadonlyMap<string, string>;
+  readonly given: PortTlsConfig | undefined;
+  /** The key that asks for TLS; undefined where no more than the trust store is needed. */
+  readonly askedBy: string | undefined;
+}
+
+interface Loaded {
+  readonly context: TlsContext;
+  readonly trusted: readonly string[] | undefined;
+}
+
+const LOOK_INTERVAL_MS = 1000;
+const FILES = [
+  'keyStore.location',
+  'keyStore.passwordPath',
+  'trustStore.location',
+  'trustStore.passwordPath',
+];
+/** Those of X509Util 3.9.5, in its order. */
+const DEFAULT_CIPHERS = [
+  ...[
+    '128_GCM_SHA256',
+    '256_GCM_SHA384',
+    '128_CBC_SHA256',
+    '128_CBC_SHA',
+    '256_CBC_SHA384',
+    '256_CBC_SHA',
+  ].flatMap((cipher) => ['ECDSA', 'RSA'].map((key) => `TLS_ECDHE_${key}_WITH_AES_${cipher}`)),
+  'TLS_AES_256_GCM_SHA384',
+  'TLS_AES_128_GCM_SHA256',
+  'TLS_CHACHA20_POLY1305_SHA256',
+];
+
+/** The key store and the trust store of one kind of port, as they were when they could last be read. */
+export class TlsStores {
+  private readonly env: Env;
+  private readonly options: TlsStoresOptions;
+  private loaded: Loaded;
+  private stamp: string;
+  private timer: Timer | undefined;
+
+  private constructor(env: Env, options: TlsStoresOptions, stamp: string, loaded: Loaded) {
+    this.env = env;
+    this.options = options;
+    this.stamp = stamp;
+    this.loaded = loaded;
+  }
+
+  /** Rejects with ConfigError. */
+  static async load(env: Env, options: TlsStoresOptions): Promise<TlsStores> {
+    return new TlsStores(env, options, await stampOf(env, options), await read(env, options));
+  }
+
+  get context(): TlsContext {
+    return this.loaded.context;
+  }
+
+  /** Undefined for those of the system. */
+  get trusted(): readonly string[] | undefined {
+    return this.loaded.trusted;
+  }
+
+  /** From now on files that change are read anew, for the handshakes to come. */
+  watch(): void {
+    const { prefix, properties } = this.options;
+    if (!FILES.some((word) => properties.has(prefix + word))) return;
+    const look = async (): Promise<void> => {
+      await this.reload();
+      if (this.timer !== undefined) this.watch();
+    };
+    this.timer = this.env.timers.after(LOOK_INTERVAL_MS, () => void look(), { inBackground: true });
+  }
+
+  close(): void {
+    this.timer?.cancel();
+    this.timer = undefined;
+  }
+
+  private async reload(): Promise<void> {
+    const { env, options } = this;
+    const stamp = await stampOf(env, options);
+    if (stamp === this.stamp) return;
+    this.stamp = stamp;
+    try {
+      this.loaded = await read(env, options);
+      env.log.info('the stores of TLS have been read anew', { keys: `${options.prefix}*` });
+    } catch (error) {
+      env.log.error('the stores of TLS have changed and cannot be used: those of before stay in use', {
+        reason: error instanceof Error ? error.message : String(error),
+      });
+    }
+  }
+}
+
+/** Differs when a file does. Why one cannot be looked at is told when it is read. */
+async function stampOf({ disk }: Env, { prefix, properties }: TlsStoresOptions): Promise<string> {
+  const paths = FILES.flatMap((word) => properties.get(prefix + word) || []);
+  const stats = await Promise.all(paths.map((path) => statAsync(disk, path).catch(String)));
+  return JSON.stringify(stats);
+}
+
+async function read(env: Env, options: TlsStoresOptions): Promise<Loaded> {
+  const { prefix, properties, given, askedBy } = options;
+  const stored = await zooKeeperTlsSettings(env, (name) => properties.get(name), { side: 'server', prefix });
+  const isForClients = prefix === 'ssl.';
+  // For clients ClientX509Util takes `protocol` for the only one, not for the highest.
+  const isNewestAlone =
+    isForClients && properties.get('ssl.protocol') === 'TLSv1.3' && !properties.get('ssl.enabledProtocols');
+  const settings: TlsSettings = {
+    identity: given?.identity ?? stored.identity,
+    // X509AuthenticationProvider believes nobody without a trust store.
+    trusted: given?.trusted ?? stored.trusted ?? (isForClients ? [] : undefined),
+    versions: given?.versions ?? (isNewestAlone ? ['TLSv1.3'] : stored.versions),
+    ciphers: given?.ciphers ?? stored.ciphers ?? DEFAULT_CIPHERS,
+  };
+  if (settings.identity === undefined && askedBy !== undefined) {
+    throw new ConfigError(`${askedBy} needs a key and its certificate: add ${prefix}keyStore.location`);
+  }
+  try {
+    return { context: tlsContext(env, settings), trusted: settings.trusted };
+  } catch (error) {
+    if (!(error instanceof TlsError)) throw error;
+    throw new ConfigError(`${prefix}*: ${error.message}`);
+  }
+}
