@@ -42,7 +42,7 @@ export class RawZkClient {
   private waiting: (() => void)[] = [];
   private nextXid = 1;
 
-  private constructor(connection: Connection) {
+  constructor(connection: Connection) {
     this.connection = connection;
     connection.start({
       data: (bytes) => this.take(bytes),

@@ -278,8 +278,8 @@ function setTraceMask({ core }: AdminContext, query: ReadonlyMap<string, string>
 
 /** The AdminServer's commands (org.apache.zookeeper.server.admin.Commands of 3.9), in the order of their names. */
 export const ADMIN_COMMANDS: readonly AdminCommand[] = [
-  command(['configuration', 'conf', 'config'], ({ core: { config, port } }) => ({
-    client_port: port,
+  command(['configuration', 'conf', 'config'], ({ core: { config, plainPort } }) => ({
+    client_port: plainPort.port,
     data_dir: `${config.dataDir}/version-2`,
     data_log_dir: `${config.dataLogDir}/version-2`,
     tick_time: config.tickTimeMs,

@@ -1,0 +1,403 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { TlsIdentity, TlsSettings } from '../../../src/env/tls.ts';
+import '../../../src/security/tls/read-stores.ts';
+import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
+import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
+import type { GetACLResponse } from '../../../src/wire/zookeeper/protocol.ts';
+import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/index.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
+import { RawZkClient } from '../../support/raw-zk-client.ts';
+import { Pki, STORE_PASSWORD } from '../../support/security/pki.ts';
+import { jaasSection, logIn, openByTls, providerOf, whoAmI } from '../../support/security/zk-logins.ts';
+import { create, ZkSimulation } from '../../support/zk-simulation.ts';
+
+type Settings = Readonly<Record<string, string>>;
+
+const [PLAIN, SECURE, ADMIN] = [2181, 2281, 8080];
+const SASL = { clientPort: `${PLAIN}`, 'authProvider.1': providerOf('SASL') };
+const TLS = { secureClientPort: `${SECURE}` };
+const USERS = { user_ann: 'ann-secret', user_bob: 'bob-secret', user_super: 'super-secret' };
+
+/** A server from a zoo.cfg that names stores of PEM, with a JAAS file. */
+class Secured extends ZkSimulation {
+  readonly pki = new Pki(this.serverHost.env);
+  readonly own = this.pki.server(['server']);
+  jaas = jaasSection('Server', USERS);
+
+  boot(settings: Settings, properties: Settings = {}): Promise<RunningZooKeeperServer> {
+    const { env } = this.serverHost;
+    const all = {
+      dataDir: '/data',
+      preAllocSize: '16',
+      '4lw.commands.whitelist': '*',
+      ...this.pki.zooKeeperProperties('/conf/clients', this.own, 'PEM'),
+      ...settings,
+    };
+    const text = Object.entries(all).map(([key, value]) => `${key}=${value}\n`);
+    const flags = {
+      'java.security.auth.login.config': this.pki.write('/conf/jaas.conf', this.jaas),
+      ...properties,
+    };
+    const path = this.pki.write('/conf/zoo.cfg', text.join(''));
+    return startZooKeeperServer(
+      env,
+      loadServerConfig(env.disk, path, new Map(Object.entries(flags))).options,
+    );
+  }
+
+  byTls(identity?: TlsIdentity, port = SECURE, more: TlsSettings = {}): Promise<RawZkClient> {
+    return openByTls(this.clientHost.env, 'server', port, { identity, trusted: this.pki.trusted, ...more });
+  }
+
+  async session(identity?: TlsIdentity, port = SECURE, more: TlsSettings = {}): Promise<RawZkClient> {
+    const client = await this.byTls(identity, port, more);
+    await client.connect();
+    return client;
+  }
+
+  async user(name: string, password = `${name}-secret`): Promise<[RawZkClient, string]> {
+    const client = await this.client();
+    return [client, await logIn(this.clientHost.env, client, name, password)];
+  }
+
+  raw(port: number): Promise<RawZkClient> {
+    return RawZkClient.open(this.clientHost.env.net, port, 'server');
+  }
+
+  get logged(): string {
+    return JSON.stringify(this.sim.logLines);
+  }
+}
+
+function story(name: string, tell: (zk: Secured) => Promise<void>): void {
+  it(name, async () => {
+    const zk = new Secured(1);
+    await zk.sim.run(() => tell(zk));
+    assert.doesNotMatch(zk.logged, /-secret/);
+  });
+}
+
+async function said(opening: Promise<RawZkClient>, text: string): Promise<string> {
+  const client = await opening;
+  client.write(Buffer.from(text));
+  await client.closed();
+  return client.received.toString();
+}
+
+const aclOf = (scheme: string, id: string) => [{ perms: 31, id: { scheme, id } }];
+const errorOf = async (client: RawZkClient, type: number, value: unknown) =>
+  (await client.call(type, value)).header.err;
+const read = (client: RawZkClient, path: string) => errorOf(client, OpCode.getData, { path, watch: false });
+const guard = (client: RawZkClient, path: string, scheme: string, id: string) =>
+  errorOf(client, OpCode.create, create(path, '', 0, aclOf(scheme, id)));
+const addAuth = (client: RawZkClient, scheme: string, auth: string) =>
+  errorOf(client, OpCode.auth, { type: 0, scheme, auth: Buffer.from(auth) });
+
+describe('TLS for the clients of a ZooKeeper server', () => {
+  story('makes the subject of a certificate an identity, and one of them the superuser', async (zk) => {
+    const server = await zk.boot({ ...TLS, 'X509AuthenticationProvider.superUser': 'CN=root' });
+    assert.deepEqual([server.port, server.securePort], [SECURE, SECURE]);
+    await assert.rejects(zk.open(), { code: 'ECONNREFUSED' });
+    const ann = await zk.session(zk.pki.client('CN=ann,O=Shop'));
+    assert.deepEqual(await whoAmI(ann), ['x509:CN=ann,O=Shop']);
+    assert.equal(await guard(ann, '/own', 'auth', ''), ErrorCode.OK);
+    const { record } = await ann.call(OpCode.getACL, { path: '/own' });
+    assert.deepEqual((record as GetACLResponse).acl, aclOf('x509', 'CN=ann,O=Shop'));
+    assert.equal(await guard(ann, '/bad', 'x509', 'ann'), ErrorCode.INVALIDACL);
+    assert.equal(await read(await zk.session(zk.pki.client('CN=bob')), '/own'), ErrorCode.NOAUTH);
+    const root = await zk.session(zk.pki.client('CN=root'));
+    assert.deepEqual(
+      [await read(root, '/own'), await whoAmI(root)],
+      [ErrorCode.OK, ['super:', 'x509:CN=root']],
+    );
+  });
+
+  story(
+    'lets in nobody with a bad certificate, with none, without TLS or with another version',
+    async (zk) => {
+      await zk.boot({ ...TLS, 'ssl.protocol': 'TLSv1.3' });
+      const { pki } = zk;
+      for (const identity of [undefined, pki.expired(), pki.foreign(), pki.selfSigned()]) {
+        await assert.rejects(zk.session(identity), /closed the connection/);
+      }
+      await assert.rejects(zk.session(pki.client(), SECURE, { versions: ['TLSv1.2'] }), { name: 'TlsError' });
+      assert.doesNotMatch(await said(zk.raw(SECURE), 'ruok'), /imok/);
+      assert.match(await said(zk.byTls(pki.client()), 'mntr'), /^zk_unsuccessful_handshake\t6$/m);
+      assert.match(zk.logged, /handshake of TLS failed/);
+    },
+  );
+
+  story('believes no client without a trust store', async (zk) => {
+    await zk.boot({ ...TLS, 'ssl.trustStore.location': '' });
+    await assert.rejects(zk.session(zk.pki.client()));
+    assert.match(zk.logged, /add ssl.trustStore.location/);
+  });
+
+  story("checks the client's address where that is asked for", async (zk) => {
+    await zk.boot({ ...TLS, 'ssl.clientHostnameVerification': 'true' });
+    await assert.rejects(zk.session(zk.pki.wrongHost()));
+    assert.match(zk.logged, /or set ssl.clientHostnameVerification=false/);
+    await zk.session(zk.pki.server([zk.clientHost.address]));
+  });
+
+  story('serves both kinds at one port, and tells of the connections of each port', async (zk) => {
+    await zk.boot({
+      ...TLS,
+      clientPort: `${PLAIN}`,
+      'client.portUnification': 'true',
+      'ssl.clientAuth': 'WANT',
+    });
+    const anonymous = await zk.session(undefined, PLAIN);
+    assert.deepEqual(await whoAmI(anonymous), []);
+    assert.deepEqual(await whoAmI(await zk.session(zk.pki.client(), PLAIN)), ['x509:CN=client']);
+    await zk.client();
+    await zk.session();
+    assert.match(await zk.ask('conf'), /^clientPort=2181\nsecureClientPort=2281\n/);
+    assert.equal((await zk.ask('cons')).match(/sid=/g)?.length, 3);
+    assert.equal((await said(zk.byTls(), 'cons')).match(/sid=/g)?.length, 1);
+    assert.equal(await addAuth(anonymous, 'x509', 'CN=client'), ErrorCode.AUTHFAILED);
+  });
+
+  story('takes up stores that have changed, and keeps the old ones while the new are broken', async (zk) => {
+    await zk.boot({ ...TLS, 'client.certReload': 'true' });
+    const before = await zk.session(zk.pki.client());
+    zk.pki.write('/conf/clients.key.pem', 'half');
+    await zk.sim.advance(2000);
+    await zk.session(zk.pki.client());
+    assert.match(zk.logged, /those of before stay in use/);
+    const next = new Pki(zk.serverHost.env, 'CN=Next CA');
+    next.zooKeeperProperties('/conf/clients', next.server(['server']), 'PEM');
+    await zk.sim.advance(2000);
+    await zk.session(next.client(), SECURE, { trusted: next.trusted });
+    await assert.rejects(zk.session(zk.pki.client(), SECURE, { trusted: next.trusted }));
+    assert.equal(await read(before, '/'), ErrorCode.OK);
+  });
+
+  for (const limit of ['maxClientCnxns', 'maxCnxns', 'netty.server.outstandingHandshake.limit']) {
+    story(`counts handshakes towards ${limit}, and ends those that stall`, async (zk) => {
+      await zk.boot({ ...TLS, [limit]: '2' });
+      const silent = [await zk.raw(SECURE), await zk.raw(SECURE)];
+      await assert.rejects(zk.session(zk.pki.client()));
+      await zk.sim.advance(10_100);
+      assert.ok(silent.every(({ isClosed }) => isClosed));
+      await zk.session(zk.pki.client());
+    });
+  }
+
+  story('drops the oldest of too many handshakes for a client that means it', async (zk) => {
+    await zk.boot({ ...TLS, maxClientCnxns: '0' });
+    const silent = await Promise.all(Array.from({ length: 1100 }, () => zk.raw(SECURE)));
+    await zk.session(zk.pki.client());
+    assert.equal(silent.filter(({ isClosed }) => !isClosed).length, 1023);
+  });
+
+  story('takes identities and users from a program, without files', async (zk) => {
+    const clientTls = { identity: zk.own, trusted: zk.pki.trusted, clientAuth: 'none' } as const;
+    const saslUsers = { ann: 'ann-secret' };
+    await zk.start({
+      clientPort: -1,
+      secureClientPort: SECURE,
+      clientTls,
+      saslUsers,
+      sessionRequireClientSaslAuth: true,
+    });
+    const client = await zk.session();
+    assert.equal(await logIn(zk.clientHost.env, client, 'ann', 'ann-secret'), 'done');
+    assert.deepEqual(await whoAmI(client), ['sasl:ann']);
+  });
+});
+
+describe('SASL for the clients of a ZooKeeper server', () => {
+  story('gives users their nodes, and superusers all', async (zk) => {
+    await zk.boot(
+      { ...SASL, letAnySaslUserDoX: 'anybody', 'SASLAuthenticationProvider.superPassword': 'other-secret' },
+      { 'zookeeper.superUser.2': 'ann' },
+    );
+    const [[ann], [bob], [root]] = [
+      await zk.user('ann'),
+      await zk.user('bob'),
+      await zk.user('super', 'other-secret'),
+    ];
+    assert.deepEqual([await whoAmI(ann), await whoAmI(bob)], [['sasl:ann', 'super:'], ['sasl:bob']]);
+    await guard(bob, '/bob', 'auth', '');
+    await guard(bob, '/carl', 'sasl', 'carl');
+    await guard(bob, '/any', 'sasl', 'anybody');
+    await guard(bob, '/digest', 'digest', 'a:b');
+    const readable = async (client: RawZkClient) => {
+      const paths = [];
+      for (const path of ['/bob', '/carl', '/any', '/digest'])
+        if ((await read(client, path)) === 0) paths.push(path);
+      return paths.join(' ');
+    };
+    assert.equal(await readable(await zk.client()), '');
+    assert.equal(await readable(bob), '/bob /any');
+    assert.equal(await readable(root), '/bob /carl /any');
+    assert.equal(await readable(ann), '/bob /carl /any /digest');
+  });
+
+  for (const [settings, outcome] of [
+    [{}, 'AUTHFAILED'],
+    [{ allowSaslFailedClients: 'true' }, 'failed'],
+    [
+      { allowSaslFailedClients: 'true', sessionRequireClientSASLAuth: 'true' },
+      'SESSIONCLOSEDREQUIRESASLAUTH',
+    ],
+  ] as const) {
+    story(`ends a wrong login with ${outcome} under ${JSON.stringify(settings)}`, async (zk) => {
+      await zk.boot({ ...SASL, ...settings });
+      for (const name of ['ann', 'nobody']) {
+        const [client, end] = await zk.user(name, 'wrong-secret');
+        assert.equal(end, outcome);
+        if (outcome === 'failed') assert.deepEqual(await whoAmI(client), []);
+        else await client.closed();
+      }
+    });
+  }
+
+  story('serves nothing but logins to who has none of the schemes that are enforced', async (zk) => {
+    await zk.boot({ ...SASL, ...TLS, 'enforce.auth.enabled': 'true', 'enforce.auth.schemes': 'x509, sasl' });
+    assert.equal(await read((await zk.user('ann'))[0], '/'), ErrorCode.OK);
+    assert.equal(await read(await zk.session(zk.pki.client()), '/'), ErrorCode.OK);
+    const other = await zk.client();
+    assert.equal(await addAuth(other, 'digest', 'a:b'), ErrorCode.OK);
+    assert.equal(await read(other, '/'), ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH);
+    await other.closed();
+  });
+
+  story('holds no large frame, no many identities and no silent client before a login', async (zk) => {
+    await zk.boot({ ...SASL, sessionRequireClientSASLAuth: 'true' });
+    const headOf = (type: number) => Buffer.from([0, 1, 0, 0, 0, 0, 0, 7, 0, 0, 0, type]);
+    const [fresh, writer, talker] = [await zk.open(), await zk.client(), await zk.client()];
+    fresh.write(headOf(0));
+    writer.write(headOf(OpCode.create));
+    talker.write(headOf(OpCode.sasl));
+    await zk.sim.advance(100);
+    assert.deepEqual([fresh.isClosed, writer.isClosed, talker.isClosed], [true, true, true]);
+    assert.equal((await writer.next())?.readInt32BE(12), ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH);
+    const collector = await zk.client();
+    let taken = 0;
+    while (taken < 100 && (await addAuth(collector, 'digest', `user${taken}:x`)) === ErrorCode.OK) taken++;
+    assert.equal(taken, 32);
+    const silent = await zk.client();
+    await zk.sim.advance(14_000);
+    assert.ok(silent.isClosed);
+  });
+});
+
+describe('the other providers of a ZooKeeper server', () => {
+  story(
+    'turn away who means another ensemble, take multiples of /key, and go without digests',
+    async (zk) => {
+      await zk.boot({
+        clientPort: `${PLAIN}`,
+        'authProvider.1': providerOf('Ensemble'),
+        'authProvider.2': providerOf('Key'),
+        ensembleAuthName: 'north, south',
+        'DigestAuthenticationProvider.enabled': 'false',
+      });
+      const client = await zk.client();
+      await client.call(OpCode.create, create('/key', '7'));
+      assert.deepEqual(
+        [await addAuth(client, 'ensemble', 'south'), await addAuth(client, 'key', '21')],
+        [0, 0],
+      );
+      for (const scheme of ['digest', 'sasl'])
+        assert.equal(await guard(client, '/n', scheme, 'a:b'), ErrorCode.INVALIDACL);
+      assert.equal(await addAuth(await zk.client(), 'key', '22'), ErrorCode.AUTHFAILED);
+      assert.equal(await addAuth(await zk.client(), 'digest', 'a:b'), ErrorCode.AUTHFAILED);
+      await assert.rejects(addAuth(client, 'ensemble', 'west'), /closed the connection/);
+    },
+  );
+});
+
+describe('the AdminServer', () => {
+  const get = (command: string, header = '') => `GET /commands/${command} HTTP/1.1\r\n${header}\r\n`;
+
+  story(
+    'speaks HTTPS alone, and takes for x509 only what the trust store for clients believes',
+    async (zk) => {
+      const peers = new Pki(zk.serverHost.env, 'CN=Peers');
+      await zk.boot({
+        ...TLS,
+        ...zk.pki.zooKeeperProperties('/conf/quorum', zk.own, 'PEM', 'ssl.quorum.'),
+        'ssl.quorum.trustStore.location': zk.pki.writeTrustStore('/conf/both.pem', [
+          ...peers.trusted,
+          ...zk.pki.trusted,
+        ]),
+        'admin.forceHttps': 'true',
+        'admin.needClientAuth': 'true',
+      });
+      const ann = zk.pki.client('CN=ann');
+      await (await zk.session(ann)).call(OpCode.setACL, { path: '/', acl: aclOf('auth', ''), version: -1 });
+      assert.equal(await said(zk.byTls(undefined, ADMIN), get('ruok')), '');
+      assert.doesNotMatch(await said(zk.raw(ADMIN), get('ruok')), /HTTP/);
+      const snapshot = (identity: TlsIdentity) =>
+        said(zk.byTls(identity, ADMIN), get('snapshot?streaming=false', 'Authorization: x509\r\n'));
+      assert.match(await snapshot(peers.client('CN=ann')), /^HTTP\/1.1 401/);
+      assert.match(await snapshot(zk.pki.client('CN=bob')), /^HTTP\/1.1 403/);
+      assert.match(await snapshot(ann), /^HTTP\/1.1 200.*Strict-Transport-Security/s);
+    },
+  );
+
+  story('speaks both at one port, and tells no password', async (zk) => {
+    await zk.boot(
+      {
+        ...SASL,
+        ...zk.pki.zooKeeperProperties('/conf/quorum', zk.own, 'PKCS12', 'ssl.quorum.'),
+        'admin.portUnification': 'true',
+        '#ssl.keyStore.password': 'old-secret',
+        'ssl.trustStore.password': 'long\\\n  -secret',
+      },
+      { 'zookeeper.SASLAuthenticationProvider.superPassword': STORE_PASSWORD },
+    );
+    const answers = [
+      await said(zk.raw(ADMIN), get('icfg')),
+      await said(zk.byTls(undefined, ADMIN), get('sysp')),
+    ];
+    for (const answer of answers) assert.match(answer, /\[hidden\]/);
+    assert.doesNotMatch(answers.join() + (await zk.ask('conf')) + (await zk.ask('envi')), /-secret/);
+  });
+});
+
+describe('the start of a ZooKeeper server', () => {
+  const refusals: [Settings, RegExp, Settings?][] = [
+    [{ ...TLS, 'ssl.keyStore.location': '' }, /secureClientPort needs a key .* add ssl.keyStore.location/],
+    [
+      { ...TLS, 'ssl.keyStore.location': '/none.pem' },
+      /ssl.keyStore.location names \/none.pem, which does not exist/,
+    ],
+    [{ ...TLS, 'ssl.crl': 'true' }, /ssl.crl is true, but looking for revoked/],
+    [{ ...TLS, 'ssl.ocsp': 'true' }, /ssl.ocsp is true/],
+    [{ ...TLS, 'ssl.authProvider': 'own' }, /ssl.authProvider=own is not supported/],
+    [{ ...TLS, 'ssl.clientAuth': 'yes' }, /give need or want or none/],
+    [{ ...TLS, 'ssl.ciphersuites': 'ROT13' }, /ROT13/],
+    [{ secureClientPortAddress: 'server' }, /but secureClientPort is not/],
+    [{ 'admin.forceHttps': 'true' }, /add ssl.quorum.keyStore.location/],
+    [{ 'admin.needClientAuth': 'true' }, /add admin.forceHttps=true/],
+    [{ 'enforce.auth.enabled': 'true' }, /needs schemes/],
+    [{ sessionRequireClientSASLAuth: 'true' }, /add authProvider.1=.*SASLAuthenticationProvider/],
+    [{ 'quorum.auth.serverRequireSasl': 'true' }, /needs quorum.auth.learnerRequireSasl=true/],
+    [{ 'quorum.auth.learnerRequireSasl': 'true' }, /needs quorum.auth.enableSasl=true/],
+    [{ 'DigestAuthenticationProvider.superDigest': 'super:a-secret' }, /superDigest=\[hidden\] is no digest/],
+    [
+      {},
+      /-Dzookeeper.sslQuorum protects nothing: write sslQuorum=true into/,
+      { 'zookeeper.sslQuorum': 'true' },
+    ],
+    [{}, /JAAS file \/none cannot be read/, { 'java.security.auth.login.config': '/none' }],
+  ];
+  story('is stopped by what would leave a door open, or cannot work', async (zk) => {
+    for (const [settings, message, properties] of refusals) {
+      await assert.rejects(async () => zk.boot(settings, properties), {
+        name: 'ZooKeeperConfigError',
+        message,
+      });
+    }
+    zk.jaas = 'Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; };';
+    await assert.rejects(zk.boot(SASL), {
+      name: 'ZooKeeperConfigError',
+      message: /GSSAPI \(Kerberos\) is not served/,
+    });
+  });
+});
