@@ -205,7 +205,7 @@ describe('zoo.cfg', () => {
     ['dataLogDir="/y"', /line 2: dataLogDir="\/y": the quotes belong to the value: leave them out$/],
     ['frobnicate=1', /zoo\.cfg, line 2: frobnicate is unknown and ignored: check its spelling$/],
     ['dataDir=/y', /zoo\.cfg, line 2: dataDir replaces that of line 1/],
-    ['admin.portUnification=true', /without effect here: admin\.portUnification/],
+    ['admin.httpVersion=11', /without effect here: admin\.httpVersion/],
     ['metricsProvider.numWorkerThreads=2', /without effect here: metricsProvider\.numWorkerThreads/],
     ['snapCount=1', /snapCount=1 is too little: 2 counts$/],
     ['autopurge.snapRetainCount=1', /snapRetainCount=1 is too little: 3 counts$/],
