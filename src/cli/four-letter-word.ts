@@ -1,24 +1,32 @@
+import { openConnection, type ZooKeeperSecurity } from '../clients/zookeeper/security.ts';
 import type { Env } from '../env/env.ts';
+import { TlsError } from '../env/tls.ts';
 
 const LIMIT_MS = 5000;
 
-/** Asks a ZooKeeper server a four-letter word; undefined when nobody answers. */
+/** Asks a ZooKeeper server a four-letter word; undefined when nobody answers. `refused` hears why TLS has failed. */
 export async function fourLetterWord(
   env: Env,
   host: string | undefined,
   port: number,
   word: string,
+  security: ZooKeeperSecurity = {},
+  refused: (error: TlsError) => void = () => undefined,
 ): Promise<string | undefined> {
-  const connection = await env.net
-    .connect({ host: host ?? '127.0.0.1', port, timeoutMs: LIMIT_MS })
-    .catch(() => undefined);
+  const ended = (error: unknown): undefined => {
+    if (error instanceof TlsError) refused(error);
+  };
+  const connection = await openConnection(env, { host: host ?? '127.0.0.1', port }, LIMIT_MS, security).catch(
+    ended,
+  );
   if (connection === undefined) return undefined;
   return new Promise((settle) => {
     const parts: Buffer[] = [];
     const timer = env.timers.after(LIMIT_MS, () => connection.destroy());
     connection.start({
       data: (bytes) => parts.push(bytes),
-      close: () => {
+      close: (error) => {
+        ended(error);
         timer.cancel();
         const text = Buffer.concat(parts).toString();
         settle(text === '' ? undefined : text);

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import {
   announceReady,
@@ -62,7 +63,10 @@ await runCommand(async () => {
     env.log.error(reason);
     process.exit(1);
   };
-  const broker = await startBroker(env, config, { onFatal });
+  const broker = await startBroker(env, config, {
+    onFatal,
+    systemProperties: systemProperties(splitFlags(process.env['KAFKA_OPTS'])),
+  });
   closeOnSignal(
     () => broker.close(),
     (error) => env.log.error('the broker could not be closed cleanly', { error }),

@@ -1,14 +1,15 @@
 import { join } from 'node:path';
-import { splitFlags, systemProperties } from '../base/system-properties.ts';
+import { isSecurityProperty, loadZooKeeperSecurity } from '../clients/zookeeper/security-properties.ts';
 import type { Env } from '../env/env.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { openTerminal, type Terminal } from '../env/node/terminal.ts';
-import { parsePropertiesFile } from '../storage/properties.ts';
 import { decodedInteger } from '../zookeeper/server/config-values.ts';
 import { unreachableText } from './doctor/addresses.ts';
 import { CliError, runCommand } from './failure.ts';
+import { readEnvironment } from './java-flags.ts';
 import { tellingUnreachable } from './unreachable.ts';
 import { Shell } from './zk-shell/shell.ts';
+import { FLAGS_OF_ZOOKEEPER, zooKeeperProperties } from './zookeeper-access.ts';
 
 interface Invocation {
   server: string;
@@ -16,6 +17,8 @@ interface Invocation {
   readOnly: boolean;
   waitForConnection: boolean;
   clientConfiguration: string | undefined;
+  /** What `zookeeper-shell.sh` hands on. */
+  tlsFile: string | undefined;
   json: boolean;
   /** The command of a one-shot call. */
   words: readonly string[];
@@ -29,6 +32,7 @@ function parse(args: readonly string[]): Invocation {
     readOnly: false,
     waitForConnection: false,
     clientConfiguration: undefined,
+    tlsFile: undefined,
     json: false,
     words: [],
   };
@@ -44,6 +48,7 @@ function parse(args: readonly string[]): Invocation {
     else if (arg === '-timeout') invocation.timeoutMs = timeoutOf(valueFor(arg));
     else if (arg === '-r') invocation.readOnly = true;
     else if (arg === '-client-configuration') invocation.clientConfiguration = valueFor(arg);
+    else if (arg === '-zk-tls-config-file') invocation.tlsFile = valueFor(arg);
     else if (arg === '-waitforconnection') invocation.waitForConnection = true;
     else if (arg === '--json') invocation.json = true;
   }
@@ -58,24 +63,23 @@ function timeoutOf(text: string): number {
   return timeoutMs;
 }
 
-/** The properties of the client that mean something here; the others are named. */
-function maxFrameBytesOf(env: Env, path: string | undefined): number | undefined {
-  const flags = systemProperties([
-    ...splitFlags(process.env['CLIENT_JVMFLAGS']),
-    ...splitFlags(process.env['JVMFLAGS']),
-  ]);
-  const properties = new Map(flags);
-  if (path !== undefined) {
-    if (env.disk.stat(path)?.kind !== 'file') {
-      throw new CliError(`${path}: no such file: name a file of client properties`);
-    }
-    for (const { key, value } of parsePropertiesFile(env.disk.readFile(path), path))
-      properties.set(key, value);
-  }
-  if (properties.get('zookeeper.client.secure') === 'true') {
-    throw new CliError('zookeeper.client.secure=true asks for TLS, which is not supported yet: remove it');
-  }
-  const ignored = [...properties.keys()].filter((key) => key.startsWith('zookeeper.'));
+/** As Apache's script has them: from the variables, its shell files, and the files that are named. */
+function propertiesOf(env: Env, { clientConfiguration, tlsFile }: Invocation): Map<string, string> {
+  const directory = process.env['ZOOCFGDIR'] ?? 'conf';
+  const environment = readEnvironment(env.disk, directory, process.env, (text) => console.error(text));
+  return zooKeeperProperties(env, {
+    variables: FLAGS_OF_ZOOKEEPER,
+    environment,
+    file: clientConfiguration,
+    tlsFile,
+  });
+}
+
+/** The properties of the client that mean nothing here are named. */
+function maxFrameBytesOf(properties: ReadonlyMap<string, string>): number | undefined {
+  const ignored = [...properties.keys()].filter(
+    (key) => key.startsWith('zookeeper.') && !isSecurityProperty(key),
+  );
   if (ignored.length > 0) console.error(`known, but without effect here: ${ignored.join(', ')}`);
   const text = properties.get('jute.maxbuffer');
   if (text === undefined) return undefined;
@@ -124,13 +128,16 @@ await runCommand(async () => {
   const nodeEnv = createNodeEnv({ logLevel: 'error' });
   // A command fails with the first attempt, and its error names neither address nor cause.
   const env = tellingUnreachable(nodeEnv, (address, error) => output.err(unreachableText(address, error)), 1);
-  const maxFrameBytes = maxFrameBytesOf(env, invocation.clientConfiguration);
+  const properties = propertiesOf(env, invocation);
+  const maxFrameBytes = maxFrameBytesOf(properties);
+  const security = await loadZooKeeperSecurity(env, properties);
   let terminal: Terminal | undefined;
   const output = createOutput(invocation.json, () => terminal);
   const shell = new Shell({
     env,
     ...invocation,
     ...(maxFrameBytes === undefined ? {} : { maxFrameBytes }),
+    security,
     output,
   });
   output.out(`Connecting to ${invocation.server}`);

@@ -9,10 +9,12 @@ await runCommand(async () => {
     console.log(usage);
     return 1;
   }
-  if (rest[0] === '-zk-tls-config-file') {
-    throw new CliError('-zk-tls-config-file: TLS to ZooKeeper is not supported yet: leave it out');
-  }
-  process.argv.splice(2, 1, '-server', server);
+  // It may stand behind the command too.
+  const at = rest.indexOf('-zk-tls-config-file');
+  const tls = at < 0 ? [] : rest.splice(at, 2);
+  if (tls.length === 1) throw new CliError('Error: no filename provided with option -zk-tls-config-file');
+  process.argv.splice(2, Infinity, '-server', server, ...tls, ...rest);
+  process.env['JVMFLAGS'] = `${process.env['JVMFLAGS'] ?? ''} ${process.env['KAFKA_OPTS'] ?? ''}`;
   await import('./zk-cli.ts');
   return Number(process.exitCode ?? 0);
 });

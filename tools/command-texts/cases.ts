@@ -90,6 +90,11 @@ export const commandTexts: readonly CommandTexts[] = [
     cases: [at, ...addresses.map((address) => [...address, '--offset-json-file', 'nowhere'])],
   },
   {
+    command: 'zookeeper-security-migration',
+    mainClass: 'kafka.admin.ZkSecurityMigrator',
+    cases: [['--zookeeper.acl=secure'], ['--zookeeper.session.timeout']],
+  },
+  {
     command: 'kafka-log-dirs',
     mainClass: `${tools}.LogDirsCommand`,
     cases: [at, ['--describe'], ...addresses.map((address) => [...address, '--describe'])],

@@ -67,6 +67,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'zookeeper/server',
     'kafka/server',
     'kafka/log',
+    'kafka/zk',
     'kafka/controller/replica-assignment.ts',
     'clients',
     'wire/kafka',

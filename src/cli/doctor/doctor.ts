@@ -11,6 +11,7 @@ import { kafkaOpts } from '../client-settings.ts';
 import { fourLetterWord } from '../four-letter-word.ts';
 import { type ConnectionFlags, clientProperties, tellNotes } from '../verbs/connection.ts';
 import { EXIT, type VerbContext } from '../verbs/verb.ts';
+import { securityOfVerb } from '../zookeeper-access.ts';
 import { checkAddresses } from './addresses.ts';
 import { checkBrokers, checkController, checkVersions } from './brokers.ts';
 import { type Finding, VERDICTS, type Verdict } from './finding.ts';
@@ -22,6 +23,7 @@ import { compareBrokerClocks, compareOwnClock, compareWithZooKeeper } from './zo
 
 interface DoctorFlags extends ConnectionFlags {
   readonly zookeeper?: string;
+  readonly zookeeperConfig?: string;
   readonly probeClock?: boolean;
 }
 
@@ -106,7 +108,8 @@ async function examineZooKeeper(context: Context, metadata: ClusterMetadata | un
     return [{ check: 'quorum', verdict: 'unknown', message, remedy: 'give --zookeeper host:port,...' }];
   }
   const { servers } = parseConnectString(connectString);
-  const answers = await askServers(env, servers);
+  const security = await securityOfVerb(env, flags.zookeeperConfig);
+  const answers = await askServers(env, servers, security);
   const findings = judgeQuorum(answers);
   if (answers.every(({ facts, trouble }) => facts === undefined && trouble?.verdict === 'problem'))
     return findings;
@@ -117,6 +120,7 @@ async function examineZooKeeper(context: Context, metadata: ClusterMetadata | un
       connectString,
       sessionTimeoutMs: SESSION_MS,
       connectTimeoutMs: SESSION_MS,
+      security,
     });
     if (metadata !== undefined) findings.push(...(await compareWithZooKeeper(client, metadata)));
     findings.push(...(await compareBrokerClocks(client)));
@@ -124,18 +128,21 @@ async function examineZooKeeper(context: Context, metadata: ClusterMetadata | un
     const [first] = servers;
     const cons =
       servers.length === 1 && first !== undefined
-        ? await fourLetterWord(env, first.host, first.port, 'cons')
+        ? await fourLetterWord(env, first.host, first.port, 'cons', security)
         : undefined;
     const probe = flags.probeClock === true;
     findings.push(await compareOwnClock(client, env.clock, { connectedAtMs, cons, probe }));
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error;
+    const isShutOut = ['AUTHFAILED', 'NOAUTH', 'SESSIONCLOSEDREQUIRESASLAUTH'].includes(error.code);
     const message = `ZooKeeper at ${connectString}: ${error.message}`;
     findings.push({
       check: 'quorum',
       verdict: 'problem',
       message,
-      remedy: 'see the findings about its servers',
+      remedy: isShutOut
+        ? 'name a JAAS file with a section Client, or a key store, in --zookeeper-config'
+        : 'see the findings about its servers',
     });
   } finally {
     await client?.close();

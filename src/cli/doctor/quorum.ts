@@ -1,3 +1,4 @@
+import type { ZooKeeperSecurity } from '../../clients/zookeeper/security.ts';
 import type { Env } from '../../env/env.ts';
 import { fourLetterWord } from '../four-letter-word.ts';
 import { parseMonitor, parseServer, type ServerFacts } from '../verbs/four-letter-answers.ts';
@@ -16,11 +17,15 @@ export interface ServerAnswer {
   readonly followers: number | undefined;
 }
 
-export async function askServers(env: Env, servers: readonly Address[]): Promise<ServerAnswer[]> {
-  return Promise.all(servers.map((server) => askServer(env, server)));
+export async function askServers(
+  env: Env,
+  servers: readonly Address[],
+  security: ZooKeeperSecurity = {},
+): Promise<ServerAnswer[]> {
+  return Promise.all(servers.map((server) => askServer(env, server, security)));
 }
 
-async function askServer(env: Env, server: Address): Promise<ServerAnswer> {
+async function askServer(env: Env, server: Address, security: ZooKeeperSecurity): Promise<ServerAnswer> {
   const name = `${server.host}:${server.port}`;
   const without = (
     message: string,
@@ -35,9 +40,17 @@ async function askServer(env: Env, server: Address): Promise<ServerAnswer> {
   });
   const unreachable = await reach(env, server);
   if (unreachable !== undefined) return without(unreachable.reason, unreachable.remedy);
-  const answer = await fourLetterWord(env, server.host, server.port, 'srvr');
+  let refusal: string | undefined;
+  const answer = await fourLetterWord(env, server.host, server.port, 'srvr', security, ({ message }) => {
+    refusal = message;
+  });
+  if (answer === undefined && refusal !== undefined)
+    return without(`no TLS: ${refusal}`, 'check the port, and the stores in --zookeeper-config');
   if (answer === undefined)
-    return without('connects, and does not answer', 'see whether it is a server of ZooKeeper');
+    return without(
+      'connects, and does not answer',
+      'see whether it is a server of ZooKeeper; one with TLS needs --zookeeper-config',
+    );
   const facts = parseServer(answer);
   if (facts === undefined) {
     if (answer.includes('whitelist')) {
@@ -49,7 +62,7 @@ async function askServer(env: Env, server: Address): Promise<ServerAnswer> {
       'it has no quorum: start the other servers of the ensemble',
     );
   }
-  const monitor = parseMonitor(await fourLetterWord(env, server.host, server.port, 'mntr'));
+  const monitor = parseMonitor(await fourLetterWord(env, server.host, server.port, 'mntr', security));
   const number = (key: string) => (monitor.has(key) ? Number(monitor.get(key)) : undefined);
   return {
     name,

@@ -36,13 +36,14 @@ async function bootstrapServers(options: ConfigsOptions, { types }: ConfigEntiti
   if (given !== undefined) return given;
   console.log('Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.');
   console.log('Use --bootstrap-server instead to specify a broker to connect to.');
-  if (options.has('zk-tls-config-file')) {
-    throw new CliError('--zk-tls-config-file: TLS to ZooKeeper is not supported yet: leave it out');
-  }
   if (types.includes('brokers')) {
     throw illegalArgument(
       `--bootstrap-server option must be specified to ${options.has('alter') ? 'update' : 'describe'} brokers. Broker configuration operations using ZooKeeper are only supported if the affected broker(s) are not running.`,
     );
   }
-  return bootstrapFromZooKeeper(createNodeEnv({ logLevel: 'silent' }), options.required('zookeeper'));
+  return bootstrapFromZooKeeper(
+    createNodeEnv({ logLevel: 'silent' }),
+    options.required('zookeeper'),
+    options.text('zk-tls-config-file'),
+  );
 }

@@ -2,12 +2,21 @@ import { BrokerRegistry } from '../../clients/kafka/classic/broker-registry.ts';
 import { openClassicSession } from '../../clients/kafka/classic/classic-session.ts';
 import type { Env } from '../../env/env.ts';
 import { CliError } from '../failure.ts';
+import { securityOfTool } from '../zookeeper-access.ts';
 
 /** The brokers that are registered at an ensemble, `host:port/chroot`, as a list for `bootstrap.servers`. */
-export async function bootstrapFromZooKeeper(env: Env, zookeeperConnect: string): Promise<string> {
+export async function bootstrapFromZooKeeper(
+  env: Env,
+  zookeeperConnect: string,
+  tlsFile?: string,
+): Promise<string> {
   const client = await openClassicSession(
     env,
-    { zookeeperConnect, zookeeperSessionTimeoutMs: 30_000 },
+    {
+      zookeeperConnect,
+      zookeeperSessionTimeoutMs: 30_000,
+      zookeeperSecurity: { security: await securityOfTool(env, tlsFile) },
+    },
     () => undefined,
   );
   try {

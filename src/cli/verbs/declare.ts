@@ -13,9 +13,15 @@ function kafka(command: Command): Command {
     .option('--json', 'print JSON');
 }
 
+const ZOOKEEPER_CONFIG = [
+  '--zookeeper-config <file>',
+  "properties of ZooKeeper's client: TLS, the JAAS file",
+] as const;
+
 function zookeeper(command: Command): Command {
   return command
     .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, with a chroot if there is one')
+    .option(...ZOOKEEPER_CONFIG)
     .option('--timeout <ms>', 'session timeout, and how long to wait for a connection', wholeNumber(1))
     .option('--json', 'print JSON');
 }
@@ -203,6 +209,7 @@ export function declareZooKeeperVerbs(program: Command): void {
 export function declareDoctor(program: Command): void {
   kafka(program.command('doctor').description('look for what is wrong with the cluster, and say what to do'))
     .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, for quorum and clocks')
+    .option(...ZOOKEEPER_CONFIG)
     .option('--probe-clock', "compare clocks by an ephemeral node, where ZooKeeper's words do not tell")
     .action(action(async () => (await import('../doctor/doctor.ts')).examine));
 }

@@ -3,12 +3,14 @@ import { deleteSubtree, visitSubtree } from '../../clients/zookeeper/subtree.ts'
 import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
 import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
 import { fourLetterWord } from '../four-letter-word.ts';
+import { securityOfVerb } from '../zookeeper-access.ts';
 import { clientEnv } from './connection.ts';
 import { parseMonitor, parseServer } from './four-letter-answers.ts';
 import { type CommonFlags, EXIT, UsageError, type VerbContext } from './verb.ts';
 
 interface ZooKeeperFlags extends CommonFlags {
   readonly zookeeper?: string;
+  readonly zookeeperConfig?: string;
   readonly timeout?: number;
   readonly recursive?: boolean;
   readonly long?: boolean;
@@ -38,6 +40,7 @@ async function inSession(
     sessionTimeoutMs,
     connectTimeoutMs: sessionTimeoutMs,
     readOnly: true,
+    security: await securityOfVerb(context.env, flags.zookeeperConfig),
   });
   try {
     return await work(client);
@@ -199,10 +202,14 @@ export function remove(context: Context): Promise<number> {
 export async function status(context: Context): Promise<number> {
   const { env, output } = context;
   const { servers } = parseConnectString(connectStringOf(context));
+  const security = await securityOfVerb(env, context.flags.zookeeperConfig);
   const shown = await Promise.all(
     servers.map(async ({ host, port }) => {
-      const answer = await fourLetterWord(env, host, port, 'srvr');
-      const monitor = parseMonitor(await fourLetterWord(env, host, port, 'mntr'));
+      let silence = 'no answer';
+      const answer = await fourLetterWord(env, host, port, 'srvr', security, ({ message }) => {
+        silence = `no TLS: ${message}`;
+      });
+      const monitor = parseMonitor(await fourLetterWord(env, host, port, 'mntr', security));
       const server = answer === undefined ? undefined : parseServer(answer);
       return {
         address: `${host}:${port}`,
@@ -212,7 +219,7 @@ export async function status(context: Context): Promise<number> {
         nodes: server?.nodes ?? null,
         connections: server?.connections ?? null,
         syncedFollowers: numberOf(monitor.get('zk_synced_followers')),
-        error: answer === undefined ? 'no answer' : server === undefined ? answer.trim() : null,
+        error: answer === undefined ? silence : server === undefined ? answer.trim() : null,
       };
     }),
   );

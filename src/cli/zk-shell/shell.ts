@@ -1,4 +1,5 @@
 import { type SessionEvent, type WatchEvent, ZooKeeperClient, ZooKeeperError } from '../../clients/index.ts';
+import type { ZooKeeperSecurity } from '../../clients/zookeeper/security.ts';
 import type { Env } from '../../env/env.ts';
 import { accessCommands } from './access-commands.ts';
 import { type Command, type Output, usageOf } from './command.ts';
@@ -55,6 +56,7 @@ export interface ShellOptions {
   readonly waitForConnection: boolean;
   /** jute.maxbuffer of the client. */
   readonly maxFrameBytes?: number;
+  readonly security?: ZooKeeperSecurity;
   readonly output: Output;
 }
 
@@ -71,6 +73,7 @@ export class Shell {
   private server: string;
   private zk: ZooKeeperClient | undefined;
   private printsWatches = true;
+  private toldTrouble: string | undefined;
   private readonly watch = (event: WatchEvent): void => this.watchFired(event);
 
   constructor(options: ShellOptions) {
@@ -84,13 +87,14 @@ export class Shell {
 
   /** Begins a session, having ended the one before. Resolves at once unless told to wait for the connection. */
   async connect(server = this.server): Promise<void> {
-    const { env, timeoutMs, readOnly, waitForConnection, maxFrameBytes } = this.options;
+    const { env, timeoutMs, readOnly, waitForConnection, maxFrameBytes, security = {} } = this.options;
     await this.zk?.close();
     this.server = server;
     const options = {
       connectString: server,
       sessionTimeoutMs: timeoutMs,
       readOnly,
+      security,
       ...(maxFrameBytes === undefined ? {} : { maxFrameBytes }),
       onEvent: (event: SessionEvent) => this.sessionChanged(event),
     };
@@ -125,6 +129,7 @@ export class Shell {
         told instanceof ShellError || told instanceof CommandLineError || told.name === 'ConnectStringError';
       if (!isExpected) throw error;
       this.exitCode = told instanceof ShellError ? told.exitCode : 1;
+      this.tellTrouble();
       this.options.output.err(told.message);
       const code = told instanceof ShellError ? told.code : undefined;
       this.options.output.result({ error: { code: code ?? 'COMMAND', message: told.message } });
@@ -272,7 +277,17 @@ export class Shell {
 
   private sessionChanged(event: SessionEvent): void {
     if (!this.printsWatches) return;
-    this.printEvent(`WatchedEvent state:${SESSION_STATES[event]} type:None path:null zxid: -1`);
+    const hasLoggedIn = event.startsWith('connected') && this.options.security?.logIn !== undefined;
+    for (const state of [SESSION_STATES[event], ...(hasLoggedIn ? ['SaslAuthenticated'] : [])])
+      this.printEvent(`WatchedEvent state:${state} type:None path:null zxid: -1`);
+    this.tellTrouble();
+  }
+
+  /** Apache's errors name no reason: that stands in its log. */
+  private tellTrouble(): void {
+    const trouble = this.zk?.trouble;
+    if (trouble !== undefined && trouble !== this.toldTrouble) this.options.output.err(trouble);
+    this.toldTrouble = trouble;
   }
 
   private watchFired({ type, path, zxid }: WatchEvent): void {

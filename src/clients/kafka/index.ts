@@ -12,6 +12,7 @@ import type { ShareConsumerOptions } from './share/share-options.ts';
 
 export { ConfigError } from '../../base/config-keys/config-error.ts';
 export { createNodeEnv } from '../../env/node/create-node-env.ts';
+export type { SslOptions } from '../../security/tls/ssl-options.ts';
 export type { ErrorName as KafkaErrorName } from '../../wire/kafka/errors.ts';
 export type {
   AclBinding,
@@ -223,7 +224,6 @@ export type {
   ClientSecurity,
   OAuthBearerToken,
   SaslOptions,
-  SslOptions,
 } from './security/security-options.ts';
 export type { Deserializer, Serde, SerdeContext, Serializer } from './serde.ts';
 export { bytesSerde, float64Serde, int32Serde, int64Serde, jsonSerde, stringSerde } from './serde.ts';

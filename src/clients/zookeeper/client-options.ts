@@ -1,6 +1,7 @@
+import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { OptionNames } from '../../base/unknown-options.ts';
 import type { Env } from '../../env/env.ts';
-import type { SslOptions } from '../../security/tls/ssl-options.ts';
+import { mistakeInSsl, type SslOptions } from '../../security/tls/ssl-options.ts';
 import { handshakeOf, loginOf, type ZooKeeperSecurity } from './security.ts';
 import type { Auth, SessionEvent } from './session.ts';
 
@@ -48,10 +49,12 @@ export function securityOf(
   env: Env,
   { ssl, sasl, security }: Pick<ZooKeeperClientOptions, 'ssl' | 'sasl' | 'security'>,
 ): ZooKeeperSecurity {
+  const mistake = ssl ? mistakeInSsl(ssl) : undefined;
+  if (mistake !== undefined) throw new ConfigError(mistake, 'ssl');
   const settings = typeof ssl === 'object' ? { nodeOptions: ssl } : {};
   const ofSsl = ssl ? handshakeOf(env, settings, 'host') : undefined;
   return {
     shakeHands: ssl === undefined ? security?.shakeHands : ofSsl,
-    logIn: sasl === undefined ? security?.logIn : loginOf(env, sasl),
+    logIn: sasl ? loginOf(env, sasl) : security?.logIn,
   };
 }

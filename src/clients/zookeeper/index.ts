@@ -4,6 +4,7 @@ import type { ZooKeeperClientOptions } from './client-options.ts';
 import type { ZooKeeperSecurity } from './security.ts';
 import { ZooKeeperClient } from './zookeeper-client.ts';
 
+export type { SslOptions } from '../../security/tls/ssl-options.ts';
 export type { ACL as NodeAcl } from '../../wire/zookeeper/data.ts';
 export type { DataInput } from './arguments.ts';
 export type { ZooKeeperClientOptions } from './client-options.ts';

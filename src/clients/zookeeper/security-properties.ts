@@ -1,80 +1,136 @@
-/** Security by the names of Java's client (`ZKClientConfig`, `ZooKeeperSaslClient` 3.9), and by a broker's. */
+/** Security by the names of Java's client (`ZKClientConfig`, `ZooKeeperSaslClient` 3.9), and by those of Kafka for it. */
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
+import { statAsync } from '../../env/off-thread.ts';
+import { TlsError } from '../../env/tls.ts';
 import type { UserAndPassword } from '../../security/sasl/exchange.ts';
 import { JAAS_FILE_PROPERTY, readJaasFile } from '../../security/sasl/jaas/jaas-file.ts';
 import { userAndPasswordOf } from '../../security/sasl/jaas/login-modules.ts';
-import type { JaasSections } from '../../security/sasl/jaas/parse.ts';
-import { type SettingSource, settingOf } from '../../security/tls/store-settings.ts';
 import { zooKeeperTlsSettings } from '../../security/tls/zookeeper-settings.ts';
-import { handshakeOf, loginOf, type ZooKeeperSecurity } from './security.ts';
-
-const PREFIX = 'zookeeper.ssl.';
-const SECTION_PROPERTY = 'zookeeper.sasl.clientconfig';
+import { type Handshake, handshakeOf, loginOf, type ZooKeeperSecurity } from './security.ts';
 
 type Properties = ReadonlyMap<string, string>;
 
-/** Java reads every other word as false, which would turn a slip of the pen into a connection without protection. */
-function flagOf(source: SettingSource, name: string): boolean | undefined {
-  const given = source(name);
-  const word = settingOf(name, given).value?.trim().toLowerCase();
-  if (word === undefined || word === '') return undefined;
-  if (word === 'true' || word === 'false') return word === 'true';
-  throw new ConfigError(`${name} is ${given}: set it to true or false`, name);
+const PREFIX = 'zookeeper.ssl.';
+const ENABLE = `${PREFIX}client.enable`;
+const ALGORITHM = `${PREFIX}endpoint.identification.algorithm`;
+const SECTION = 'zookeeper.sasl.clientconfig';
+
+/** Kafka's settings, and the properties of Java's client that hold where they are not given. */
+export const KAFKA_TLS_KEYS: Readonly<Record<string, string>> = {
+  'zookeeper.clientCnxnSocket': 'zookeeper.clientCnxnSocket',
+  [`${PREFIX}cipher.suites`]: `${PREFIX}ciphersuites`,
+  [ENABLE]: 'zookeeper.client.secure',
+  [`${PREFIX}crl.enable`]: `${PREFIX}crl`,
+  [`${PREFIX}enabled.protocols`]: `${PREFIX}enabledProtocols`,
+  [ALGORITHM]: `${PREFIX}hostnameVerification`,
+  [`${PREFIX}keystore.location`]: `${PREFIX}keyStore.location`,
+  [`${PREFIX}keystore.password`]: `${PREFIX}keyStore.password`,
+  [`${PREFIX}keystore.type`]: `${PREFIX}keyStore.type`,
+  [`${PREFIX}ocsp.enable`]: `${PREFIX}ocsp`,
+  [`${PREFIX}protocol`]: `${PREFIX}protocol`,
+  [`${PREFIX}truststore.location`]: `${PREFIX}trustStore.location`,
+  [`${PREFIX}truststore.password`]: `${PREFIX}trustStore.password`,
+  [`${PREFIX}truststore.type`]: `${PREFIX}trustStore.type`,
+};
+
+export interface LoadedSecurity extends ZooKeeperSecurity {
+  /** Whether servers learn who this is, by a login or a certificate: only then can nodes be kept for their creator. */
+  readonly isIdentified: boolean;
 }
 
-/** Whom the section `Client` names, or that of `zookeeper.sasl.clientconfig`. Undefined where nobody is to log in. */
-export function jaasUserOf(
-  properties: Properties,
-  jaas: JaasSections | undefined,
-): UserAndPassword | undefined {
-  if (flagOf((name) => properties.get(name), 'zookeeper.sasl.client') === false) return undefined;
-  const named = properties.get(SECTION_PROPERTY);
+/** Whether {@link loadZooKeeperSecurity} looks after a property. */
+export function isSecurityProperty(name: string): boolean {
+  return /^zookeeper\.(ssl\.|sasl\.client|client\.secure$|clientCnxnSocket$|fips-mode$)/.test(name);
+}
+
+/** Reads the stores and the JAAS file that properties name, in either spelling. Rejects with a `ConfigError`. */
+export async function loadZooKeeperSecurity(env: Env, properties: Properties): Promise<LoadedSecurity> {
+  const user = userOf(env, properties);
+  const isTls = flagOf(properties, ENABLE) ?? flagOf(properties, 'zookeeper.client.secure') ?? false;
+  return {
+    shakeHands: isTls ? await renewingHandshake(env, properties) : undefined,
+    logIn: user && loginOf(env, user),
+    isIdentified:
+      user !== undefined || (isTls && Boolean(propertyOf(properties, `${PREFIX}keystore.location`))),
+  };
+}
+
+/** Java reads every other word as false, which would turn a slip of the pen into a connection without protection. */
+function flagOf(properties: Properties, name: string): boolean | undefined {
+  const word = properties.get(name)?.trim().toLowerCase();
+  if (word === undefined || word === '') return undefined;
+  if (word === 'true' || word === 'false') return word === 'true';
+  throw new ConfigError(`${name} is ${properties.get(name)}: set it to true or false`, name);
+}
+
+/** By Kafka's name. The files of passwords have none in Kafka: theirs is made alike. */
+function propertyOf(properties: Properties, name: string): string | undefined {
+  return properties.get(name) ?? properties.get(KAFKA_TLS_KEYS[name] ?? name.replace('store.', 'Store.'));
+}
+
+function userOf(env: Env, properties: Properties): UserAndPassword | undefined {
+  if (flagOf(properties, 'zookeeper.sasl.client') === false) return undefined;
+  const named = properties.get(SECTION);
   const section = named ?? 'Client';
-  const entries = jaas?.get(section);
+  const entries = readJaasFile(env.disk, properties)?.get(section);
   if (entries !== undefined) return userAndPasswordOf(entries, `the JAAS section ${section}`);
   if (named === undefined) return undefined;
   throw new ConfigError(
-    `${SECTION_PROPERTY} names the JAAS section ${named}, which is not there: let -D${JAAS_FILE_PROPERTY} name a file that has it`,
-    SECTION_PROPERTY,
+    `${SECTION} names the JAAS section ${named}, which is not there: let -D${JAAS_FILE_PROPERTY} name a file that has it`,
+    SECTION,
   );
 }
 
-/** By `zookeeper.client.secure` and `zookeeper.ssl.keyStore.location` and the like. */
-async function handshakeOfProperties(env: Env, properties: Properties) {
-  const source: SettingSource = (name) => properties.get(name);
-  if (flagOf(source, 'zookeeper.client.secure') !== true) return undefined;
-  const settings = await zooKeeperTlsSettings(env, source, { side: 'client', prefix: PREFIX });
-  return handshakeOf(
-    env,
-    settings,
-    flagOf(source, `${PREFIX}hostnameVerification`) === false ? 'chain' : 'host',
-  );
-}
-
-/** By `zookeeper.ssl.client.enable` and `zookeeper.ssl.keystore.location` and the like. */
-async function handshakeOfKafkaSettings(env: Env, source: SettingSource) {
-  const settings = await zooKeeperTlsSettings(env, source, {
+async function readHandshake(env: Env, properties: Properties): Promise<Handshake> {
+  // Errors are to name a setting as it is written.
+  const isOfKafka = Object.entries(KAFKA_TLS_KEYS).some(([key, own]) => key !== own && properties.has(key));
+  const settings = await zooKeeperTlsSettings(env, (name) => propertyOf(properties, name), {
     side: 'client',
     prefix: PREFIX,
-    spelling: 'kafka',
+    spelling: isOfKafka ? 'kafka' : 'zookeeper',
   });
-  const algorithm = String(source(`${PREFIX}endpoint.identification.algorithm`) ?? 'HTTPS');
-  return handshakeOf(env, settings, algorithm.trim().toUpperCase() === 'HTTPS' ? 'host' : 'chain');
+  const algorithm = properties.get(ALGORITHM)?.trim().toUpperCase();
+  if (algorithm !== undefined && algorithm !== '' && algorithm !== 'HTTPS') {
+    // Kafka turns the check off for every other word.
+    throw new ConfigError(
+      `${ALGORITHM} is ${properties.get(ALGORITHM)}: set it to HTTPS, or to nothing`,
+      ALGORITHM,
+    );
+  }
+  const checksHost =
+    algorithm === undefined
+      ? flagOf(properties, `${PREFIX}hostnameVerification`) !== false
+      : algorithm !== '';
+  try {
+    return handshakeOf(env, settings, checksHost ? 'host' : 'chain');
+  } catch (error) {
+    if (!(error instanceof TlsError)) throw error;
+    throw new ConfigError(`the settings ${PREFIX}* cannot be used: ${error.message}`);
+  }
 }
 
-/**
- * Reads the stores and the JAAS file that Java's system properties name. Where the `settings` of a broker, or of one of
- * Kafka's commands, turn TLS on, they are what counts for it. Rejects with a `ConfigError`.
- */
-export async function loadZooKeeperSecurity(
-  env: Env,
-  properties: Properties,
-  settings: SettingSource = () => undefined,
-): Promise<ZooKeeperSecurity> {
-  const user = jaasUserOf(properties, readJaasFile(env.disk, properties));
-  const shakeHands = flagOf(settings, `${PREFIX}client.enable`)
-    ? await handshakeOfKafkaSettings(env, settings)
-    : await handshakeOfProperties(env, properties);
-  return { shakeHands, logIn: user && loginOf(env, user) };
+/** Java's client reads its stores for every connection, and so outlives its certificate. Here when they have changed. */
+async function renewingHandshake(env: Env, properties: Properties): Promise<Handshake> {
+  const paths = ['keystore', 'truststore'].flatMap(
+    (store) => propertyOf(properties, `${PREFIX}${store}.location`) || [],
+  );
+  const stampOf = async (): Promise<string> =>
+    // What keeps a file from being looked at is told by the reading.
+    JSON.stringify(await Promise.allSettled(paths.map((path) => statAsync(env.disk, path))));
+  let stamp = await stampOf();
+  let current = await readHandshake(env, properties);
+  return async (connection, to) => {
+    const now = await stampOf();
+    if (now !== stamp) {
+      stamp = now;
+      try {
+        current = await readHandshake(env, properties);
+      } catch (error) {
+        if (!(error instanceof ConfigError)) throw error;
+        env.log.warn(`TLS to ZooKeeper goes on with the stores as they were: ${error.message}`);
+      }
+    }
+    return current(connection, to);
+  };
 }

@@ -6,21 +6,20 @@ import { digestLogin, ZOOKEEPER_CLIENT_PORT } from '../../security/sasl/digest-m
 import type { SaslClient, UserAndPassword } from '../../security/sasl/exchange.ts';
 import type { ServerAddress } from './connect-string.ts';
 
+/** Gives the connection to use in the place of this one; rejects with a `TlsError`. */
+export type Handshake = (
+  connection: Connection,
+  to: { host: string; timeoutMs: number },
+) => Promise<Connection>;
+
 /** How connections are secured. Functions alone, so that whoever prints one prints no secret. */
 export interface ZooKeeperSecurity {
-  /** Gives the connection to use in the place of this one; rejects with a `TlsError`. */
-  readonly shakeHands?:
-    | ((connection: Connection, to: { host: string; timeoutMs: number }) => Promise<Connection>)
-    | undefined;
+  readonly shakeHands?: Handshake | undefined;
   /** Begins the login of one connection. */
   readonly logIn?: (() => SaslClient) | undefined;
 }
 
-export function handshakeOf(
-  env: Env,
-  settings: TlsSettings,
-  verifies: 'host' | 'chain',
-): ZooKeeperSecurity['shakeHands'] {
+export function handshakeOf(env: Env, settings: TlsSettings, verifies: 'host' | 'chain'): Handshake {
   const context = tlsContext(env, settings);
   return (connection, to) => context.connect(connection, { verifies, ...to });
 }

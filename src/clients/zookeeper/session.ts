@@ -183,7 +183,7 @@ export class Session {
 
   /** Why there is no connection, where more is known than that no server answers. */
   get trouble(): string | undefined {
-    return [...this.troubles.values()].map(({ text }) => text).join('; ') || undefined;
+    return this.refusal ?? ([...this.troubles.values()].map(({ text }) => text).join('; ') || undefined);
   }
 
   /** How requests fail in the state at hand. */

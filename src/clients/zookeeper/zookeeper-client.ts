@@ -118,7 +118,7 @@ export class ZooKeeperClient {
   static async connect(env: Env, options: ZooKeeperClientOptions): Promise<ZooKeeperClient> {
     let isOpening = true;
     const giveUp = (when: string): void => {
-      const { trouble } = client.session;
+      const { trouble } = client;
       const text = `no server of ${options.connectString} accepted a session${when}${trouble ? `: ${trouble}` : ''}`;
       for (const waiter of isOpening ? client.connectedWaiters : [])
         waiter.reject(new ZooKeeperError('CONNECTIONLOSS', '', { text }));
@@ -161,6 +161,11 @@ export class ZooKeeperClient {
    */
   get sessionAliveUntilMs(): number {
     return this.session.aliveUntilMs;
+  }
+
+  /** Why there is no connection, where more is known than that no server is reached: a failed handshake or login. */
+  get trouble(): string | undefined {
+    return this.session.trouble;
   }
 
   /** The latest zxid that an answer carried. */

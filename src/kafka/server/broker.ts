@@ -61,6 +61,8 @@ const CONTROLLER_PATIENCE_MS = 3_000;
 export interface BrokerOptions {
   /** Where sessions come from, instead of `zookeeper.connect`. */
   readonly zookeeper?: OpenSession;
+  /** Java's `-Dname=value`, of which `java.security.auth.login.config` names the JAAS file. */
+  readonly systemProperties?: ReadonlyMap<string, string>;
   /** Stand before every request, first one outermost. */
   readonly interceptors?: readonly RequestInterceptor[];
   /** All log directories have failed: the owner must stop the broker. */
@@ -180,7 +182,9 @@ class BrokerServer implements Broker {
     const logs = this.openLogs();
     const [logDir = ''] = logs.liveLogDirs;
     this.zk = await (options.zookeeper === undefined
-      ? connectZooKeeper(env, this.config, logDir, () => logs.lockIdentity(logDir))
+      ? connectZooKeeper(env, this.config, options.systemProperties ?? new Map(), logDir, () =>
+          logs.lockIdentity(logDir),
+        )
       : linkTo(env, options.zookeeper));
     const zk = this.zk.connection;
     const firstSession = await zk.sessionId();

@@ -15,7 +15,6 @@ export function refuseUnsupportedGuards(config: BrokerConfig): void {
     );
   }
   const guards = [
-    ['zookeeper.set.acl', config.zookeeperSetAcl, 'ACLs on the nodes in ZooKeeper'],
     ['create.topic.policy.class.name', config.createTopicPolicyClassName !== null, 'rules for new topics'],
     [
       'alter.config.policy.class.name',
@@ -23,7 +22,6 @@ export function refuseUnsupportedGuards(config: BrokerConfig): void {
       'rules for configurations',
     ],
     ['client.quota.callback.class', config.clientQuotaCallbackClass !== null, 'quotas of a class of yours'],
-    ['zookeeper.ssl.client.enable', config.zookeeperSslClientEnable, 'TLS to ZooKeeper'],
   ] as const;
   for (const [key, isAskedFor, what] of guards) {
     if (isAskedFor)

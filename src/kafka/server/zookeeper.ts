@@ -1,4 +1,5 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { KAFKA_TLS_KEYS, loadZooKeeperSecurity } from '../../clients/zookeeper/security-properties.ts';
 import type { Env } from '../../env/env.ts';
 import { describeDiskError, isDiskError } from '../log/log-error.ts';
 import { clientSessions, endSession, ensureChroot } from '../zk/client-session.ts';
@@ -28,6 +29,7 @@ export async function linkTo(env: Env, open: OpenSession): Promise<ZooKeeperLink
 export async function connectZooKeeper(
   env: Env,
   config: BrokerConfig,
+  systemProperties: ReadonlyMap<string, string>,
   logDir: string,
   lockIdentity: () => string | undefined,
 ): Promise<ZooKeeperLink> {
@@ -42,6 +44,8 @@ export async function connectZooKeeper(
     connectString,
     sessionTimeoutMs: zookeeperSessionTimeoutMs,
     connectTimeoutMs: zookeeperConnectionTimeoutMs ?? zookeeperSessionTimeoutMs,
+    security: await securityOf(env, config, systemProperties),
+    setsAcls: config.zookeeperSetAcl,
   };
   await ensureChroot(env, options);
   const file = new SessionFile(env.disk, logDir);
@@ -62,6 +66,23 @@ export async function connectZooKeeper(
       ifDiskAllows(env, () => file.remove());
     },
   };
+}
+
+/** Settings win over system properties, and those over defaults. */
+async function securityOf(env: Env, config: BrokerConfig, systemProperties: ReadonlyMap<string, string>) {
+  const properties = new Map([['zookeeper.ssl.protocol', config.zookeeperSslProtocol], ...systemProperties]);
+  for (const [key, value] of config.layers.static) {
+    if (Object.hasOwn(KAFKA_TLS_KEYS, key)) properties.set(key, value.trim());
+  }
+  const security = await loadZooKeeperSecurity(env, properties);
+  if (config.zookeeperSetAcl && !security.isIdentified) {
+    throw new ConfigError(
+      'zookeeper.set.acl is true, but ZooKeeper would not know this broker: give it a JAAS file with a section Client ' +
+        '(-Djava.security.auth.login.config in KAFKA_OPTS), or zookeeper.ssl.client.enable=true and zookeeper.ssl.keystore.location',
+      'zookeeper.set.acl',
+    );
+  }
+  return security;
 }
 
 /** The file of the session only shortens the next start: neither a new session nor a stop is to fail for its sake. */

@@ -1,6 +1,9 @@
 import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
+import { parentOf, withRetries } from '../../clients/zookeeper/retry.ts';
+import type { ZooKeeperSecurity } from '../../clients/zookeeper/security.ts';
 import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
 import type { Env } from '../../env/env.ts';
+import { nodeAcl } from './node-acls.ts';
 import {
   type CreateMode,
   isZooKeeperError,
@@ -19,6 +22,9 @@ export interface ZooKeeperOptions {
   sessionTimeoutMs: number;
   /** `zookeeper.connection.timeout.ms`. */
   connectTimeoutMs: number;
+  security?: ZooKeeperSecurity;
+  /** `zookeeper.set.acl`. */
+  setsAcls?: boolean;
   /** Told of every session that was opened, so that it can be ended after a crash. */
   opened?: (session: { id: bigint; password: Buffer }) => void;
 }
@@ -29,7 +35,7 @@ const SILENT_MS = 3000;
 /** Opens a session; the wait for a ZooKeeper that is not there is long, and looks like a hang. */
 async function connect(
   env: Env,
-  { connectString, sessionTimeoutMs, connectTimeoutMs }: ZooKeeperOptions,
+  { connectString, sessionTimeoutMs, connectTimeoutMs, security = {} }: ZooKeeperOptions,
   more: Partial<ZooKeeperClientOptions> = {},
 ): Promise<ZooKeeperClient> {
   const timer = env.timers.after(SILENT_MS, () => {
@@ -39,7 +45,13 @@ async function connect(
     });
   });
   try {
-    return await ZooKeeperClient.connect(env, { connectString, sessionTimeoutMs, connectTimeoutMs, ...more });
+    return await ZooKeeperClient.connect(env, {
+      connectString,
+      sessionTimeoutMs,
+      connectTimeoutMs,
+      security,
+      ...more,
+    });
   } finally {
     timer.cancel();
   }
@@ -49,16 +61,20 @@ async function connect(
 export function clientSessions(env: Env, options: ZooKeeperOptions): OpenSession {
   return async (listener) => {
     let established = false;
-    const client = await connect(env, options, {
+    const client: ZooKeeperClient = await connect(env, options, {
       onEvent: (event) => {
         if (event === 'disconnected') listener.disconnected();
         if (event === 'expired') listener.expired();
+        if (event === 'authFailed' && established) {
+          env.log.error(`the ZooKeeper session is given up: ${client.trouble}`);
+          listener.expired();
+        }
         if (event === 'connected' && established) listener.reconnected();
         if (event === 'connected') established = true;
       },
     });
     options.opened?.({ id: client.sessionId, password: client.sessionPassword });
-    return new ClientSession(client);
+    return new ClientSession(client, options.setsAcls === true);
   };
 }
 
@@ -69,17 +85,22 @@ export async function ensureChroot(env: Env, options: ZooKeeperOptions): Promise
   if (chroot === '') return;
   const client = await connect(env, { ...options, connectString: options.connectString.slice(0, slash) });
   try {
-    const names = chroot.slice(1).split('/');
-    for (const [index] of names.entries()) {
-      const path = `/${names.slice(0, index + 1).join('/')}`;
-      try {
-        await client.create(path);
-      } catch (error) {
-        if (!isZooKeeperError(error, 'NODEEXISTS')) throw error;
-      }
-    }
+    // Who may not create nodes beside it is refused before it is told that it exists.
+    if ((await client.exists(chroot)) === null) await ensureNode(client, chroot, options.setsAcls === true);
   } finally {
     await client.close();
+  }
+}
+
+/** Creates an empty node and its parents, as far as they are missing. */
+export async function ensureNode(client: ZooKeeperClient, path: string, setsAcls: boolean): Promise<void> {
+  try {
+    await withRetries(client, () => client.create(path, null, { acl: nodeAcl(setsAcls, path) }));
+  } catch (error) {
+    if (isZooKeeperError(error, 'NODEEXISTS')) return;
+    if (!isZooKeeperError(error, 'NONODE') || parentOf(path) === '/') throw error;
+    await ensureNode(client, parentOf(path), setsAcls);
+    await ensureNode(client, path, setsAcls);
   }
 }
 
@@ -102,9 +123,11 @@ export async function endSession(
 
 class ClientSession implements ZooKeeperSession {
   readonly #client: ZooKeeperClient;
+  readonly #setsAcls: boolean;
 
-  constructor(client: ZooKeeperClient) {
+  constructor(client: ZooKeeperClient, setsAcls: boolean) {
     this.#client = client;
+    this.#setsAcls = setsAcls;
   }
 
   get sessionId(): bigint {
@@ -112,7 +135,7 @@ class ClientSession implements ZooKeeperSession {
   }
 
   create(path: string, data: Buffer | null, mode: CreateMode): Promise<string> {
-    return this.#client.create(path, data, { mode });
+    return this.#client.create(path, data, { mode, acl: nodeAcl(this.#setsAcls, path) });
   }
 
   delete(path: string, version: number): Promise<void> {
@@ -138,7 +161,9 @@ class ClientSession implements ZooKeeperSession {
   }
 
   async multi(ops: readonly ZooKeeperOp[]): Promise<ZooKeeperOpResult[]> {
-    const results = await this.#client.multi(ops);
+    const results = await this.#client.multi(
+      ops.map((op) => (op.op === 'create' ? { acl: nodeAcl(this.#setsAcls, op.path), ...op } : op)),
+    );
     return results.map((result) => ({
       ...('path' in result ? { path: result.path } : {}),
       ...('stat' in result && result.stat !== undefined ? { stat: toStat(result.stat) } : {}),

@@ -23,6 +23,11 @@ const reopenDelayMs = 1000;
 /** So many answers at once are dealt with in a few milliseconds, whatever a controller has to write for a large topic. */
 export const mostUnderWay = 32;
 
+/** A login that is refused at a reconnection ends it too, as in Kafka's `ZooKeeperClient`: the next may succeed. */
+function endsSession(error: unknown): boolean {
+  return isZooKeeperError(error, 'SESSIONEXPIRED') || isZooKeeperError(error, 'AUTHFAILED');
+}
+
 /**
  * One broker's standing connection to ZooKeeper, through as many sessions as it takes.
  *
@@ -75,7 +80,7 @@ export class ZkConnection {
         return await operation(session);
       } catch (error) {
         if (this.#closed) throw new ZkClosedError();
-        if (isZooKeeperError(error, 'SESSIONEXPIRED')) this.#expire(generation);
+        if (endsSession(error)) this.#expire(generation);
         else if (isZooKeeperError(error, 'CONNECTIONLOSS')) await this.#reattached(session, generation);
         else throw error;
       }
@@ -114,7 +119,7 @@ export class ZkConnection {
     try {
       await this.#unlessClosed(session.connected());
     } catch (error) {
-      if (!isZooKeeperError(error, 'SESSIONEXPIRED')) throw error;
+      if (!endsSession(error)) throw error;
       this.#expire(generation);
     }
   }

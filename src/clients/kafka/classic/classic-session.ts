@@ -1,5 +1,6 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
 import type { Env } from '../../../env/env.ts';
+import type { ZooKeeperClientOptions } from '../../zookeeper/client-options.ts';
 import { ZooKeeperClient } from '../../zookeeper/zookeeper-client.ts';
 
 /** How a client that lives by ZooKeeper reaches it. Names in brackets are those of 0.8. */
@@ -10,12 +11,15 @@ export interface ClassicSessionOptions {
   readonly zookeeperSessionTimeoutMs?: number;
   /** How long the first connection may take. Default: the session timeout. (`zookeeper.connection.timeout.ms`) */
   readonly zookeeperConnectionTimeoutMs?: number;
+  /** TLS and SASL towards ZooKeeper, as its own client takes them. */
+  readonly zookeeperSecurity?: Pick<ZooKeeperClientOptions, 'ssl' | 'sasl' | 'security'>;
 }
 
 export const CLASSIC_SESSION_OPTIONS: OptionNames<ClassicSessionOptions> = {
   zookeeperConnect: true,
   zookeeperSessionTimeoutMs: true,
   zookeeperConnectionTimeoutMs: true,
+  zookeeperSecurity: true,
 };
 
 const DEFAULT_SESSION_TIMEOUT_MS = 6000;
@@ -28,6 +32,7 @@ export function openClassicSession(
 ): Promise<ZooKeeperClient> {
   const { zookeeperConnect, zookeeperSessionTimeoutMs = DEFAULT_SESSION_TIMEOUT_MS } = options;
   return ZooKeeperClient.connect(env, {
+    ...options.zookeeperSecurity,
     connectString: zookeeperConnect,
     sessionTimeoutMs: zookeeperSessionTimeoutMs,
     connectTimeoutMs: options.zookeeperConnectionTimeoutMs ?? zookeeperSessionTimeoutMs,

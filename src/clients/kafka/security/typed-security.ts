@@ -5,9 +5,10 @@ import { bearerLogin } from '../../../security/sasl/oauth/token-login.ts';
 import { plainLogin } from '../../../security/sasl/plain.ts';
 import { scramLogin } from '../../../security/sasl/scram.ts';
 import { scramMechanism } from '../../../security/sasl/scram-credential.ts';
+import { mistakeInSsl, type SslOptions } from '../../../security/tls/ssl-options.ts';
 import { KafkaError } from '../kafka-error.ts';
 import type { BrokerSecurity } from '../network/broker-security.ts';
-import type { SaslOptions, SslOptions } from './security-options.ts';
+import type { SaslOptions } from './security-options.ts';
 
 const invalid = (message: string) => new KafkaError('INVALID_ARGUMENT', message);
 
@@ -16,18 +17,9 @@ export function tlsOf(env: Env, ssl: true | object): BrokerSecurity['tls'] {
   return { context: tlsContext(env, ssl === true ? {} : { nodeOptions: ssl }), verifies: 'host' };
 }
 
-/** Node overlooks these mistakes, and the handshake fails for what seems another reason. */
 export function checkSslOptions(ssl: true | SslOptions): void {
-  if (ssl === true) return;
-  if (typeof ssl !== 'object') throw invalid(`ssl is a ${typeof ssl}: give true, or { ca, cert, key }`);
-  for (const name of ['ca', 'cert', 'key'] as const) {
-    const isText = (one: unknown) => typeof one === 'string' || Buffer.isBuffer(one);
-    if ([ssl[name]].flat().some((one) => isText(one) && !String(one).includes('-----BEGIN '))) {
-      throw invalid(`ssl.${name} is not PEM: give what the file holds, not its path`);
-    }
-  }
-  if ((ssl.cert === undefined) !== (ssl.key === undefined))
-    throw invalid('ssl has only one of cert and key: give both or neither');
+  const mistake = mistakeInSsl(ssl);
+  if (mistake !== undefined) throw invalid(mistake);
 }
 
 /** Throws a {@link KafkaError} of code INVALID_ARGUMENT. */

@@ -28,11 +28,12 @@ describe('a broker that is told to keep somebody out, and cannot, does not start
       },
       /^listener B asks for SASL_PLAINTEXT, .*listener\.security\.protocol\.map$/,
     ],
-    [{ 'zookeeper.set.acl': 'true' }, /^zookeeper\.set\.acl asks for ACLs/],
+    [
+      /^zookeeper\.set\.acl is true, but ZooKeeper would not know this broker/,
+    ],
     [{ 'create.topic.policy.class.name': 'a.Policy' }, /^create\.topic\.policy\.class\.name asks for rules/],
     [{ 'alter.config.policy.class.name': 'a.Policy' }, /^alter\.config\.policy\.class\.name asks for rules/],
     [{ 'client.quota.callback.class': 'a.Quota' }, /^client\.quota\.callback\.class asks for quotas/],
-    [{ 'zookeeper.ssl.client.enable': 'true' }, /^zookeeper\.ssl\.client\.enable asks for TLS/],
   ] as const) {
     it(Object.keys(settings).join(', '), async () => {
       const error = await refusal(settings);

@@ -2,6 +2,7 @@ import { strict as assert } from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type ConfigDef, camelCase } from '../../../../../src/base/config-keys/config-def.ts';
+import { KAFKA_TLS_KEYS } from '../../../../../src/clients/zookeeper/security-properties.ts';
 import { brokerDefs } from '../../../../../src/kafka/server/config/broker-defs/index.ts';
 import { groupBounds } from '../../../../../src/kafka/server/config/group-rules.ts';
 import { topicDefs } from '../../../../../src/kafka/server/config/topic-defs.ts';
@@ -31,6 +32,7 @@ test('keys that are not listed there are asked for somewhere', () => {
   const unused = Object.entries<ConfigDef>(brokerDefs).filter(
     ([key, { inert }]) =>
       inert !== true &&
+      !Object.hasOwn(KAFKA_TLS_KEYS, key) &&
       !ofTopics.has(key) &&
       !ofGroups.includes(key) &&
       !sources.includes(`'${key}'`) &&

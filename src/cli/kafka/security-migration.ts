@@ -1,0 +1,59 @@
+import { loadZooKeeperSecurity } from '../../clients/zookeeper/security-properties.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { migrateAcls, missingRoots } from '../../kafka/zk/security-migration.ts';
+import { JAAS_FILE_PROPERTY } from '../../security/sasl/jaas/jaas-file.ts';
+import { CliError } from '../failure.ts';
+import { illegalArgument } from '../java-error.ts';
+import type { SecurityMigrationOptions } from '../options/zookeeper-security-migration.ts';
+import type { ToolExit } from '../tool.ts';
+import { FLAGS_OF_KAFKA, zooKeeperProperties } from '../zookeeper-access.ts';
+
+const NO_IDENTITY = `ERROR: No JAAS configuration file has been specified and no TLS client certificate has been specified. Please make sure that you set the system property ${JAAS_FILE_PROPERTY} or provide a ZooKeeper client TLS configuration via --zk-tls-config-file <filename> identifying at least zookeeper.ssl.client.enable, zookeeper.clientCnxnSocket, and zookeeper.ssl.keystore.location`;
+
+/** The action of `zookeeper-security-migration`; gives its exit code. */
+export async function migrateSecurity(
+  options: SecurityMigrationOptions,
+  usage: () => ToolExit,
+): Promise<number> {
+  const env = createNodeEnv({ logLevel: 'silent' });
+  const tlsFile = options.text('zk-tls-config-file');
+  const properties = zooKeeperProperties(env, { variables: FLAGS_OF_KAFKA, tlsFile });
+  const security = await loadZooKeeperSecurity(env, properties);
+  if (!security.isIdentified) {
+    const file = properties.get(JAAS_FILE_PROPERTY);
+    if (file === undefined) console.error(NO_IDENTITY);
+    else console.log(`ERROR: Security isn't enabled, most likely the file isn't set properly: ${file}`);
+    throw illegalArgument('Incorrect configuration');
+  }
+  const wanted = options.text('zookeeper.acl');
+  if (wanted !== 'secure' && wanted !== 'unsecure') throw usage();
+  const connectString = options.required('zookeeper.connect');
+  await using client = await ZooKeeperClient.connect(env, {
+    connectString,
+    sessionTimeoutMs: Number(options.required('zookeeper.session.timeout')),
+    connectTimeoutMs: Number(options.required('zookeeper.connection.timeout')),
+    security,
+  });
+  try {
+    // Apache's command has changed the ACL of the root before it looks, be the chroot the wrong one or not.
+    const missing = await missingRoots(client);
+    if (missing.length > 0) {
+      console.log(`Warning: The following secure root paths do not exist in ZooKeeper: ${missing.join(',')}`);
+      console.log('That might be due to an incorrect chroot is specified when executing the command.');
+      if (options.has('enable.path.check')) {
+        console.log('Exit the command.');
+        return 1;
+      }
+    }
+    await migrateAcls(client, wanted === 'secure');
+    return 0;
+  } catch (error) {
+    if (isZooKeeperError(error, 'NOAUTH')) {
+      throw new CliError(`${error.message}: run the command as whom the brokers are known to ZooKeeper`);
+    }
+    if (isZooKeeperError(error, 'NONODE')) throw new CliError(`${connectString}: there is no such chroot`);
+    throw error;
+  }
+}
