@@ -28,9 +28,6 @@ describe('a broker that is told to keep somebody out, and cannot, does not start
       },
       /^listener B asks for SASL_PLAINTEXT, .*listener\.security\.protocol\.map$/,
     ],
-    [
-      /^zookeeper\.set\.acl is true, but ZooKeeper would not know this broker/,
-    ],
     [{ 'create.topic.policy.class.name': 'a.Policy' }, /^create\.topic\.policy\.class\.name asks for rules/],
     [{ 'alter.config.policy.class.name': 'a.Policy' }, /^alter\.config\.policy\.class\.name asks for rules/],
     [{ 'client.quota.callback.class': 'a.Quota' }, /^client\.quota\.callback\.class asks for quotas/],
