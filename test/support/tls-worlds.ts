@@ -5,6 +5,7 @@ import { Simulation } from '../../src/env/sim/simulation.ts';
 import {
   type TlsAcceptOptions,
   type TlsConnectOptions,
+  type TlsContext,
   type TlsSettings,
   tlsContext,
 } from '../../src/env/tls.ts';
@@ -67,6 +68,18 @@ export interface Sides {
   readonly connect?: Partial<TlsConnectOptions>;
 }
 
+const contexts = new Map<Env['tls'], Map<string, TlsContext>>();
+
+/** Reading keys takes longer than handshakes, so contexts are kept. */
+function contextOf(env: Env, settings: TlsSettings): TlsContext {
+  if (settings.nodeOptions !== undefined) return tlsContext(env, settings);
+  const known = contexts.get(env.tls) ?? new Map<string, TlsContext>();
+  const key = JSON.stringify(settings);
+  const context = known.get(key) ?? tlsContext(env, settings);
+  contexts.set(env.tls, known.set(key, context));
+  return context;
+}
+
 /** A server and a client that can reach it. By default it is `server`, and both trust `ca`. */
 export class TlsWorld {
   readonly server: Env;
@@ -99,7 +112,7 @@ export class TlsWorld {
   }
 
   accept(connection: Connection, { server, accept }: Sides = {}): Promise<Connection> {
-    const context = tlsContext(this.server, {
+    const context = contextOf(this.server, {
       identity: identity('server'),
       trusted: certificates('ca'),
       ...server,
@@ -108,7 +121,7 @@ export class TlsWorld {
   }
 
   connect(connection: Connection, { client, connect }: Sides = {}): Promise<Connection> {
-    const context = tlsContext(this.client, { trusted: certificates('ca'), ...client });
+    const context = contextOf(this.client, { trusted: certificates('ca'), ...client });
     return context.connect(connection, {
       host: 'localhost',
       verifies: 'host',
@@ -159,7 +172,9 @@ function real(wrap?: (connection: Connection) => Connection): InWorld {
 
 export const REAL_WORLDS = { real: real(), 'real, with wrapped connections': real(wrapped) };
 
+const sim = new Simulation({ seed: 1 });
+
 export const simulated: InWorld = (story) => {
-  const sim = new Simulation({ seed: 1 });
-  return sim.run(() => story(new TlsWorld(sim.host('server').env, sim.host('client').env, 'server')));
+  const world = new TlsWorld(sim.host('server').env, sim.host('client').env, 'server');
+  return sim.run(() => story(world).finally(() => world.destroy()));
 };

@@ -42,8 +42,7 @@ export function faultOfChain(
   nowMs: number,
 ): TlsError | undefined {
   const [own] = chain;
-  const candidates = [...trusted, ...chain.slice(1, LONGEST_CHAIN)];
-  const path = [own];
+  const path = pathToTrust(chain, trusted, nowMs);
   const fault = (certificate: X509Certificate, problem: string): TlsError =>
     badCertificate(
       role,
@@ -51,23 +50,16 @@ export function faultOfChain(
       certificate === own ? problem : `depends on ${nameOf(certificate)}, which ${problem}`,
     );
 
-  for (let last = own; !trusted.some(({ raw }) => raw.equals(last.raw)); ) {
-    const signers = candidates.filter((signer) => !path.includes(signer) && isSignedBy(last, signer));
-    // An authority that was renewed is there twice.
-    const signer = signers.find((each) => faultOfDates(each, nowMs) === undefined) ?? signers[0];
-    if (signer === undefined) {
-      const issuer = own.issuer === own.subject ? 'itself' : oneLine(own.issuer);
-      return fault(
-        own,
-        `is not signed by anything trusted, but by ${issuer}: trust its signer, or have the ${role} show the whole chain`,
-      );
-    }
-    if (!signer.ca) return fault(signer, 'may not sign certificates: have an authority sign it');
-    path.push(signer);
-    last = signer;
+  if (path === undefined) {
+    const issuer = own.issuer === own.subject ? 'itself' : oneLine(own.issuer);
+    const remedy = `trust its signer, or have the ${role} show the whole chain`;
+    return fault(own, `is not signed by anything trusted, but by ${issuer}: ${remedy}`);
   }
   for (const certificate of path) {
-    const problem = faultOfDates(certificate, nowMs);
+    const problem =
+      certificate === own || certificate.ca
+        ? faultOfDates(certificate, nowMs)
+        : 'may not sign certificates: have an authority sign it';
     if (problem !== undefined) return fault(certificate, problem);
   }
   const usages: readonly string[] | undefined = own.keyUsage;
@@ -75,8 +67,26 @@ export function faultOfChain(
   return fault(own, `is not meant for a ${role}: have one made with the extended key usage ${role}Auth`);
 }
 
-function isSignedBy(certificate: X509Certificate, signer: X509Certificate): boolean {
-  return certificate.checkIssued(signer) && certificate.verify(signer.publicKey);
+/** From something trusted down to the first of `chain`, each signed by the one before it. */
+function pathToTrust(
+  [own, ...shown]: readonly [X509Certificate, ...X509Certificate[]],
+  trusted: readonly X509Certificate[],
+  nowMs: number,
+): X509Certificate[] | undefined {
+  const path = [own];
+  for (let top = own; !trusted.some(({ raw }) => raw.equals(top.raw)); ) {
+    const anchors = trusted.filter((anchor) => top.checkIssued(anchor) && top.verify(anchor.publicKey));
+    // An authority that was renewed is there twice.
+    const signer =
+      anchors.find((anchor) => faultOfDates(anchor, nowMs) === undefined) ??
+      anchors[0] ??
+      shown.find((other) => !path.includes(other) && top.checkIssued(other));
+    if (signer === undefined || path.length > LONGEST_CHAIN) return undefined;
+    path.unshift(signer);
+    top = signer;
+  }
+  // From above, so that nothing is computed with a key that a stranger has chosen for being slow.
+  return path.every((signer, at) => path[at + 1]?.verify(signer.publicKey) ?? true) ? path : undefined;
 }
 
 function faultOfDates(certificate: X509Certificate, nowMs: number): string | undefined {

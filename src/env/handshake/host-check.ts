@@ -3,6 +3,7 @@ import type { TlsError } from '../tls.ts';
 import { badCertificate, printable } from './certificates.ts';
 
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
+const LABEL = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i;
 
 /** Without the brackets and zone of an address, and the last dot of a name. */
 function bare(host: string): string {
@@ -13,10 +14,10 @@ function isAddress(host: string): boolean {
   return IPV4.test(host) || (/^[\da-f:.]+$/i.test(host) && URL.canParse(`tcp://[${host}]`));
 }
 
-/** What a server is told of how it was asked for (SNI): names alone. */
+/** What a server is told of how it was asked for (SNI): names alone, and none with a `_`, for which the JDK ends the handshake. */
 export function serverNameOf(host: string): string | undefined {
   const name = bare(host);
-  return name === '' || isAddress(name) ? undefined : name;
+  return !isAddress(name) && name.split('.').every((label) => LABEL.test(label)) ? name : undefined;
 }
 
 /**

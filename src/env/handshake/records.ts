@@ -4,11 +4,16 @@ export const RECORD = { alert: 0x15, handshake: 0x16, data: 0x17 } as const;
 /** The alerts that are sent from here, or told apart. */
 export const ALERT = {
   handshakeFailure: 40,
+  badCertificate: 42,
   certificateUnknown: 46,
   protocolVersion: 70,
   internalError: 80,
-  certificateRequired: 116,
 } as const;
+
+/** JDK 17 has one alert for a client without a certificate, and one for all that can be wrong with one. */
+export function alertOnCertificate(isShown: boolean): number {
+  return isShown ? ALERT.certificateUnknown : ALERT.badCertificate;
+}
 
 export const FATAL = 2;
 

@@ -52,8 +52,8 @@ class NodeTlsContext implements TlsContext {
     const { secureContext } = this;
     const asks = clientAuth !== 'none';
     const needs = asks && clientAuth !== 'want';
-    // All that `rejectUnauthorized` does here is to have OpenSSL refuse a client that shows no certificate.
-    const options = { isServer: true, secureContext, requestCert: asks, rejectUnauthorized: needs };
+    // `rejectUnauthorized` would only have OpenSSL refuse a client without a certificate, by another alert than the JDK's.
+    const options = { isServer: true, secureContext, requestCert: asks, rejectUnauthorized: false };
     return {
       peer: 'client',
       asks,

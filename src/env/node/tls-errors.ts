@@ -1,6 +1,6 @@
 import type { TLSSocket } from 'node:tls';
 import type { Role } from '../handshake/certificates.ts';
-import { alerted, noCertificate, nothingCommon, speaksNoTls } from '../handshake/failures.ts';
+import { alerted, nothingCommon, speaksNoTls } from '../handshake/failures.ts';
 import { TlsError } from '../tls.ts';
 
 /** A socket that no `tls.Server` has made tells of bad records by an event of its own, and stays open. */
@@ -29,7 +29,6 @@ export function translate(error: Error, peer: Role, isFirst: boolean): TlsError 
   if (alert !== undefined) return alerted(peer, Number(alert), isFirst);
   if (!('library' in error) && !error.message.includes(':SSL routines:')) return undefined;
   const reason = reasonOf(error);
-  if (/did not return a certificate/.test(reason)) return noCertificate(peer);
   if (/unsupported protocol|version too low/.test(reason)) return nothingCommon(peer, 'version');
   if (/no shared|no suitable/.test(reason)) return nothingCommon(peer, 'cipher');
   if (/wrong version number|packet length too long|unknown protocol|http request/.test(reason))

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { badCertificate, faultOfChain, LONGEST_CHAIN, type Role } from '../handshake/certificates.ts';
 import { closedEarly, noCertificate } from '../handshake/failures.ts';
-import { PLAIN_ALERT_BYTES } from '../handshake/records.ts';
+import { alertOnCertificate, PLAIN_ALERT_BYTES } from '../handshake/records.ts';
 import type { Connection, TlsSession, TlsVersion } from '../net.ts';
 import { TlsError } from '../tls.ts';
 import { destroyAfter, LINGER_MS } from './socket-connection.ts';
@@ -35,8 +35,8 @@ export function shakeHands(connection: Connection, side: Side): Promise<Connecti
       if (isSettled) return;
       isSettled = true;
       const isJudged = cause !== undefined && isOfSignature(cause) && socket.getProtocol() !== null;
-      const fault = isJudged ? side.faultOf(socket, certificatesOf(socket)) : undefined;
-      const alert = fault && refusal?.record();
+      const fault = isJudged ? judge(side, socket).fault : undefined;
+      const alert = fault && refusal?.record(alertOnCertificate(true));
       if (alert !== undefined && !carrier.stream.destroyed) carrier.endWith(alert);
       refusal?.forget();
       reject(fault ?? failureOf(socket, peer, carrier.bytesRead, cause));
@@ -48,12 +48,11 @@ export function shakeHands(connection: Connection, side: Side): Promise<Connecti
     socket.once(peer === 'client' ? 'secure' : 'secureConnect', () => {
       if (isSettled || socket.destroyed) return;
       isSettled = true;
-      const session = sessionOf(socket, side.asks);
-      const fault = side.faultOf(socket, session.certificates);
+      const { certificates, fault } = judge(side, socket);
       if (fault === undefined) {
-        resolve(new TlsConnection(socket, connection, peer, session));
+        resolve(new TlsConnection(socket, connection, peer, sessionOf(socket, certificates)));
       } else {
-        turnAway(socket, carrier, refusal?.record());
+        turnAway(socket, carrier, refusal?.record(alertOnCertificate(certificates.length > 0)));
         reject(fault);
       }
       refusal?.forget();
@@ -96,11 +95,22 @@ function turnAway(socket: TLSSocket, carrier: Carrier, alert: Buffer | undefined
   destroyAfter(socket, LINGER_MS);
 }
 
-function sessionOf(socket: TLSSocket, hasAsked: boolean): TlsSession {
+function judge(side: Side, socket: TLSSocket): { certificates: Buffer[]; fault: TlsError | undefined } {
+  try {
+    const certificates = side.asks ? certificatesOf(socket) : [];
+    return { certificates, fault: side.faultOf(socket, certificates) };
+  } catch (cause) {
+    // Strangers make these bytes, and Node throws at some that OpenSSL has read.
+    const message = `the ${side.peer}'s certificate cannot be read (${reasonOf(cause)}): have it made anew`;
+    return { certificates: [], fault: new TlsError('certificate', message, { cause }) };
+  }
+}
+
+function sessionOf(socket: TLSSocket, certificates: readonly Buffer[]): TlsSession {
   return {
     version: socket.getProtocol() as TlsVersion,
     cipher: socket.getCipher().standardName,
-    certificates: hasAsked ? certificatesOf(socket) : [],
+    certificates,
   };
 }
 

@@ -1,6 +1,6 @@
 import { createCipheriv, createHmac } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { ALERT, FATAL, plainAlert, RECORD } from '../handshake/records.ts';
+import { FATAL, plainAlert, RECORD } from '../handshake/records.ts';
 
 const TAG_BYTES = 16;
 const NONCE_BYTES = 12;
@@ -36,13 +36,13 @@ export class Refusal {
     socket.on('keylog', this.hear);
   }
 
-  /** Undefined where it cannot be made. JDK 17 has this one alert for expired and for unknown certificates. */
-  record(): Buffer | undefined {
-    if (this.socket.getProtocol() !== 'TLSv1.3') return plainAlert(ALERT.certificateUnknown);
+  /** Undefined where it cannot be made. */
+  record(alert: number): Buffer | undefined {
+    if (this.socket.getProtocol() !== 'TLSv1.3') return plainAlert(alert);
     const suite = SUITES.get(this.socket.getCipher().standardName);
     if (suite === undefined || this.secret === undefined) return undefined;
     // RFC 8446, 5.2 and 7.3.
-    const content = Buffer.of(FATAL, ALERT.certificateUnknown, RECORD.alert);
+    const content = Buffer.of(FATAL, alert, RECORD.alert);
     const head = Buffer.of(RECORD.data, 3, 3, 0, content.length + TAG_BYTES);
     const key = expandLabel(suite.hash, this.secret, 'key', suite.keyBytes);
     const nonce = expandLabel(suite.hash, this.secret, 'iv', NONCE_BYTES);

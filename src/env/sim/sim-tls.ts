@@ -6,7 +6,7 @@ import { type Cipher, knownCiphers } from '../handshake/ciphers.ts';
 import { noCertificate, noIdentity, nothingCommon, speaksNoTls } from '../handshake/failures.ts';
 import { faultOfHost } from '../handshake/host-check.ts';
 import { acceptByFirstByte, inTime } from '../handshake/opening.ts';
-import { ALERT } from '../handshake/records.ts';
+import { ALERT, alertOnCertificate } from '../handshake/records.ts';
 import { Relay } from '../handshake/relay.ts';
 import type { Connection, TlsSession } from '../net.ts';
 import type { Timers } from '../timers.ts';
@@ -113,10 +113,7 @@ class SimTlsContext implements TlsContext {
       if (chain === undefined) return { error: speaksNoTls('client') };
       const fault =
         chain.length > 0 || clientAuth === 'need' ? this.faultOfTrust('client', chain) : undefined;
-      if (fault !== undefined) {
-        const missing = version === 'TLSv1.3' ? ALERT.certificateRequired : ALERT.handshakeFailure;
-        return { error: fault, alert: chain.length > 0 ? ALERT.certificateUnknown : missing };
-      }
+      if (fault !== undefined) return { error: fault, alert: alertOnCertificate(chain.length > 0) };
       handshake.send({});
       handshake.succeed(sessionOf(cipher, chain));
       return undefined;

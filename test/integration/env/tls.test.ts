@@ -240,7 +240,7 @@ for (const [name, inWorld] of Object.entries({ simulated, ...REAL_WORLDS })) {
       });
 
       story(`alerts a client of ${version} that has no certificate`, (world) =>
-        refusesClient(world, needing, /shown no certificate/, /certificate_required|handshake_failure/),
+        refusesClient(world, needing, /shown no certificate/, /bad_certificate/),
       );
     }
 
@@ -383,6 +383,27 @@ for (const [name, inWorld] of Object.entries({ simulated, ...REAL_WORLDS })) {
       server.resume();
       assert.equal(await atServer.closed(), undefined);
       assert.equal(atServer.text, 'last words');
+    });
+
+    story('keeps the order for a receiver that copies and pauses after each piece', async (world) => {
+      const [server, client] = await world.securePair();
+      const pieces: Buffer[] = [];
+      let isPaused = false;
+      new Heard(client);
+      client.write(chunks);
+      client.end();
+      const data = (bytes: Buffer): void => {
+        assert.equal(isPaused, false);
+        pieces.push(Buffer.from(bytes));
+        isPaused = true;
+        server.pause();
+        world.server.timers.soon(() => {
+          isPaused = false;
+          server.resume();
+        });
+      };
+      assert.equal(await new Promise((close) => server.start({ data, copies: true, close })), undefined);
+      assert.ok(Buffer.concat(pieces).equals(all));
     });
 
     story('drops what is queued when it is destroyed, and tells an owner that comes later', async (world) => {
