@@ -28,6 +28,8 @@ export interface TlsAcceptOptions {
   readonly timeoutMs: number;
   /** Who begins with anything but a handshake gets a connection without TLS, with none of its bytes missing. */
   readonly allowsPlain?: boolean | undefined;
+  /** Awaited between the first byte of a handshake and the work on it, so that a server can spread that over its turns. */
+  readonly turn?: (() => Promise<void>) | undefined;
 }
 
 export interface TlsConnectOptions {

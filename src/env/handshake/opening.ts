@@ -34,12 +34,12 @@ export function inTime(
  */
 export async function acceptByFirstByte(
   connection: Peekable,
-  { allowsPlain }: TlsAcceptOptions,
+  { allowsPlain, turn }: TlsAcceptOptions,
   handshake: () => Promise<Connection>,
 ): Promise<Connection> {
   const first = await connection.firstByte();
   if (first === undefined) throw closedEarly('client', true);
-  if (first === RECORD.handshake) return handshake();
+  if (first === RECORD.handshake) return turn === undefined ? handshake() : turn().then(handshake);
   if (allowsPlain === true) return connection;
   // The answer of the JDK, by which clients such as librdkafka know what they have met.
   connection.start({ data: () => undefined, copies: true, close: () => undefined });

@@ -1,8 +1,8 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../wire/kafka/messages/18-api-versions.ts';
-import type { Draft } from '../../wire/kafka/schema/index.ts';
+import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import type { FinalizedFeatures } from './finalized-features.ts';
-import { type Handler, handler } from './handler.ts';
+import { type ConnectionInfo, type Handler, handler } from './handler.ts';
 
 /** What the table of handlers tells about itself. */
 export interface ServedVersions {
@@ -15,33 +15,47 @@ const MIN_LEVEL = 1;
 /** Names of client software and their versions, as KIP-511 allows them. */
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
+/** Also for clients that have not logged in, whose requests reach no handler. */
+export type VersionsAnswer = (
+  request: Infer<typeof ApiVersionsRequest>,
+  apiVersion: number,
+  connection: ConnectionInfo,
+) => Draft<typeof ApiVersionsResponse>;
+
+export function versionsAnswer(served: ServedVersions, features: () => FinalizedFeatures): VersionsAnswer {
+  return ({ clientSoftwareName: name, clientSoftwareVersion: version }, apiVersion, connection) => {
+    if (apiVersion >= 3) {
+      if (!SOFTWARE_NAME.test(name) || !SOFTWARE_NAME.test(version)) {
+        return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };
+      }
+      connection.clientSoftware = { name, version };
+    }
+    const { epoch, levels } = features();
+    return {
+      errorCode: ErrorCode.NONE,
+      apiKeys: [...served.versions()],
+      finalizedFeaturesEpoch: epoch,
+      finalizedFeatures: Array.from(levels, ([feature, level]) => ({
+        name: feature,
+        minVersionLevel: MIN_LEVEL,
+        maxVersionLevel: level,
+      })),
+    };
+  };
+}
+
 /** ApiVersions: answered from the table of handlers. */
-export function apiVersionsHandler(served: ServedVersions, features: () => FinalizedFeatures): Handler {
+export function apiVersionsHandler(answer: VersionsAnswer): Handler {
   return handler({
     request: ApiVersionsRequest,
     response: ApiVersionsResponse,
     versions: [0, MAX_VERSION],
-    handle(request, { apiVersion, connection }) {
-      const { clientSoftwareName: name, clientSoftwareVersion: version } = request;
-      if (apiVersion >= 3) {
-        if (!SOFTWARE_NAME.test(name) || !SOFTWARE_NAME.test(version)) {
-          return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };
-        }
-        connection.clientSoftware = { name, version };
-      }
-      const { epoch, levels } = features();
-      return {
-        errorCode: ErrorCode.NONE,
-        apiKeys: [...served.versions()],
-        finalizedFeaturesEpoch: epoch,
-        finalizedFeatures: Array.from(levels, ([feature, level]) => ({
-          name: feature,
-          minVersionLevel: MIN_LEVEL,
-          maxVersionLevel: level,
-        })),
-      };
-    },
+    handle: (request, { apiVersion, connection }) => answer(request, apiVersion, connection),
   });
+}
+
+export function servesApiVersions(version: number): boolean {
+  return version >= 0 && version <= MAX_VERSION;
 }
 
 /**

@@ -13,7 +13,7 @@ export function saslAuthenticateHandler(): Handler {
     versions: [0, 2],
     handle: () => ({
       errorCode: ErrorCode.ILLEGAL_SASL_STATE,
-      errorMessage: 'There is no SASL exchange going on: this connection needs no authentication.',
+      errorMessage: 'SaslAuthenticate request received after successful authentication',
       authBytes: Buffer.alloc(0),
     }),
   });

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
-import { apiVersionsHandler } from './18-api-versions.ts';
+import { apiVersionsHandler, type VersionsAnswer, versionsAnswer } from './18-api-versions.ts';
 import { type FinalizedFeatures, noFeatures } from './finalized-features.ts';
 import type { Handler } from './handler.ts';
 
@@ -10,11 +10,13 @@ import type { Handler } from './handler.ts';
  * things that it needs.
  */
 export class HandlerTable {
+  readonly apiVersions: VersionsAnswer;
   private readonly byKey = new Map<number, Handler>();
 
   constructor(handlers: Iterable<Handler>, features: () => FinalizedFeatures = () => noFeatures) {
     for (const handler of handlers) this.add(handler);
-    this.add(apiVersionsHandler(this, features));
+    this.apiVersions = versionsAnswer(this, features);
+    this.add(apiVersionsHandler(this.apiVersions));
   }
 
   private add(handler: Handler): void {

@@ -35,8 +35,9 @@ export function adminHandlers(parts: HandlerParts): Handler[] {
   ];
 }
 
-function configHandlers({ env, config, identity, metadata, stores, groupConfigs }: HandlerParts): Handler[] {
-  const rules = configRules(config);
+function configHandlers(parts: HandlerParts): Handler[] {
+  const { env, config, security, identity, metadata, stores, groupConfigs } = parts;
+  const rules = configRules({ random: env.random, config, security });
   const configuredGroups = () => groupConfigs.groupIds();
   const configAdmin = new ConfigAdmin({
     brokerId: identity.brokerId,

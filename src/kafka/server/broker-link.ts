@@ -1,6 +1,8 @@
 import type { BrokerApiVersions } from '../../clients/kafka/network/api-versions.ts';
-import { BrokerConnection } from '../../clients/kafka/network/broker-connection.ts';
-import type { Env } from '../../env/env.ts';
+import type {
+  BrokerConnection,
+  BrokerConnectionOptions,
+} from '../../clients/kafka/network/broker-connection.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { Broker } from '../metadata/model.ts';
@@ -25,7 +27,11 @@ export function connectTimeouts(config: BrokerConfig): ConnectTimeouts {
   };
 }
 
+/** Makes a connection to another broker, with the TLS and the login that its listener asks for. */
+export type Dial = (options: BrokerConnectionOptions) => Promise<BrokerConnection>;
+
 export interface BrokerLinkOptions {
+  readonly dial: Dial;
   /** What this broker calls itself. */
   readonly clientId: string;
   readonly connectTimeouts: ConnectTimeouts;
@@ -49,7 +55,6 @@ class LinkClosedError extends Error {
  * connections, so that the other broker can tell what comes late over an old one.
  */
 export class BrokerLink {
-  private readonly env: Env;
   private readonly options: BrokerLinkOptions;
   private connection: BrokerConnection | undefined;
   /** For all who ask while it is being made. */
@@ -62,8 +67,7 @@ export class BrokerLink {
   /** Ends the wait for connections that are being made. */
   private readonly waits = new Set<() => void>();
 
-  constructor(env: Env, options: BrokerLinkOptions) {
-    this.env = env;
+  constructor(options: BrokerLinkOptions) {
     this.options = options;
   }
 
@@ -108,7 +112,7 @@ export class BrokerLink {
   }
 
   private connect({ host, port }: BrokerAddress): Promise<BrokerConnection> {
-    const { clientId, connectTimeouts, requestTimeoutMs } = this.options;
+    const { dial, clientId, connectTimeouts, requestTimeoutMs } = this.options;
     const connectTimeoutMs = Math.min(connectTimeouts.firstMs * 2 ** this.failures, connectTimeouts.maxMs);
     this.failures += 1;
     return new Promise((resolve, reject) => {
@@ -116,7 +120,7 @@ export class BrokerLink {
       this.waits.add(giveUp);
       const firstCorrelationId = this.connection?.correlationId ?? 0;
       const timeouts = { connectTimeoutMs, requestTimeoutMs };
-      BrokerConnection.connect(this.env, { host, port, clientId, ...timeouts, firstCorrelationId })
+      dial({ host, port, clientId, ...timeouts, firstCorrelationId })
         .then((connection) => {
           this.failures = 0;
           this.connection = connection;

@@ -31,6 +31,7 @@ import { ControllerClient } from './controller-client.ts';
 import { controllerSettings } from './controller-settings.ts';
 import { type Coordination, createCoordination } from './coordination.ts';
 import { DynamicConfig } from './dynamic-config.ts';
+import { EntityConfigs } from './entity-configs.ts';
 import { FeatureWatcher } from './feature-watcher.ts';
 import { forgetGoneTopics } from './gone-topics.ts';
 import { GroupConfigs } from './group-configs.ts';
@@ -40,7 +41,9 @@ import { createReplication, type Replication } from './replication.ts';
 import { ReplicationThrottles } from './replication-throttles.ts';
 import { RequestDispatcher, type RequestInterceptor } from './request-dispatcher.ts';
 import { RequestThrottle } from './request-throttle.ts';
+import { ListenerSecurity } from './security/listener-security.ts';
 import { type BoundListener, SocketServer } from './socket-server.ts';
+import { renewStoredPasswords } from './stored-passwords.ts';
 import { TopicConfigs } from './topic-configs.ts';
 import { refuseUnsupportedGuards } from './unsupported-guards.ts';
 import { connectZooKeeper, linkTo, type ZooKeeperLink } from './zookeeper.ts';
@@ -142,6 +145,8 @@ class BrokerServer implements Broker {
   private channel: CommandChannel | undefined;
   private controllerClient: ControllerClient | undefined;
   private serving = false;
+  private readonly security: ListenerSecurity;
+  private readonly entities = new EntityConfigs();
   private sockets: SocketServer | undefined;
   private authorization: Authorization | undefined;
   private configWatcher: ConfigWatcher | undefined;
@@ -156,6 +161,11 @@ class BrokerServer implements Broker {
     this.topicConfigs = new TopicConfigs(config, this.env.log);
     this.groupConfigs = new GroupConfigs(config, this.env.log);
     this.throttles = new ReplicationThrottles(config);
+    const { systemProperties = new Map<string, string>() } = options;
+    this.security = new ListenerSecurity(
+      { env: this.env, systemProperties, entities: this.entities },
+      () => this.config,
+    );
   }
 
   /** As it is now. */
@@ -203,7 +213,10 @@ class BrokerServer implements Broker {
     await presence.vacant();
     claimDirectories(env, logs.liveLogDirs, identity);
     this.authorization = await startAuthorization(env, this.config, zk);
+    await renewStoredPasswords(env, this.config, brokerId, stores.configs);
     await this.followConfig(stores, zk, logs);
+    this.dynamicConfig.react(() => this.security.update());
+    await this.security.open();
     await logs.load(async ({ topic, partition }) => {
       const present = await stores.topics.assignment(topic);
       if (present === null) return null;
@@ -215,6 +228,7 @@ class BrokerServer implements Broker {
       config,
       brokerId,
       brokerEpoch: () => this.brokerEpoch,
+      dial: this.interBrokerSettings().dial,
       logs,
       metadata,
       topicConfigs,
@@ -248,6 +262,7 @@ class BrokerServer implements Broker {
       env,
       config,
       brokerId: this.brokerId,
+      dial: this.interBrokerSettings().dial,
       metadata,
       topicConfigs,
       groupConfigs,
@@ -291,22 +306,23 @@ class BrokerServer implements Broker {
       controller,
       commands,
       coordination,
+      security: this.security,
       acls: this.authorization?.acls,
       guards: this.options.replicationGuards,
     });
-    const quotas = new BrokerQuotas(env, this.dynamicConfig, configWatcher.entities);
-    const dispatcher = new RequestDispatcher(
-      env,
-      new HandlerTable(handlers, () => features.features),
-      this.options.interceptors,
-      {
-        throttle: new RequestThrottle(env.clock, quotas.clients),
-        authorizer: this.authorization?.authorizer,
-      },
-    );
+    const quotas = new BrokerQuotas(env, this.dynamicConfig, this.entities);
+    const table = new HandlerTable(handlers, () => features.features);
+    const dispatcher = new RequestDispatcher(env, table, this.options.interceptors, {
+      throttle: new RequestThrottle(env.clock, quotas.clients),
+      authorizer: this.authorization?.authorizer,
+    });
     const sockets = new SocketServer(
       env,
-      { gate: quotas.gate, ...socketOptions(this.config) },
+      {
+        gate: quotas.gate,
+        entrance: this.security.entrance(table.apiVersions),
+        ...socketOptions(this.config),
+      },
       await connectionLimits(this.config, env.net),
       dispatcher,
     );
@@ -358,6 +374,7 @@ class BrokerServer implements Broker {
 
   private async followConfig(stores: ZkStores, zk: ZkConnection, logs: LogManager): Promise<void> {
     this.configWatcher = new ConfigWatcher(this.env, stores.configs, this.brokerId, {
+      entities: this.entities,
       topicChanged: (topic, overrides) => {
         this.topicConfigs.set(topic, overrides);
         this.throttles.setTopic(topic, overrides, this.brokerId);
@@ -405,12 +422,13 @@ class BrokerServer implements Broker {
       if (id === brokerId) return localCommandPath(env, commands);
       const settings = this.interBrokerSettings();
       const listenerName = this.config.resolvedListeners.controlPlaneListener;
-      return new NetworkCommandPath(env, {
+      return new NetworkCommandPath({
         brokerId: id,
         brokers,
         controllerId: brokerId,
         listenerName,
         ...settings,
+        dial: this.security.dialOf(listenerName),
       });
     });
     this.channel = channel;
@@ -432,6 +450,7 @@ class BrokerServer implements Broker {
     const { resolvedListeners, controllerSocketTimeoutMs, requestTimeoutMs } = this.config;
     return {
       interBrokerListener: resolvedListeners.interBrokerListener,
+      dial: this.security.dialOf(resolvedListeners.interBrokerListener),
       versions: () => interBrokerVersions(this.config.interBrokerProtocolVersion),
       connectTimeouts: connectTimeouts(this.config),
       requestTimeoutMs: Math.min(controllerSocketTimeoutMs, requestTimeoutMs),
@@ -495,6 +514,7 @@ class BrokerServer implements Broker {
       this.coordination?.close();
       this.replication?.close();
     } finally {
+      this.security.close();
       // Whatever went wrong before, the logs are closed properly and the cluster learns that the broker is gone.
       try {
         await this.logs?.shutdown(this.brokerEpoch);

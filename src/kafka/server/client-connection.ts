@@ -2,7 +2,7 @@ import { ByteReader } from '../../base/byte-reader.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { RefusalLog } from '../../base/refusal-log.ts';
 import type { Env } from '../../env/env.ts';
-import type { Connection } from '../../env/net.ts';
+import type { Connection, ConnectionHandler } from '../../env/net.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
 import { FrameSplitter } from '../../wire/kafka/frame.ts';
@@ -22,6 +22,16 @@ const MAX_WAITING_BYTES = 1024 * 1024;
 const MAX_EARLY_BYTES = 64 * 1024;
 /** Produce requests that may wait for replicas at the same time. */
 const MAX_PRODUCES_UNDER_WAY = 64;
+
+/** A connection as the socket server keeps it. */
+export interface Client {
+  readonly info: ConnectionInfo;
+  start(): void;
+  /** After `start`: there is a place for it. */
+  admit(): void;
+  idleMs(nowMs: number): number;
+  destroy(): void;
+}
 
 export interface ClientConnectionOptions {
   readonly env: Env;
@@ -50,8 +60,9 @@ interface Place {
  * States: new -> (there is a place for it) reading; reading -> (a handler waits) busy -> reading; any -> (the client has not taken a large answer yet)
  * blocked -> reading; any -> (beyond a quota) muted -> reading; any -> closed.
  */
-export class ClientConnection {
+export class ClientConnection implements Client, ConnectionHandler {
   readonly info: ConnectionInfo;
+  readonly copies = true;
   private readonly options: ClientConnectionOptions;
   private readonly connection: Connection;
   private readonly splitter: FrameSplitter;
@@ -92,18 +103,20 @@ export class ClientConnection {
     this.lastActiveMs = options.env.clock.monotonicMs();
   }
 
-  /** Hears the client, also that it goes, before it is served. */
+  /** Hears the client, also that it goes, before it is served. Who has started the connection itself passes on its events. */
   start(): void {
-    this.connection.start({
-      copies: true,
-      data: (bytes) => (this.early === undefined ? this.receive(bytes) : this.keep(this.early, bytes)),
-      drain: () => {
-        this.lastActiveMs = this.options.env.clock.monotonicMs();
-        if (this.leaving === undefined) this.answerTaken();
-        else this.leaving.drained();
-      },
-      close: () => this.left(),
-    });
+    this.connection.start(this);
+  }
+
+  data(bytes: Buffer): void {
+    if (this.early === undefined) this.receive(bytes);
+    else this.keep(this.early, bytes);
+  }
+
+  drain(): void {
+    this.lastActiveMs = this.options.env.clock.monotonicMs();
+    if (this.leaving === undefined) this.answerTaken();
+    else this.leaving.drained();
   }
 
   /** There is a place for it: from now on requests are answered, those first that have come already. */
@@ -317,7 +330,7 @@ export class ClientConnection {
   }
 
   /** A producer that wants no answers (acks=0) goes when it has sent its last records, which may still wait here. */
-  private left(): void {
+  close(): void {
     while (!this.closed) {
       const request = this.waiting.shift();
       if (request === undefined) break;

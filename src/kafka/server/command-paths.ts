@@ -24,7 +24,7 @@ import {
   type LeaderAndIsrCommand,
 } from '../metadata/controller-commands.ts';
 import type { Broker } from '../metadata/model.ts';
-import { addressOn, BrokerLink, type ConnectTimeouts } from './broker-link.ts';
+import { addressOn, BrokerLink, type ConnectTimeouts, type Dial } from './broker-link.ts';
 import type { InterBrokerVersions } from './inter-broker-versions.ts';
 
 /** The way from the controller to the broker in its own process: no network, and no failure on the way. */
@@ -49,6 +49,7 @@ export interface NetworkCommandPathOptions {
   readonly controllerId: number;
   /** Listener of the other broker that is connected to (`control.plane.listener.name` or the inter-broker one). */
   readonly listenerName: string;
+  readonly dial: Dial;
   /** Listener by which replicas reach their leaders. */
   readonly interBrokerListener: string;
   readonly versions: () => InterBrokerVersions;
@@ -61,10 +62,11 @@ export class NetworkCommandPath implements CommandPath {
   private readonly options: NetworkCommandPathOptions;
   private readonly link: BrokerLink;
 
-  constructor(env: Env, options: NetworkCommandPathOptions) {
+  constructor(options: NetworkCommandPathOptions) {
     const { brokerId, brokers, controllerId, listenerName, connectTimeouts, requestTimeoutMs } = options;
     this.options = options;
-    this.link = new BrokerLink(env, {
+    this.link = new BrokerLink({
+      dial: options.dial,
       clientId: String(controllerId),
       connectTimeouts,
       requestTimeoutMs,

@@ -4,7 +4,7 @@ import type { ConfigStore } from '../zk/config-store.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
 import type { ConfigChange } from '../zk/znodes/config-change.ts';
 import { desanitize, groupEntity } from '../zk/znodes/entity-config.ts';
-import { EntityConfigs, type FollowedEntityType, followedEntityTypes } from './entity-configs.ts';
+import { type EntityConfigs, type FollowedEntityType, followedEntityTypes } from './entity-configs.ts';
 import type { GroupConfigs } from './group-configs.ts';
 
 export interface ConfigListener {
@@ -16,6 +16,8 @@ export interface ConfigListener {
     dynamicDefault: ReadonlyMap<string, string>,
     dynamicBroker: ReadonlyMap<string, string>,
   ): Promise<void>;
+  /** Of users, clients and addresses; complete when {@link ConfigWatcher.start} has resolved. */
+  readonly entities: EntityConfigs;
   /** Undefined where groups have no configuration. */
   readonly groups: GroupConfigs | undefined;
 }
@@ -35,8 +37,6 @@ const KEEP_RECORDS: ReadonlyMap<string, string> = new Map([
  * notifications below `/config/changes` name. Changes are handled one after the other.
  */
 export class ConfigWatcher {
-  /** Of users, clients and addresses; complete when {@link ConfigWatcher.start} has resolved. */
-  readonly entities = new EntityConfigs();
   private readonly env: Env;
   private readonly configs: ConfigStore;
   private readonly brokerId: number;
@@ -126,7 +126,7 @@ export class ConfigWatcher {
       (await this.configs.clientsOf(user)).map((client) => `${user}/clients/${client}`);
     const pairs = type === 'users' ? await Promise.all(stored.map(pairsOf)) : [];
     // Those that are known may have lost their nodes meanwhile.
-    const all = new Set([...stored, ...pairs.flat(), ...this.entities.entities(type)]);
+    const all = new Set([...stored, ...pairs.flat(), ...this.listener.entities.entities(type)]);
     await Promise.all(Array.from(all, (entity) => this.loadEntity(type, entity)));
   }
 
@@ -138,7 +138,7 @@ export class ConfigWatcher {
       this.env.log.error(text, { type, entity });
       return new Map<string, string>();
     });
-    this.entities.set(type, entity, config);
+    this.listener.entities.set(type, entity, config);
   }
 
   private async loadGroups(): Promise<void> {

@@ -17,7 +17,7 @@ import {
   encodeAlterPartition,
 } from '../metadata/alter-partition.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { BrokerLink, type ConnectTimeouts, controllerAddress } from './broker-link.ts';
+import { BrokerLink, type ConnectTimeouts, controllerAddress, type Dial } from './broker-link.ts';
 import type { InterBrokerVersions } from './inter-broker-versions.ts';
 
 /** Until the controller is looked for again (`BrokerToControllerRequestThread`, 3.9, which polls). */
@@ -30,6 +30,7 @@ export interface ControllerClientOptions {
   readonly controller: Pick<Controller, 'alterPartition' | 'controlledShutdown'>;
   readonly interBrokerListener: string;
   readonly versions: () => InterBrokerVersions;
+  readonly dial: Dial;
   readonly connectTimeouts: ConnectTimeouts;
   readonly requestTimeoutMs: number;
 }
@@ -54,7 +55,8 @@ export class ControllerClient {
     const { brokerId, metadata, interBrokerListener, connectTimeouts, requestTimeoutMs } = options;
     this.env = env;
     this.options = options;
-    this.link = new BrokerLink(env, {
+    this.link = new BrokerLink({
+      dial: options.dial,
       clientId: String(brokerId),
       connectTimeouts,
       requestTimeoutMs,

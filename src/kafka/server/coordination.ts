@@ -6,6 +6,7 @@ import { groupMetadataTopic, shareGroupStateTopic, transactionStateTopic } from 
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ShareGuards } from '../share/guards.ts';
 import type { ZkStores } from '../zk/stores.ts';
+import type { Dial } from './broker-link.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import { CoordinatorTopic } from './coordinator-topic.ts';
 import { createGroupCoordinator } from './coordinators.ts';
@@ -29,6 +30,8 @@ export interface CoordinationParts {
   readonly env: Env;
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
+  /** The way to the inter-broker listener of others. */
+  readonly dial: Dial;
   readonly metadata: MetadataCache;
   readonly topicConfigs: TopicConfigs;
   readonly groupConfigs: GroupConfigs;

@@ -11,6 +11,7 @@ import type { BrokerIdentity } from './broker-identity.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import type { Coordination } from './coordination.ts';
 import type { GroupConfigs } from './group-configs.ts';
+import type { ListenerSecurity } from './security/listener-security.ts';
 import type { TopicConfigs } from './topic-configs.ts';
 
 /** The parts of a broker, as its handlers reach them. */
@@ -28,6 +29,7 @@ export interface HandlerParts {
   readonly controller: Controller;
   readonly commands: CommandTarget;
   readonly coordination: Coordination;
+  readonly security: Pick<ListenerSecurity, 'check' | 'exchangeStores'>;
   /** Undefined without an authorizer. */
   readonly acls: AclAdmin | undefined;
   /** Rules of replication to go without; none by default. */

@@ -7,7 +7,7 @@ import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/isr-cha
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
-import { addressOn, BrokerLink, connectTimeouts } from './broker-link.ts';
+import { addressOn, BrokerLink, connectTimeouts, type Dial } from './broker-link.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
 import { replicationProtocol } from './config/replication-protocol.ts';
 import { interBrokerVersions } from './inter-broker-versions.ts';
@@ -28,6 +28,8 @@ export interface ReplicationParts {
   /** Epoch of the registration that stands. */
   readonly brokerEpoch: () => number;
   readonly logs: LogManager;
+  /** The way to the inter-broker listener of others. */
+  readonly dial: Dial;
   readonly metadata: MetadataCache;
   readonly topicConfigs: TopicConfigs;
   readonly throttles: ReplicationThrottles;
@@ -79,7 +81,8 @@ export function createReplication(parts: ReplicationParts): Replication {
       quota: throttles.follower,
       fetchersPerLeader: () => Math.max(1, parts.config().numReplicaFetchers),
       connect: (leaderId, slot) =>
-        new BrokerLink(env, {
+        new BrokerLink({
+          dial: parts.dial,
           clientId: `broker-${brokerId}-fetcher-${slot}`,
           connectTimeouts: connectTimeouts(config),
           requestTimeoutMs: config.replicaSocketTimeoutMs,

@@ -1,3 +1,4 @@
+import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { RefusalLog } from '../../base/refusal-log.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection, Listener } from '../../env/net.ts';
@@ -5,11 +6,17 @@ import type { Timer } from '../../env/timers.ts';
 import type { ConnectionInfo } from '../api/handler.ts';
 import type { AcceptGate } from './accept-gate.ts';
 import { AnswerBudget } from './answer-budget.ts';
-import { ClientConnection } from './client-connection.ts';
+import { type Client, ClientConnection, type ClientConnectionOptions } from './client-connection.ts';
 import type { Endpoint } from './config/listeners.ts';
 import { type ConnectionLimits, ConnectionQuotas } from './connection-quotas.ts';
 import { RequestBudget } from './request-budget.ts';
 import type { RequestDispatcher } from './request-dispatcher.ts';
+
+/** Where clients of listeners other than PLAINTEXT shake hands and log in. */
+export interface Entrance {
+  isReadyFor(endpoint: Endpoint): boolean;
+  receive(client: ClientConnectionOptions, onLogin: () => void): Client;
+}
 
 export interface SocketServerOptions {
   /** `socket.request.max.bytes` */
@@ -24,6 +31,8 @@ export interface SocketServerOptions {
   readonly queuedMaxResponseBytes: number;
   /** Keeps new connections to their rates; without it they are taken as they come. */
   readonly gate?: Pick<AcceptGate, 'pass' | 'close'>;
+  /** Without it there are listeners of PLAINTEXT alone. */
+  readonly entrance?: Entrance;
 }
 
 export interface BoundListener extends Endpoint {
@@ -54,9 +63,9 @@ export class SocketServer {
   private readonly answers: AnswerBudget;
   /** By the name of the listener. */
   private readonly listeners = new Map<string, OpenListener>();
-  private readonly connections = new Set<ClientConnection>();
+  private readonly connections = new Set<Client>();
   /** Those that have come when there was no place; what Apache's broker leaves to the backlog of its socket. */
-  private waiting: ClientConnection[] = [];
+  private waiting: Client[] = [];
   private readonly refusals: RefusalLog;
   private nextConnectionId = 0;
   private idleTimer: Timer | undefined;
@@ -89,14 +98,16 @@ export class SocketServer {
   }
 
   /**
-   * Closes listeners whose names are gone, with their connections, and binds new ones; those that stay are left alone,
+   * Closes listeners whose names are gone or have another protocol, with their connections, and binds new ones; those that stay are left alone,
    * whatever address they are given (`DynamicListenerConfig`, 3.9). Rejects when one cannot be bound, and then has none
    * of the new ones.
    */
   async setListeners(endpoints: readonly Endpoint[]): Promise<BoundListener[]> {
-    const names = new Set(endpoints.map(({ listenerName }) => listenerName));
-    const gone = [...this.listeners.keys()].filter((name) => !names.has(name));
-    await Promise.all(gone.map((name) => this.closeListener(name)));
+    const protocols = new Map(endpoints.map((each) => [each.listenerName, each.securityProtocol]));
+    const gone = [...this.listeners].filter(
+      ([name, { bound }]) => protocols.get(name) !== bound.securityProtocol,
+    );
+    await Promise.all(gone.map(([name]) => this.closeListener(name)));
     const added: string[] = [];
     try {
       for (const endpoint of endpoints) {
@@ -132,6 +143,9 @@ export class SocketServer {
   }
 
   private async openListener(address: Endpoint): Promise<void> {
+    if (!this.canServe(address)) {
+      throw new ConfigError(`the settings of listener ${address.listenerName} cannot be used`, 'listeners');
+    }
     const listener = await this.env.net.listen(
       {
         port: address.port,
@@ -160,13 +174,18 @@ export class SocketServer {
     await closing;
   }
 
-  private accept(connection: Connection, { listenerName, securityProtocol }: Endpoint): void {
+  private canServe(endpoint: Endpoint): boolean {
+    return endpoint.securityProtocol === 'PLAINTEXT' || this.options.entrance?.isReadyFor(endpoint) === true;
+  }
+
+  private accept(connection: Connection, endpoint: Endpoint): void {
+    const { listenerName, securityProtocol } = endpoint;
     const { remoteHost: clientHost, remotePort: clientPort } = connection;
     const refusal = this.stopped ? undefined : this.refusalOf(clientHost, listenerName);
     if (refusal !== undefined) {
       this.refusals.warn(refusal.text, { client: clientHost, listener: listenerName, ...refusal.limit });
     }
-    if (this.stopped || refusal !== undefined) {
+    if (this.stopped || refusal !== undefined || !this.canServe(endpoint)) {
       connection.destroy();
       return;
     }
@@ -181,7 +200,7 @@ export class SocketServer {
       closeListeners: new Set<() => void>(),
       clientSoftware: { name: 'unknown', version: 'unknown' },
     };
-    const client = new ClientConnection({
+    const options: ClientConnectionOptions = {
       env: this.env,
       connection,
       info,
@@ -191,10 +210,12 @@ export class SocketServer {
       answers: this.answers,
       refusals: this.refusals,
       onClose: () => this.closed(client),
-    });
+    };
+    const entrance = securityProtocol === 'PLAINTEXT' ? undefined : this.options.entrance;
+    const client = entrance?.receive(options, () => this.makeRoom()) ?? new ClientConnection(options);
+    client.start();
     if (this.quotas.hasSlot(listenerName)) this.serve(client);
     else this.waiting.push(client);
-    client.start();
   }
 
   /** Why a connection cannot be taken, and the setting that says so. */
@@ -210,14 +231,19 @@ export class SocketServer {
     return { text: 'refused a connection: there are too many, and others wait already', limit };
   }
 
-  private serve(client: ClientConnection): void {
+  private serve(client: Client): void {
     this.connections.add(client);
     this.quotas.served(client.info.listenerName);
-    if (this.quotas.isExceeded) this.closeLongestIdle();
+    // Unlike in Apache, a stranger at the inter-broker listener takes nobody's place before it has logged in.
+    if (client.info.securityProtocol === 'PLAINTEXT') this.makeRoom();
     client.admit();
   }
 
-  private closed(client: ClientConnection): void {
+  private makeRoom(): void {
+    if (this.quotas.isExceeded) this.closeLongestIdle();
+  }
+
+  private closed(client: Client): void {
     this.quotas.dismiss(client.info.clientHost);
     if (this.connections.delete(client)) this.quotas.closed(client.info.listenerName);
     else this.waiting = this.waiting.filter((each) => each !== client);
@@ -236,7 +262,7 @@ export class SocketServer {
   /** Makes room for a protected connection; false when there are no others. */
   private closeLongestIdle(): boolean {
     const nowMs = this.env.clock.monotonicMs();
-    let longest: ClientConnection | undefined;
+    let longest: Client | undefined;
     for (const client of this.connections) {
       if (client.info.listenerName === this.quotas.limits.protectedListener) continue;
       if (longest === undefined || client.idleMs(nowMs) > longest.idleMs(nowMs)) longest = client;

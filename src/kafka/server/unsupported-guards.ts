@@ -1,5 +1,8 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { shortened } from '../../base/shortened.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
+import { securityDefs } from './config/broker-defs/security.ts';
+import { listenerPrefix, listenerSettings } from './config/listener-settings.ts';
 
 /**
  * Refuses settings that keep somebody out and cannot here. To ignore them would leave a door open that the
@@ -7,12 +10,9 @@ import type { BrokerConfig } from './config/broker-config.ts';
  */
 export function refuseUnsupportedGuards(config: BrokerConfig): void {
   for (const { listenerName, securityProtocol } of config.resolvedListeners.endpoints) {
-    if (securityProtocol === 'PLAINTEXT') continue;
-    throw new ConfigError(
-      `listener ${listenerName} asks for ${securityProtocol}, which is not supported yet: use PLAINTEXT, or map ` +
-        'the listener to it in listener.security.protocol.map',
-      'listeners',
-    );
+    // Who a client of PLAINTEXT is matters to an authorizer alone.
+    if (securityProtocol !== 'PLAINTEXT' || config.authorizerClassName !== '')
+      refuseForeignClasses(config, listenerName);
   }
   const guards = [
     ['create.topic.policy.class.name', config.createTopicPolicyClassName !== null, 'rules for new topics'],
@@ -26,5 +26,19 @@ export function refuseUnsupportedGuards(config: BrokerConfig): void {
   for (const [key, isAskedFor, what] of guards) {
     if (isAskedFor)
       throw new ConfigError(`${key} asks for ${what}, which is not supported yet: remove it`, key);
+  }
+}
+
+function refuseForeignClasses(config: BrokerConfig, listenerName: string): void {
+  const own = listenerSettings(config.layers, listenerName);
+  for (const key of ['principal.builder.class', 'security.providers'] as const) {
+    const value = own.get(key)?.trim() ?? config.checked.get(key)?.text;
+    if (!value || value === securityDefs[key].defaultText) continue;
+    const name = own.has(key) ? listenerPrefix(listenerName) + key : key;
+    throw new ConfigError(
+      `${name} names ${shortened(value)}, which is not supported, as no classes of Java are loaded: remove it` +
+        (key === 'security.providers' ? '' : '; ssl.principal.mapping.rules makes users of certificates'),
+      name,
+    );
   }
 }

@@ -6,7 +6,9 @@ import { checkTopicConfigs } from '../../../src/kafka/server/config/alter-config
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { describeTopic } from '../../../src/kafka/server/config/describe-configs.ts';
 import { configRules } from '../../../src/kafka/server/config-rules.ts';
+import { EntityConfigs } from '../../../src/kafka/server/entity-configs.ts';
 import { GroupConfigs } from '../../../src/kafka/server/group-configs.ts';
+import { ListenerSecurity } from '../../../src/kafka/server/security/listener-security.ts';
 import type { FakeBroker } from './fake-cluster.ts';
 
 /** What the handlers of one broker need, put together as a broker does it. */
@@ -44,7 +46,14 @@ export function adminOf(broker: FakeBroker, env: Env, properties: Readonly<Recor
     metadata,
     configs: stores.configs,
     log,
-    rules: configRules(() => config),
+    rules: configRules({
+      random: env.random,
+      config: () => config,
+      security: new ListenerSecurity(
+        { env, systemProperties: new Map(), entities: new EntityConfigs() },
+        () => config,
+      ),
+    }),
     groupWritten: (groupId, overrides) => groupConfigs.set(groupId, overrides),
   });
   const options = { keys: null, includeSynonyms: false, includeDocumentation: false };

@@ -94,7 +94,7 @@ export class ConfigAdmin {
       const outcome =
         target.type === 'topics'
           ? rules.alterTopic(target.entity, current, alterations)
-          : rules.alterBroker(target.scope, current, alterations);
+          : await rules.alterBroker(target.scope, current, alterations);
       return { current, outcome };
     });
   }
@@ -107,7 +107,7 @@ export class ConfigAdmin {
       const outcome =
         target.type === 'topics'
           ? rules.replaceTopic(target.entity, given)
-          : rules.replaceBroker(target.scope, given);
+          : await rules.replaceBroker(target.scope, given);
       return { current: undefined, outcome };
     });
   }
@@ -126,19 +126,12 @@ export class ConfigAdmin {
       if (isApiError(target)) return target;
       const { current, outcome } = await decide(target);
       if ('errorCode' in outcome) return apiError(outcome.errorCode, outcome.message);
-      // What an Apache broker has written there is encrypted, and may stay.
-      const secret = Array.from(outcome.configs).find(
-        ([name, value]) => this.#parts.rules.isSecret(name) && current?.get(name) !== value,
-      )?.[0];
-      if (target.type === 'brokers' && secret !== undefined) {
-        return apiError(
-          ErrorCode.INVALID_REQUEST,
-          `${secret} would stand in ZooKeeper for all to read: set it in server.properties`,
-        );
-      }
       const sizeError = configSizeError(outcome.configs);
       if (sizeError !== null) return sizeError;
-      return validateOnly ? noError : this.#write(target, outcome.configs, current);
+      if (validateOnly) return noError;
+      const result = await this.#write(target, outcome.configs, current);
+      if (result === noError) await outcome.written?.();
+      return result;
     });
   }
 

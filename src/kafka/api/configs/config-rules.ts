@@ -16,7 +16,11 @@ export interface ConfigAlteration extends GivenConfig {
 
 /** The overrides that result, or why there are none. */
 export type AlterOutcome =
-  | { readonly configs: ReadonlyMap<string, string> }
+  | {
+      readonly configs: ReadonlyMap<string, string>;
+      /** Awaited when they stand in ZooKeeper, before the client is told. */
+      readonly written?: () => Promise<void>;
+    }
   | { readonly errorCode: ErrorCode; readonly message: string };
 
 export interface DescribeOptions {
@@ -37,19 +41,18 @@ export interface ConfigRules {
     alterations: readonly ConfigAlteration[],
   ): AlterOutcome;
   replaceTopic(topic: string, given: readonly GivenConfig[]): AlterOutcome;
+  /** `current` and the outcome are as they stand in ZooKeeper, with their passwords encoded. */
   alterBroker(
     scope: 'broker' | 'default',
     current: ReadonlyMap<string, string>,
     alterations: readonly ConfigAlteration[],
-  ): AlterOutcome;
-  replaceBroker(scope: 'broker' | 'default', given: readonly GivenConfig[]): AlterOutcome;
+  ): Promise<AlterOutcome>;
+  replaceBroker(scope: 'broker' | 'default', given: readonly GivenConfig[]): Promise<AlterOutcome>;
   /** Whether groups are resources: with the classic protocol alone they are none, as in 3.9. */
   hasGroups(): boolean;
   describeGroup(overrides: ReadonlyMap<string, string>, options: DescribeOptions): readonly ConfigEntry[];
   alterGroup(current: ReadonlyMap<string, string>, alterations: readonly ConfigAlteration[]): AlterOutcome;
   replaceGroup(given: readonly GivenConfig[]): AlterOutcome;
-  /** A key whose value must not stand in the clear in ZooKeeper. */
-  isSecret(name: string): boolean;
 }
 
 /** Kinds of resources (`org.apache.kafka.common.config.ConfigResource.Type`). */

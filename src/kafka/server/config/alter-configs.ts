@@ -173,6 +173,16 @@ export function replaceBrokerConfigs(
   return checkBrokerConfigs(config, scope, configs) ?? { configs };
 }
 
+/** The configuration with other dynamic settings, whose passwords are not encoded. Throws ConfigError. */
+export function withAltered(
+  config: BrokerConfig,
+  scope: BrokerScope,
+  configs: ReadonlyMap<string, string>,
+): BrokerConfig {
+  const layer = scope === 'broker' ? 'dynamicBroker' : 'dynamicDefault';
+  return buildBrokerConfig({ ...config.layers, [layer]: configs });
+}
+
 function checkBrokerConfigs(
   config: BrokerConfig,
   scope: BrokerScope,
@@ -194,8 +204,7 @@ function checkBrokerConfigs(
       const rule = 'Cannot update these configs at default cluster level, broker id must be specified';
       return misplaced(`${rule}: Set`, perBroker);
     }
-    const layer = scope === 'broker' ? 'dynamicBroker' : 'dynamicDefault';
-    checkReconfiguration(config, buildBrokerConfig({ ...config.layers, [layer]: configs }));
+    checkReconfiguration(config, withAltered(config, scope, configs));
     return undefined;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

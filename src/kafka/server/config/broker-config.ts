@@ -16,14 +16,15 @@ import { authorizerKeys, authorizerSettings, authorizerWarning } from './authori
 import { allBrokerDefs, type BrokerValues } from './broker-defs/index.ts';
 import { checkBrokerConfig } from './broker-rules.ts';
 import {
-  baseKey,
   brokerSynonyms,
+  definedKey,
   dynamicOnlyDefs,
   hasListenerPrefix,
   isDynamic,
   isPerBroker,
   needsListenerPrefix,
 } from './dynamic-keys.ts';
+import { inClear } from './dynamic-passwords.ts';
 import { groupWarnings, servedAssignors } from './group-rules.ts';
 import { type Listeners, resolveListeners } from './listeners.ts';
 import { topicDefaults } from './topic-config.ts';
@@ -107,14 +108,16 @@ export function withDynamicConfig(
   dynamicBroker: ReadonlyMap<string, string>,
 ): LoadedBrokerConfig {
   const warnings: string[] = [];
-  const usable = (layer: ReadonlyMap<string, string>, isDefault: boolean): Map<string, string> =>
-    new Map(
-      [...layer].filter(([key, value]) => {
-        const problem = dynamicProblem(key, value, isDefault);
-        if (problem !== undefined) warnings.push(`dynamic configuration is ignored: ${problem}`);
-        return problem === undefined;
-      }),
-    );
+  const usable = (stored: ReadonlyMap<string, string>, isDefault: boolean): Map<string, string> => {
+    const layer = inClear(config.passwordEncoderSecret, stored);
+    for (const key of stored.keys()) {
+      const problem = dynamicProblem(key, layer.get(key), isDefault);
+      if (problem === undefined) continue;
+      warnings.push(`dynamic configuration is ignored: ${problem}`);
+      layer.delete(key);
+    }
+    return layer;
+  };
   const layers = {
     static: config.layers.static,
     dynamicDefault: usable(dynamicDefault, true),
@@ -124,7 +127,9 @@ export function withDynamicConfig(
 }
 
 /** Why a value in ZooKeeper cannot be used (`DynamicBrokerConfig.fromPersistentProps`, 3.9). */
-function dynamicProblem(key: string, value: string, isDefault: boolean): string | undefined {
+function dynamicProblem(key: string, value: string | undefined, isDefault: boolean): string | undefined {
+  if (value === undefined)
+    return `${key} cannot be decoded: start the broker with the password.encoder.secret that it was set with`;
   const definition = definitionOf(key);
   if (definition === undefined) return undefined;
   if (Object.hasOwn(allBrokerDefs, key) && !isDynamic(key))
@@ -132,7 +137,6 @@ function dynamicProblem(key: string, value: string, isDefault: boolean): string 
   if (needsListenerPrefix(key))
     return `${key} can be set for single listeners only: listener.name.NAME.${key}`;
   if (isDefault && isPerBroker(key)) return `${key} can be set for single brokers only`;
-  if (definition.type === 'PASSWORD') return `${key} is encrypted, which is not supported yet`;
   try {
     checkValue(key, definition, value);
     return undefined;
@@ -142,10 +146,10 @@ function dynamicProblem(key: string, value: string, isDefault: boolean): string 
   }
 }
 
-/** What is known about a key, with or without the prefix of a listener. */
+/** What is known about a key, with or without the prefix of a listener and of a mechanism. */
 export function definitionOf(key: string): ConfigDef | undefined {
   const defs: ConfigDefs = allBrokerDefs;
-  return defs[key] ?? dynamicOnlyDefs[key] ?? defs[baseKey(key)];
+  return defs[key] ?? dynamicOnlyDefs[key] ?? defs[definedKey(key)];
 }
 
 /** Builds a configuration from its layers. Throws ConfigError. */
@@ -260,10 +264,19 @@ const foreignPrefixes = ['listener.name.', 'rsm.config.', 'rlmm.config.', 'metri
 
 function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string>): string[] {
   const warnings: string[] = [];
+  /** Of the line before, if that has a secret or is taken for the rest of one. */
+  let secretKey: string | undefined;
   for (const [key, value] of layers.static) {
     const where = places.get(key);
     if (where === undefined) continue;
     const definition = definitionOf(key);
+    if (secretKey !== undefined && definition === undefined && !key.includes('.')) {
+      warnings.push(
+        `${where}: this is no setting: if it belongs to ${secretKey}, end the line before it with \\`,
+      );
+      continue;
+    }
+    secretKey = definition?.type === 'PASSWORD' ? key : undefined;
     if (isQuoted(value)) warnings.push(`${where}: the quotes belong to the value of ${key}: leave them out`);
     if (authorizerKeys.includes(key)) {
       const warning = authorizerWarning(key, layers.static);

@@ -34,15 +34,19 @@ const mechanismKeys = [
   'connections.max.reauth.ms',
 ];
 
+/** The key without the prefix of a listener, and without that of a mechanism behind it. */
+export function definedKey(key: string): string {
+  const base = baseKey(key);
+  return base === key ? key : (mechanismKeys.find((mechanismKey) => base.endsWith(mechanismKey)) ?? base);
+}
+
 /** All keys from which a broker takes the value of `key`, most specific first. */
 export function brokerSynonyms(key: string): readonly string[] {
   const group = synonymGroups.find((keys) => keys.includes(key));
   if (group !== undefined) return group;
   // The scheduler's interval is only the default of the other, not its second name.
   if (key === 'log.flush.interval.ms') return [key, 'log.flush.scheduler.interval.ms'];
-  if (!hasListenerPrefix(key)) return [key];
-  const base = baseKey(key);
-  return [key, mechanismKeys.find((mechanismKey) => base.endsWith(mechanismKey)) ?? base];
+  return hasListenerPrefix(key) ? [key, definedKey(key)] : [key];
 }
 
 /** Whether a broker can be told a new value of this key while it runs. */

@@ -1,8 +1,12 @@
 import type { ConfigLayers } from './broker-config.ts';
 
+export function listenerPrefix(listenerName: string): string {
+  return `listener.name.${listenerName.toLowerCase()}.`;
+}
+
 /** What is set for one listener alone (`listener.name.NAME.key`), by key; for this broker over all brokers over the file. */
 export function listenerSettings(layers: ConfigLayers, listenerName: string): Map<string, string> {
-  const prefix = `listener.name.${listenerName.toLowerCase()}.`;
+  const prefix = listenerPrefix(listenerName);
   const settings = new Map<string, string>();
   for (const layer of [layers.static, layers.dynamicDefault, layers.dynamicBroker]) {
     for (const [key, value] of layer)

@@ -9,7 +9,7 @@ import { SHARE_GUARDS, type ShareGuards } from '../../share/guards.ts';
 import { SharePartitions } from '../../share/share-partitions.ts';
 import { ShareSessions } from '../../share/share-sessions.ts';
 import type { ZkStores } from '../../zk/stores.ts';
-import { connectTimeouts } from '../broker-link.ts';
+import { connectTimeouts, type Dial } from '../broker-link.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { ReplicaCoordinatorLog } from '../coordinator-log.ts';
 import type { CoordinatorTopic } from '../coordinator-topic.ts';
@@ -39,6 +39,7 @@ export interface SharesParts {
   readonly env: Env;
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
+  readonly dial: Dial;
   readonly metadata: MetadataCache;
   readonly topicConfigs: TopicConfigs;
   readonly groupConfigs: GroupConfigs;
@@ -62,13 +63,14 @@ export function createShares(parts: SharesParts): Shares {
     brokerId,
     metadata,
     interBrokerListener: config.resolvedListeners.interBrokerListener,
+    dial: parts.dial,
     connectTimeouts: { firstMs: Math.min(firstMs, requestTimeoutMs), maxMs: requestTimeoutMs },
     requestTimeoutMs,
   };
   const { createInternalTopic } = createTopicCreation(parts);
   const createTopic = () => createInternalTopic(shareGroupStateTopic);
   const keeper = new StateRouter(env, { coordinator, createTopic, ...linkOptions });
-  const links = new BrokerLinks(env, linkOptions);
+  const links = new BrokerLinks(linkOptions);
   const settingsOf = (groupId: string) => groupConfigs.settingsOf(groupId);
   const sessions: ShareSessions = new ShareSessions({
     maxSessions: config.groupShareMaxShareSessions,

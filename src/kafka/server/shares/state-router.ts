@@ -42,7 +42,7 @@ export class StateRouter implements StateKeeper {
   constructor(env: Env, options: StateRouterOptions) {
     this.env = env;
     this.options = options;
-    this.links = Array.from({ length: LINKS_PER_BROKER }, () => new BrokerLinks(env, options));
+    this.links = Array.from({ length: LINKS_PER_BROKER }, () => new BrokerLinks(options));
   }
 
   async ask<Q extends StateQuestion>(

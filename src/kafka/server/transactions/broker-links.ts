@@ -1,31 +1,30 @@
-import type { Env } from '../../../env/env.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import { addressOn, BrokerLink, type ConnectTimeouts } from '../broker-link.ts';
+import { addressOn, BrokerLink, type ConnectTimeouts, type Dial } from '../broker-link.ts';
 
 export interface BrokerLinksOptions {
   readonly brokerId: number;
   readonly metadata: MetadataCache;
   readonly interBrokerListener: string;
+  readonly dial: Dial;
   readonly connectTimeouts: ConnectTimeouts;
   readonly requestTimeoutMs: number;
 }
 
 /** A link to each other broker that one was needed to. */
 export class BrokerLinks {
-  private readonly env: Env;
   private readonly options: BrokerLinksOptions;
   private readonly links = new Map<number, BrokerLink>();
 
-  constructor(env: Env, options: BrokerLinksOptions) {
-    this.env = env;
+  constructor(options: BrokerLinksOptions) {
     this.options = options;
   }
 
   to(brokerId: number): BrokerLink {
-    const { metadata, interBrokerListener, connectTimeouts, requestTimeoutMs } = this.options;
+    const { metadata, interBrokerListener, dial, connectTimeouts, requestTimeoutMs } = this.options;
     let link = this.links.get(brokerId);
     if (link === undefined) {
-      link = new BrokerLink(this.env, {
+      link = new BrokerLink({
+        dial,
         clientId: String(this.options.brokerId),
         connectTimeouts,
         requestTimeoutMs,

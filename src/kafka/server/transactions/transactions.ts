@@ -8,7 +8,7 @@ import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import { transactionStateTopic } from '../../metadata/topic-name.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { ZkStores } from '../../zk/stores.ts';
-import { connectTimeouts } from '../broker-link.ts';
+import { connectTimeouts, type Dial } from '../broker-link.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { ReplicaCoordinatorLog } from '../coordinator-log.ts';
 import type { CoordinatorTopic } from '../coordinator-topic.ts';
@@ -33,6 +33,7 @@ export interface TransactionsParts {
   readonly env: Env;
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
+  readonly dial: Dial;
   readonly metadata: MetadataCache;
   readonly topicConfigs: TopicConfigs;
   readonly replicas: ReplicaManager;
@@ -50,13 +51,14 @@ export function createTransactions(parts: TransactionsParts): Transactions {
     brokerId,
     metadata,
     interBrokerListener: now.resolvedListeners.interBrokerListener,
+    dial: parts.dial,
     connectTimeouts: connectTimeouts(now),
     requestTimeoutMs: now.requestTimeoutMs,
   };
   // Ends wait for replicas, and all that comes behind them on their connection: producers do not.
-  const markerLinks = new BrokerLinks(env, linkOptions);
-  const verifyingLinks = new BrokerLinks(env, linkOptions);
-  const addingLinks = new BrokerLinks(env, linkOptions);
+  const markerLinks = new BrokerLinks(linkOptions);
+  const verifyingLinks = new BrokerLinks(linkOptions);
+  const addingLinks = new BrokerLinks(linkOptions);
   const ends = new TransactionEnds({ clock: env.clock, replicas, groups, timeoutMs });
   const markers = new MarkerSender(env, {
     brokerId,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { BrokerConnection } from '../../../../src/clients/kafka/network/broker-connection.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import { BrokerLink } from '../../../../src/kafka/server/broker-link.ts';
 import { FakeConnection } from '../../../support/kafka/fake-connection.ts';
@@ -17,7 +18,8 @@ describe('a link to another broker', () => {
       return connection;
     };
     const env: Env = { ...real, net: { ...real.net, connect } };
-    const link = new BrokerLink(env, {
+    const link = new BrokerLink({
+      dial: (options) => BrokerConnection.connect(env, options),
       clientId: '1',
       connectTimeouts: { firstMs: 1000, maxMs: 1000 },
       requestTimeoutMs: 1000,

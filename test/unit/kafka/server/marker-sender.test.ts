@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { BrokerConnection } from '../../../../src/clients/kafka/network/broker-connection.ts';
 import { MetadataCache } from '../../../../src/kafka/metadata/metadata-cache.ts';
 import { BrokerLinks } from '../../../../src/kafka/server/transactions/broker-links.ts';
 import { MarkerSender } from '../../../../src/kafka/server/transactions/marker-sender.ts';
@@ -12,7 +13,8 @@ function sender(partitionsOf: () => Promise<ReadonlySet<number>>) {
   const time = new VirtualTime();
   const env = { ...memoryEnv(), clock: time, timers: time };
   const metadata = new MetadataCache();
-  const links = new BrokerLinks(env, {
+  const links = new BrokerLinks({
+    dial: (options) => BrokerConnection.connect(env, options),
     brokerId: 1,
     metadata,
     interBrokerListener: 'PLAINTEXT',

@@ -1,8 +1,16 @@
-import { long, string } from '../../../../base/config-keys/config-def.ts';
+import { int, long, string } from '../../../../base/config-keys/config-def.ts';
 import { atLeast, oneOf } from '../../../../base/config-keys/validators.ts';
 
 /** Keys that Apache's broker does not know, and ignores. They are described to clients only where they are set. */
 export const ownDefs = {
+  'streamkeeper.login.max.connections': int(4096, {
+    valid: atLeast(1),
+    doc: 'Connections to secured listeners that have not logged in yet. Beyond it the slowest of the address with the most is closed.',
+  }),
+  'streamkeeper.login.timeout.ms': int(30_000, {
+    valid: atLeast(1),
+    doc: 'Time from connecting to a secured listener to the end of the TLS handshake and the SASL login.',
+  }),
   'streamkeeper.queued.max.response.bytes': long(33_554_432, {
     valid: atLeast(1024),
     doc: 'Memory for answers that their clients have not taken yet, over all connections.',

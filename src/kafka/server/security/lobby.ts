@@ -1,0 +1,106 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
+import type { Timers } from '../../../env/timers.ts';
+
+/** What all who have not logged in may have sent together; a login takes a few hundred bytes, with a token a few thousand. */
+const MOST_BYTES = 16 * 1024 * 1024;
+/** The work of one turn of the event loop, in small frames: about two milliseconds. */
+const WORK_PER_TURN = 16;
+export const HANDSHAKE_WORK = 8;
+export const workOfFrame = (bytes: number): number => 1 + (bytes >>> 12);
+
+/** A connection that has not logged in yet. */
+export interface Guest {
+  readonly host: string;
+  /** Has to close and leave. */
+  makeWay(reason: string): void;
+}
+
+interface Job {
+  readonly work: number;
+  readonly run: () => void;
+}
+
+/**
+ * Bounds what strangers cost a broker: their number, the memory for what they send, and their share of each turn. Beyond a
+ * bound it is not the newcomer who is turned away, or a flood would keep everybody out.
+ */
+export class Lobby {
+  private readonly timers: Timers;
+  private readonly mostGuests: number;
+  /** How much each has sent. */
+  private readonly guests = new Map<Guest, number>();
+  /** Of each address, first the one that has not got on for longest. */
+  private readonly byHost = new Map<string, Set<Guest>>();
+  private bytes = 0;
+  /** In order; a guest has one at most. */
+  private readonly jobs = new Map<Guest, Job>();
+  private workOfTurn = 0;
+
+  constructor(timers: Timers, mostGuests: number) {
+    this.timers = timers;
+    this.mostGuests = mostGuests;
+  }
+
+  enter(guest: Guest): void {
+    if (this.guests.size >= this.mostGuests) {
+      const [slowest] = largest(this.byHost.values(), ({ size }) => size) ?? [];
+      slowest?.makeWay('more wait to log in than streamkeeper.login.max.connections');
+    }
+    this.guests.set(guest, 0);
+    getOrPut(this.byHost, guest.host, () => new Set()).add(guest);
+  }
+
+  /** Counts until the guest leaves, for a mechanism may keep what it was given. The guest itself may have to make way. */
+  received(guest: Guest, bytes: number): void {
+    const before = this.guests.get(guest);
+    if (before === undefined) return;
+    this.guests.set(guest, before + bytes);
+    this.bytes += bytes;
+    while (this.bytes > MOST_BYTES && this.guests.size > 1) {
+      const [heaviest] = largest(this.guests, ([, sent]) => sent) ?? [];
+      heaviest?.makeWay('those who wait to log in have sent too much, and this one the most');
+    }
+  }
+
+  /** Runs `run` within the call if this turn has room for it, else in a later one; at the latest when the guest leaves. */
+  inTurn(guest: Guest, work: number, run: () => void): void {
+    this.jobs.set(guest, { work, run });
+    if (this.guests.has(guest)) this.work();
+    else this.leave(guest);
+  }
+
+  leave(guest: Guest): void {
+    this.bytes -= this.guests.get(guest) ?? 0;
+    this.guests.delete(guest);
+    const ofHost = this.byHost.get(guest.host);
+    if (ofHost?.delete(guest) && ofHost.size === 0) this.byHost.delete(guest.host);
+    const job = this.jobs.get(guest);
+    this.jobs.delete(guest);
+    job?.run();
+  }
+
+  private work(): void {
+    if (this.workOfTurn >= WORK_PER_TURN) return;
+    for (const [guest, { work, run }] of this.jobs) {
+      if (this.workOfTurn === 0) this.timers.soon(() => this.nextTurn());
+      this.workOfTurn += work;
+      this.jobs.delete(guest);
+      const ofHost = this.byHost.get(guest.host);
+      if (ofHost?.delete(guest)) ofHost.add(guest);
+      run();
+      if (this.workOfTurn >= WORK_PER_TURN) return;
+    }
+  }
+
+  private nextTurn(): void {
+    this.workOfTurn = 0;
+    this.work();
+  }
+}
+
+/** The first of equals. */
+function largest<T>(items: Iterable<T>, sizeOf: (item: T) => number): T | undefined {
+  let found: T | undefined;
+  for (const item of items) if (found === undefined || sizeOf(item) > sizeOf(found)) found = item;
+  return found;
+}

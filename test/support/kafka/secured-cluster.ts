@@ -1,0 +1,99 @@
+// Loaded late by brokers; while files are read, the time of a simulation would run away.
+import '../../../src/kafka/server/security/secured-listeners.ts';
+import '../../../src/security/tls/principal-mapper.ts';
+import '../../../src/security/tls/read-stores.ts';
+import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
+import type { BrokerSecurity } from '../../../src/clients/kafka/network/broker-security.ts';
+import type { Env } from '../../../src/env/env.ts';
+import { type TlsIdentity, tlsContext } from '../../../src/env/tls.ts';
+import type { Broker } from '../../../src/kafka/server/broker.ts';
+import type { SecurityProtocol } from '../../../src/kafka/server/config/listeners.ts';
+import { OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
+import { plainLogin } from '../../../src/security/sasl/plain.ts';
+import { Pki } from '../security/pki.ts';
+import { ClusterSimulation } from './cluster-simulation.ts';
+
+export const SECURED_PORT = 9093;
+export const PASSWORDS = {
+  broker: 'secret-of-brokers',
+  alice: 'secret-of-alice',
+  bob: 'secret-of-bob',
+} as const;
+
+type Settings = Readonly<Record<string, string>>;
+
+/** All mechanisms for a listener; the users of PLAIN are those of {@link PASSWORDS}. */
+export function saslSettings(listenerName: string): Settings {
+  const prefix = `listener.name.${listenerName.toLowerCase()}`;
+  const own = `username="broker" password="${PASSWORDS.broker}"`;
+  const users = Object.entries(PASSWORDS).map(([name, password]) => `user_${name}="${password}"`);
+  return {
+    'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
+    'sasl.mechanism.inter.broker.protocol': 'PLAIN',
+    [`${prefix}.plain.sasl.jaas.config`]: `${PLAIN_MODULE} required ${own} ${users.join(' ')};`,
+    [`${prefix}.scram-sha-256.sasl.jaas.config`]: `${SCRAM_MODULE} required ${own};`,
+    [`${prefix}.scram-sha-512.sasl.jaas.config`]: `${SCRAM_MODULE} required ${own};`,
+    [`${prefix}.oauthbearer.sasl.jaas.config`]: `${OAUTH_MODULE} required unsecuredLoginStringClaim_sub="broker";`,
+  };
+}
+
+export function loginOf(username: keyof typeof PASSWORDS): BrokerSecurity {
+  return { login: plainLogin({ username, password: PASSWORDS[username] }) };
+}
+
+/** Brokers that are linked by the listener SECURED. That of PLAINTEXT is for the test to look at them. */
+export class SecuredCluster extends ClusterSimulation {
+  readonly client: Env = this.sim.host('client').env;
+  readonly pki = new Pki(this.client);
+  private readonly protocol: SecurityProtocol;
+
+  constructor(protocol: SecurityProtocol, settings: Settings = {}, seed = 1) {
+    super(seed, {
+      'listener.security.protocol.map': `PLAINTEXT:PLAINTEXT,SECURED:${protocol}`,
+      'inter.broker.listener.name': 'SECURED',
+      ...saslSettings('SECURED'),
+      ...settings,
+    });
+    this.protocol = protocol;
+  }
+
+  identityOf(id: number): TlsIdentity {
+    return this.pki.server([`broker-${id}`], `CN=broker-${id}`);
+  }
+
+  /** Into `/tls/key.pem` and `/tls/trust.pem` of a broker's host. */
+  writeStores(id: number, identity = this.identityOf(id), trusted = this.pki.trusted): void {
+    const writer = new Pki(this.host(id).env);
+    writer.writeKeyStore('/tls/key.pem', identity);
+    writer.writeTrustStore('/tls/trust.pem', trusted);
+  }
+
+  override startBroker(id: number, settings: Settings = {}): Promise<Broker> {
+    const host = this.host(id);
+    if (!host.isUp) host.restart();
+    if (this.protocol.endsWith('SSL') && host.env.disk.stat('/tls') === undefined) this.writeStores(id);
+    return super.startBroker(id, {
+      listeners: `PLAINTEXT://broker-${id}:9092,SECURED://broker-${id}:${SECURED_PORT}`,
+      'ssl.keystore.type': 'PEM',
+      'ssl.keystore.location': '/tls/key.pem',
+      'ssl.truststore.type': 'PEM',
+      'ssl.truststore.location': '/tls/trust.pem',
+      ...settings,
+    });
+  }
+
+  tls(identity?: TlsIdentity, trusted = this.pki.trusted): BrokerSecurity {
+    return { tls: { context: tlsContext(this.client, { identity, trusted }), verifies: 'host' } };
+  }
+
+  dial(id: number, security: BrokerSecurity, port = SECURED_PORT): Promise<BrokerConnection> {
+    const timeouts = { connectTimeoutMs: 10_000, requestTimeoutMs: 30_000 };
+    return BrokerConnection.connect(this.client, {
+      host: `broker-${id}`,
+      port,
+      clientId: 'test',
+      security,
+      ...timeouts,
+    });
+  }
+}
