@@ -17,16 +17,21 @@ async function refusal(settings: Readonly<Record<string, string>>): Promise<unkn
 describe('a broker that is told to keep somebody out, and cannot, does not start', () => {
   for (const [settings, message] of [
     [
-      { listeners: 'SSL://127.0.0.1:0', 'security.inter.broker.protocol': 'SSL' },
-      /^listener SSL asks for SSL, /,
+      {
+        listeners: 'SSL://127.0.0.1:0',
+        'security.inter.broker.protocol': 'SSL',
+        'security.providers': 'a.P',
+      },
+      /^security\.providers names a\.P, which is not supported/,
     ],
     [
       {
         listeners: 'A://127.0.0.1:0,B://127.0.0.1:1',
         'listener.security.protocol.map': 'A:PLAINTEXT,B:SASL_PLAINTEXT',
         'inter.broker.listener.name': 'A',
+        'listener.name.b.principal.builder.class': 'a.Builder',
       },
-      /^listener B asks for SASL_PLAINTEXT, .*listener\.security\.protocol\.map$/,
+      /^listener\.name\.b\.principal\.builder\.class names a\.Builder, .*ssl\.principal\.mapping\.rules/,
     ],
     [{ 'create.topic.policy.class.name': 'a.Policy' }, /^create\.topic\.policy\.class\.name asks for rules/],
     [{ 'alter.config.policy.class.name': 'a.Policy' }, /^alter\.config\.policy\.class\.name asks for rules/],

@@ -74,8 +74,8 @@ describe('a running broker', () => {
     [
       'gets a listener that it cannot have',
       {},
-      { listeners: 'PLAINTEXT://:9092,SSL://:9093' },
-      /not supported yet/,
+      { listeners: 'PLAINTEXT://:9092,SSL://:9093', 'principal.builder.class': 'a.Builder' },
+      /not supported/,
     ],
     ['forgets producers sooner', {}, { 'producer.id.expiration.ms': '1000' }, null],
   ];
