@@ -11,6 +11,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'BrokerIdTakenError',
   'CheckpointError',
   'CliError',
+  'ConfigChangedError',
   'ConfigError',
   'ConnectStringError',
   'ElectionPortError',

@@ -1,5 +1,6 @@
 import { dirname, join, resolve } from 'node:path';
 import { splitFlags, systemProperties } from '../base/system-properties.ts';
+import type { ZooKeeperSecurity } from '../clients/zookeeper/security.ts';
 import type { Env } from '../env/env.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { isRunning, listProcesses, startDetached, terminate } from '../env/node/processes.ts';
@@ -172,28 +173,55 @@ async function stop(env: Env, invocation: Invocation): Promise<number> {
 }
 
 async function status(env: Env, invocation: Invocation): Promise<number> {
-  const { clientPort, clientPortAddress } = completeConfig(load(env, invocation).options);
-  if (invocation.json) return statusJson(env, clientPortAddress, clientPort);
-  console.log(
-    `Client port found: ${clientPort}. Client address: ${clientPortAddress ?? 'localhost'}. Client SSL: false.`,
+  const config = completeConfig(load(env, invocation).options);
+  const isSecure = config.clientPort < 0 && config.secureClientPort !== undefined;
+  const clientPort = isSecure ? (config.secureClientPort ?? 0) : config.clientPort;
+  const address = isSecure ? config.secureClientPortAddress : config.clientPortAddress;
+  const clientAddress = address ?? 'localhost';
+  if (!invocation.json)
+    console.log(
+      `Client port found: ${clientPort}. Client address: ${clientAddress}. Client SSL: ${isSecure}.`,
+    );
+  const security = isSecure ? await statusSecurity(env, invocation) : {};
+  const text = await fourLetterWord(
+    env,
+    isSecure ? clientAddress : address,
+    clientPort,
+    'srvr',
+    security,
+    (error) =>
+      console.error(
+        `no TLS: ${error.message}: name a client's stores by -Dzookeeper.ssl.* in CLIENT_JVMFLAGS`,
+      ),
   );
-  const text = await fourLetterWord(env, clientPortAddress, clientPort, 'srvr');
-  const mode = text?.match(/^Mode: .*$/m)?.[0];
-  console.log(mode ?? 'Error contacting service. It is probably not running.');
-  return mode === undefined ? 1 : 0;
+  const lineOf = (name: string) => text?.match(new RegExp(`^${name}: (.*)$`, 'm'))?.[1] ?? null;
+  const mode = lineOf('Mode');
+  if (invocation.json) {
+    const [version, zxid] = [lineOf('Zookeeper version'), lineOf('Zxid')];
+    console.log(
+      JSON.stringify({ clientAddress, clientPort, running: text !== undefined, mode, version, zxid }),
+    );
+  } else {
+    console.log(mode === null ? 'Error contacting service. It is probably not running.' : `Mode: ${mode}`);
+  }
+  return mode === null ? 1 : 0;
 }
 
-async function statusJson(env: Env, address: string | undefined, clientPort: number): Promise<number> {
-  const clientAddress = address ?? 'localhost';
-  const text = await fourLetterWord(env, address, clientPort, 'srvr');
-  const lineOf = (name: string) => text?.match(new RegExp(`^${name}: (.*)$`, 'm'))?.[1];
-  const mode = lineOf('Mode') ?? null;
-  const version = lineOf('Zookeeper version') ?? null;
-  const running = text !== undefined;
-  console.log(
-    JSON.stringify({ clientAddress, clientPort, running, mode, version, zxid: lineOf('Zxid') ?? null }),
-  );
-  return mode === null ? 1 : 0;
+/** Apache's script needs a client's stores. Without them the server's own do here, whose names may lack this address. */
+async function statusSecurity(env: Env, invocation: Invocation): Promise<ZooKeeperSecurity> {
+  const { FLAGS_OF_ZOOKEEPER, zooKeeperProperties } = await import('./zookeeper-access.ts');
+  const { loadZooKeeperSecurity } = await import('../clients/zookeeper/security-properties.ts');
+  const { environment, configPath } = invocation;
+  const given = zooKeeperProperties(env, { variables: FLAGS_OF_ZOOKEEPER, environment });
+  const ofFile = zooKeeperProperties(env, { variables: [], file: configPath });
+  const own = [
+    ...propertiesOf(invocation),
+    ...Array.from(ofFile, ([key, value]) => [`zookeeper.${key}`, value] as const),
+    ['zookeeper.ssl.hostnameVerification', 'false'] as const,
+  ];
+  const hasStores = [...given.keys()].some((key) => /^zookeeper\.ssl\.(key|trust)Store\./.test(key));
+  const always = Object.entries({ 'zookeeper.client.secure': 'true', 'zookeeper.sasl.client': 'false' });
+  return loadZooKeeperSecurity(env, new Map([...(hasStores ? [] : own), ...given, ...always]));
 }
 
 function printCommand(env: Env, invocation: Invocation): number {

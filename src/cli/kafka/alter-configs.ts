@@ -15,10 +15,10 @@ const MECHANISMS: readonly string[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 const MIN_ITERATIONS = 4096;
 
 const isQuota = (name: string) => QUOTAS.includes(name);
-const isScram = (name: string): name is ScramMechanism => MECHANISMS.includes(name);
+export const isScram = (name: string): name is ScramMechanism => MECHANISMS.includes(name);
 
 /** What `--alter` changes. */
-interface Changes {
+export interface Changes {
   readonly added: ReadonlyMap<string, string>;
   readonly deleted: readonly string[];
 }
@@ -43,7 +43,7 @@ function parsePairs(text: string): [string, string][] {
   });
 }
 
-function parseChanges(options: ConfigsOptions): Changes {
+export function parseChanges(options: ConfigsOptions): Changes {
   const file = options.text('add-config-file');
   const added = file === undefined ? new Map<string, string>() : loadProperties(createNodeEnv(), file);
   const text = options.text('add-config');
@@ -62,14 +62,9 @@ function parseChanges(options: ConfigsOptions): Changes {
 }
 
 /** Makes the changes of `--alter` and says so. Throws {@link JavaError}. */
-export async function alterConfigs(
-  admin: Admin,
-  options: ConfigsOptions,
-  entities: ConfigEntities,
-): Promise<void> {
+export async function alterConfigs(admin: Admin, changes: Changes, entities: ConfigEntities): Promise<void> {
   const [type = ''] = entities.types;
   const [name = ''] = entities.names;
-  const changes = parseChanges(options);
   if (type === 'users' || type === 'clients') await alterUsers(admin, entities, changes);
   else if (type === 'ips') await alterIps(admin, entities, changes);
   else if (type === 'brokers') await alterBroker(admin, name, changes);
@@ -86,7 +81,7 @@ function changeList({ added, deleted }: Changes): ConfigChange[] {
   ];
 }
 
-function checkDeleted(deleted: readonly string[], known: readonly string[]): void {
+export function checkDeleted(deleted: readonly string[], known: readonly string[]): void {
   const unknown = deleted.filter((name) => !known.includes(name));
   if (unknown.length > 0) throw invalid(`Invalid config(s): ${unknown.join(',')}`);
 }
@@ -215,11 +210,18 @@ async function alterQuotas(
   await inFuture(admin.alterClientQuotas([{ entity, quotas }]));
 }
 
-async function alterCredentials(admin: Admin, user: string, { added, deleted }: Changes): Promise<void> {
-  const removed = deleted
+async function alterCredentials(admin: Admin, user: string, changes: Changes): Promise<void> {
+  const removed = changes.deleted
     .filter(isScram)
     .map((mechanism): ScramAlteration => ({ user, mechanism, remove: true }));
-  const given = [...added].flatMap(([mechanism, text]): ScramAlteration[] => {
+  const given = addedCredentials(changes).map((credential) => ({ user, ...credential }));
+  await inFuture(admin.alterUserScramCredentials([...removed, ...given]));
+}
+
+export function addedCredentials({
+  added,
+}: Changes): { mechanism: ScramMechanism; password: string; iterations: number }[] {
+  return [...added].flatMap(([mechanism, text]) => {
     if (!isScram(mechanism)) return [];
     const [, iterationsText, password] = /^(?:iterations=(-?[0-9]*),)?password=(.*)$/s.exec(text) ?? [];
     const name = mechanism.replaceAll('-', '_');
@@ -231,7 +233,6 @@ async function alterCredentials(admin: Admin, user: string, { added, deleted }: 
         `Iterations ${iterations} is less than the minimum ${MIN_ITERATIONS} required for ${mechanism}`,
       );
     }
-    return [{ user, mechanism, password, iterations }];
+    return [{ mechanism, password, iterations }];
   });
-  await inFuture(admin.alterUserScramCredentials([...removed, ...given]));
 }

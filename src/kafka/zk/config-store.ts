@@ -28,9 +28,12 @@ export class ConfigChangedError extends Error {
 /** Dynamic configuration of topics, brokers, groups, users, clients and addresses, and the news of its changes. */
 export class ConfigStore {
   readonly #zk: ZkConnection;
+  readonly #needsController: boolean;
 
-  constructor(zk: ZkConnection) {
+  /** Commands write without a controller: no broker may have run yet. */
+  constructor(zk: ZkConnection, { needsController = true } = {}) {
     this.#zk = zk;
+    this.#needsController = needsController;
   }
 
   /** Empty for an entity without configuration. */
@@ -72,7 +75,7 @@ export class ConfigStore {
   ): Promise<void> {
     const path = entityConfigPath(type, entity);
     const data = encodeEntityConfig(config);
-    const check = await controllerCheck(this.#zk, path);
+    const check = this.#needsController ? await controllerCheck(this.#zk, path) : undefined;
     for (let tries = 1; ; tries++) {
       const found = await this.#node(path);
       // The answer to the last try may have been lost.
@@ -83,7 +86,8 @@ export class ConfigStore {
           found === null
             ? { op: 'create', path, data, mode: 'persistent' }
             : { op: 'setData', path, data, version: found.stat.version };
-        await checkedWrites(this.#zk, check, [write]);
+        if (check === undefined) await this.#zk.run((session) => session.multi([write]));
+        else await checkedWrites(this.#zk, check, [write]);
         return;
       } catch (error) {
         if (isZooKeeperError(error, 'NONODE'))
