@@ -1,4 +1,3 @@
-import { CliError } from './failure.ts';
 import { type AclsOptions, kafkaAclsOptions as specs } from './options/kafka-acls.ts';
 import { forbidBeside, parseToolArgs, requireOptions, runTool, uncaught, usageExit } from './tool.ts';
 
@@ -44,15 +43,10 @@ function check(options: AclsOptions): void {
   );
 }
 
-/** `kafka-acls.sh`: who may do what. Of brokers alone: ACLs are not written into ZooKeeper behind their backs. */
+/** `kafka-acls.sh`: who may do what. */
 await runTool(async (args) => {
   const options: AclsOptions = parseToolArgs(specs, 'This tool helps to manage acls on kafka.', args);
   check(options);
-  if (!options.has('bootstrap-server')) {
-    throw new CliError(
-      'kafka-acls asks brokers: --authorizer, which writes ACLs into ZooKeeper past them, is not there. Give --bootstrap-server',
-    );
-  }
   const { runAcls } = await import('./kafka/acls.ts');
   await runAcls(options, (message) => usageExit(specs, message));
   return 0;

@@ -10,6 +10,7 @@ import { exactlyOnceProgramsScenarios } from './scenarios/exactly-once-programs.
 import { foreignMembersScenario } from './scenarios/foreign-members.ts';
 import { hangingTransactionsScenario } from './scenarios/hanging-transactions.ts';
 import { javaToolsScenarios } from './scenarios/java-tools.ts';
+import { kafkaAclsScenarios } from './scenarios/kafka-acls.ts';
 import { kafkaAdminScenarios } from './scenarios/kafka-admin.ts';
 import { kafkaClusterToolsScenarios } from './scenarios/kafka-cluster-tools.ts';
 import { kafkaConfigsScenarios } from './scenarios/kafka-configs.ts';
@@ -50,6 +51,7 @@ export const allScenarios: readonly Scenario[] = [
   ...javaToolsScenarios,
   ...kafkaConfigsScenarios,
   ...kafkaAdminScenarios,
+  ...kafkaAclsScenarios,
   ...ourAdminCommandsScenarios,
   zookeeperShellScenario,
   ourShellScenario,

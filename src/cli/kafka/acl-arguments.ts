@@ -1,5 +1,12 @@
-import type { AclPatternType, AclPermissionType, AclResourceType } from '../../clients/kafka/admin/acls.ts';
+import type {
+  AclBinding,
+  AclBindingFilter,
+  AclPatternType,
+  AclPermissionType,
+  AclResourceType,
+} from '../../clients/kafka/admin/acls.ts';
 import type { AclOperation } from '../../clients/kafka/admin/operations.ts';
+import { CLUSTER_NAME, OPERATIONS_ON, OPERATIONS_ON_NEW_GROUPS, pascalCase } from '../../wire/kafka/acl.ts';
 import { OptionError } from '../jopt/option-error.ts';
 import type { AclsOptions } from '../options/kafka-acls.ts';
 import type { ToolExit } from '../tool.ts';
@@ -18,46 +25,27 @@ export interface AclEntry {
   readonly permissionType: AclPermissionType;
 }
 
+/** Where ACLs are: behind a broker, or in ZooKeeper. */
+export interface AclService {
+  create(bindings: readonly AclBinding[]): Promise<unknown>;
+  delete(filters: readonly AclBindingFilter[]): Promise<unknown>;
+  describe(filter: AclBindingFilter): Promise<readonly AclBinding[]>;
+}
+
 /** Resources, and the entries that a command line means for each. */
 export type ResourceEntries = readonly (readonly [ResourceFilter, readonly AclEntry[]])[];
 
 const CLUSTER: ResourceFilter = {
   resourceType: 'CLUSTER',
-  resourceName: 'kafka-cluster',
+  resourceName: CLUSTER_NAME,
   patternType: 'LITERAL',
 };
 
-/** What may be granted on each type of resource, besides ALL. */
-const SUPPORTED: Readonly<Record<string, readonly AclOperation[]>> = {
-  TOPIC: ['READ', 'WRITE', 'CREATE', 'DESCRIBE', 'DELETE', 'ALTER', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
-  GROUP: ['READ', 'DESCRIBE', 'DELETE'],
-  CLUSTER: [
-    'CREATE',
-    'CLUSTER_ACTION',
-    'DESCRIBE_CONFIGS',
-    'ALTER_CONFIGS',
-    'IDEMPOTENT_WRITE',
-    'ALTER',
-    'DESCRIBE',
-  ],
-  TRANSACTIONAL_ID: ['DESCRIBE', 'WRITE'],
-  DELEGATION_TOKEN: ['DESCRIBE'],
-  USER: ['CREATE_TOKENS', 'DESCRIBE_TOKENS'],
-};
-
-const OPERATIONS: readonly AclOperation[] = [
-  ...new Set(['ANY', 'ALL', ...Object.values(SUPPORTED).flat()] as const),
-];
-
-/** `DescribeConfigs` for DESCRIBE_CONFIGS. */
-function pascal(name: string): string {
-  const words = name.toLowerCase().split('_');
-  return words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join('');
-}
+const OPERATIONS: readonly AclOperation[] = ['ANY', 'ALL', ...Object.values(OPERATIONS_ON).flat()];
 
 /** `DescribeConfigs`, or in capitals. */
 function operationOf(text: string): AclOperation {
-  const named = OPERATIONS.find((name) => [pascal(name), pascal(name).toUpperCase()].includes(text));
+  const named = OPERATIONS.find((name) => [pascalCase(name), pascalCase(name).toUpperCase()].includes(text));
   return named ?? 'UNKNOWN';
 }
 
@@ -178,9 +166,12 @@ export class AclArguments {
   }
 
   private checkOperations({ resourceType }: ResourceFilter, acls: readonly AclEntry[]): void {
-    const valid = [...(SUPPORTED[resourceType] ?? []), 'ALL' as const];
-    if (acls.every(({ operation }) => valid.some((name) => name === operation))) return;
-    const names = valid.map(pascal).join(', ');
+    const supported: Partial<Record<AclResourceType, readonly AclOperation[]>> = OPERATIONS_ON;
+    const valid = [...(supported[resourceType] ?? []), 'ALL' as const];
+    // The command of 3.9 knows no configuration of groups, and does not name it.
+    const taken = resourceType === 'GROUP' ? [...valid, ...OPERATIONS_ON_NEW_GROUPS] : valid;
+    if (acls.every(({ operation }) => taken.includes(operation))) return;
+    const names = valid.map(pascalCase).join(', ');
     throw this.usage(`ResourceType ${resourceType} only supports operations ${names}`);
   }
 }

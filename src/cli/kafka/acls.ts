@@ -1,33 +1,34 @@
 import type { AclBinding } from '../../clients/kafka/admin/acls.ts';
-import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { openTerminal, type Terminal } from '../../env/node/terminal.ts';
 import { JavaError } from '../java-error.ts';
 import { asJavaError } from '../kafka-failure.ts';
 import type { AclsOptions } from '../options/kafka-acls.ts';
 import { messageAndTrace, ToolExit } from '../tool.ts';
-import { AclArguments, type AclEntry, type ResourceEntries, type ResourceFilter } from './acl-arguments.ts';
+import {
+  AclArguments,
+  type AclEntry,
+  type AclService,
+  type ResourceEntries,
+  type ResourceFilter,
+} from './acl-arguments.ts';
 import { firstFuture, withAdmin } from './with-admin.ts';
 
 /** Adds, removes or lists ACLs and prints what it does. Throws {@link ToolExit} where that fails. */
 export async function runAcls(options: AclsOptions, usage: (message: string) => ToolExit): Promise<void> {
   const given = new AclArguments(options, usage);
-  const from = {
-    bootstrapServers: options.required('bootstrap-server'),
-    commandConfig: options.text('command-config'),
-  };
   try {
     if (options.has('add')) {
       const entries = given.toAdd();
-      await withAdmin(from, async (admin) => {
+      await withService(options, async (service) => {
         for (const [filter, acls] of entries) {
           console.log(`Adding ACLs for resource \`${resourceText(filter)}\`: \n${listText(acls)}`);
-          await firstFuture('createAcls', () => admin.createAcls(acls.map((acl) => ({ ...filter, ...acl }))));
+          await service.create(acls.map((acl) => ({ ...filter, ...acl })));
         }
       });
     } else if (options.has('remove')) {
-      await withAdmin(from, (admin) => remove(admin, given, options.has('force')));
+      await withService(options, (service) => remove(service, given, options.has('force')));
     } else {
-      await withAdmin(from, (admin) => list(admin, given));
+      await withService(options, (service) => list(service, given));
     }
   } catch (error) {
     const known = asJavaError(error);
@@ -36,19 +37,35 @@ export async function runAcls(options: AclsOptions, usage: (message: string) => 
   }
 }
 
-async function remove(admin: Admin, given: AclArguments, isForced: boolean): Promise<void> {
+async function withService(
+  options: AclsOptions,
+  work: (service: AclService) => Promise<void>,
+): Promise<void> {
+  const bootstrapServers = options.text('bootstrap-server');
+  if (bootstrapServers === undefined)
+    return (await import('./stored-acls.ts')).withZooKeeperAcls(options, work);
+  return withAdmin({ bootstrapServers, commandConfig: options.text('command-config') }, (admin) =>
+    work({
+      create: (bindings) => firstFuture('createAcls', () => admin.createAcls(bindings)),
+      delete: (filters) => firstFuture('deleteAcls', () => admin.deleteAcls(filters)),
+      describe: (filter) => firstFuture('describeAcls', () => admin.describeAcls(filter)),
+    }),
+  );
+}
+
+async function remove(service: AclService, given: AclArguments, isForced: boolean): Promise<void> {
   const entries = given.entries();
-  if (isForced) return removeEach(admin, entries, async () => true);
+  if (isForced) return removeEach(service, entries, async () => true);
   const terminal = openTerminal({ historyFile: undefined, complete: async () => [] });
   try {
-    await removeEach(admin, entries, (question) => confirmed(terminal, question));
+    await removeEach(service, entries, (question) => confirmed(terminal, question));
   } finally {
     terminal.close();
   }
 }
 
 async function removeEach(
-  admin: Admin,
+  service: AclService,
   entries: ResourceEntries,
   confirm: (question: string) => Promise<boolean>,
 ): Promise<void> {
@@ -60,16 +77,16 @@ async function removeEach(
         : `Are you sure you want to remove ACLs: \n${listText(acls)} from resource filter \`${resource}\`? (y/n)`;
     if (!(await confirm(question))) continue;
     const filters = acls.length === 0 ? [filter] : acls.map((acl) => ({ ...filter, ...acl }));
-    await firstFuture('deleteAcls', () => admin.deleteAcls(filters));
+    await service.delete(filters);
   }
 }
 
-async function list(admin: Admin, given: AclArguments): Promise<void> {
+async function list(service: AclService, given: AclArguments): Promise<void> {
   const filters = given.resources(true);
   const principals = given.principals('principal');
   const found: AclBinding[] = [];
   for (const filter of filters.length === 0 ? [{}] : filters) {
-    found.push(...(await firstFuture('describeAcls', () => admin.describeAcls(filter))));
+    for (const binding of await service.describe(filter)) found.push(binding);
   }
   if (principals.length === 0) {
     print(found);

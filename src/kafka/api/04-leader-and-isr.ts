@@ -1,10 +1,11 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { LeaderAndIsrRequest, LeaderAndIsrResponse } from '../../wire/kafka/messages/04-leader-and-isr.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import { decodeLeaderAndIsr, encodeLeaderAndIsrResult } from '../metadata/command-codec.ts';
-import type { CommandTarget } from '../metadata/controller-commands.ts';
+import type { CommandResult, CommandTarget } from '../metadata/controller-commands.ts';
 import type { CommandOrder } from './command-order.ts';
 import { closeConnection, type Handler, handler } from './handler.ts';
-import { unauthorized } from './unauthorized-command.ts';
+import { refusedCommand } from './refused-command.ts';
 
 /** LeaderAndIsr: the controller says what this broker leads and follows. */
 export function leaderAndIsrHandler({
@@ -20,10 +21,13 @@ export function leaderAndIsrHandler({
     versions: [0, 7],
     async handle(request, context) {
       const command = decodeLeaderAndIsr(request);
+      const answer = (result: CommandResult) => encodeLeaderAndIsrResult(result, command, context.apiVersion);
       if (!mayOnCluster(context, 'CLUSTER_ACTION'))
-        return encodeLeaderAndIsrResult(unauthorized(command), command, context.apiVersion);
+        return answer(refusedCommand(command, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       if (order.isLate(command, context)) return closeConnection;
-      return encodeLeaderAndIsrResult(await commands.leaderAndIsr(command), command, context.apiVersion);
+      const result = await commands.leaderAndIsr(command);
+      const isStale = result.errorCode === ErrorCode.STALE_BROKER_EPOCH;
+      return answer(isStale ? refusedCommand(command, ErrorCode.STALE_BROKER_EPOCH) : result);
     },
   });
 }

@@ -1,10 +1,11 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { StopReplicaRequest, StopReplicaResponse } from '../../wire/kafka/messages/05-stop-replica.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import { decodeStopReplica, encodeStopReplicaResult } from '../metadata/command-codec.ts';
 import type { CommandTarget } from '../metadata/controller-commands.ts';
 import type { CommandOrder } from './command-order.ts';
 import { closeConnection, type Handler, handler } from './handler.ts';
-import { unauthorized } from './unauthorized-command.ts';
+import { refusedCommand } from './refused-command.ts';
 
 /** StopReplica: the controller takes replicas from this broker, with or without their logs. */
 export function stopReplicaHandler({
@@ -20,7 +21,8 @@ export function stopReplicaHandler({
     versions: [0, 4],
     async handle(request, context) {
       const command = decodeStopReplica(request);
-      if (!mayOnCluster(context, 'CLUSTER_ACTION')) return encodeStopReplicaResult(unauthorized(command));
+      if (!mayOnCluster(context, 'CLUSTER_ACTION'))
+        return encodeStopReplicaResult(refusedCommand(command, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       if (order.isLate(command, context)) return closeConnection;
       return encodeStopReplicaResult(await commands.stopReplica(command));
     },

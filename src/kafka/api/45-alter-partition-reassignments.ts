@@ -1,4 +1,4 @@
-import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
 import {
   AlterPartitionReassignmentsRequest,
   AlterPartitionReassignmentsResponse,
@@ -39,13 +39,14 @@ export function alterPartitionReassignmentsHandler(parts: {
       return {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
-        errorMessage: null,
+        errorMessage: '',
         responses: [...byTopic(outcomes)].map(([name, results]) => ({
           name,
           partitions: results.map(({ partition, errorCode, errorMessage }) => ({
             partitionIndex: partition,
             errorCode,
-            errorMessage,
+            errorMessage:
+              errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS ? errorOf(errorCode).text : errorMessage,
           })),
         })),
       };

@@ -36,7 +36,7 @@ export function listPartitionReassignmentsHandler(parts: {
       return {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
-        errorMessage: null,
+        errorMessage: '',
         topics: [...byTopic(ongoing)].map(([name, partitions]) => ({
           name,
           partitions: partitions.map(({ partition, assignment }) => ({

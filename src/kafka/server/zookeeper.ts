@@ -33,20 +33,8 @@ export async function connectZooKeeper(
   logDir: string,
   lockIdentity: () => string | undefined,
 ): Promise<ZooKeeperLink> {
-  const { zookeeperConnect: connectString, zookeeperSessionTimeoutMs, zookeeperConnectionTimeoutMs } = config;
-  if (connectString === null) {
-    throw new ConfigError(
-      'zookeeper.connect is not set: give it host:port of a ZooKeeper server',
-      'zookeeper.connect',
-    );
-  }
-  const options = {
-    connectString,
-    sessionTimeoutMs: zookeeperSessionTimeoutMs,
-    connectTimeoutMs: zookeeperConnectionTimeoutMs ?? zookeeperSessionTimeoutMs,
-    security: await securityOf(env, config, systemProperties),
-    setsAcls: config.zookeeperSetAcl,
-  };
+  const options = await optionsOf(env, config, systemProperties);
+  const { connectString } = options;
   await ensureChroot(env, options);
   const file = new SessionFile(env.disk, logDir);
   const left = file.read();
@@ -65,6 +53,37 @@ export async function connectZooKeeper(
       await connection.close();
       ifDiskAllows(env, () => file.remove());
     },
+  };
+}
+
+/** For a command that works in a broker's stead. One that logs in keeps what it creates for itself, unless it is told otherwise. */
+export async function visitZooKeeper(
+  env: Env,
+  config: BrokerConfig,
+  systemProperties: ReadonlyMap<string, string>,
+): Promise<ZkConnection> {
+  const options = await optionsOf(env, config, systemProperties);
+  const setsAcls = config.layers.static.has('zookeeper.set.acl')
+    ? options.setsAcls
+    : options.security.logIn !== undefined;
+  await ensureChroot(env, { ...options, setsAcls });
+  return ZkConnection.open(env, clientSessions(env, { ...options, setsAcls }));
+}
+
+async function optionsOf(env: Env, config: BrokerConfig, systemProperties: ReadonlyMap<string, string>) {
+  const { zookeeperConnect: connectString, zookeeperSessionTimeoutMs, zookeeperConnectionTimeoutMs } = config;
+  if (connectString === null) {
+    throw new ConfigError(
+      'zookeeper.connect is not set: give it host:port of a ZooKeeper server',
+      'zookeeper.connect',
+    );
+  }
+  return {
+    connectString,
+    sessionTimeoutMs: zookeeperSessionTimeoutMs,
+    connectTimeoutMs: zookeeperConnectionTimeoutMs ?? zookeeperSessionTimeoutMs,
+    security: await securityOf(env, config, systemProperties),
+    setsAcls: config.zookeeperSetAcl,
   };
 }
 

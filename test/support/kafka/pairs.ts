@@ -14,6 +14,10 @@ import {
   UpdateMetadataResponse,
 } from '../../../src/wire/kafka/messages/06-update-metadata.ts';
 import {
+  ControlledShutdownRequest,
+  ControlledShutdownResponse,
+} from '../../../src/wire/kafka/messages/07-controlled-shutdown.ts';
+import {
   OffsetCommitRequest,
   OffsetCommitResponse,
 } from '../../../src/wire/kafka/messages/08-offset-commit.ts';
@@ -74,6 +78,12 @@ import {
   TxnOffsetCommitResponse,
 } from '../../../src/wire/kafka/messages/28-txn-offset-commit.ts';
 import {
+  DescribeAclsRequest,
+  DescribeAclsResponse,
+} from '../../../src/wire/kafka/messages/29-describe-acls.ts';
+import { CreateAclsRequest, CreateAclsResponse } from '../../../src/wire/kafka/messages/30-create-acls.ts';
+import { DeleteAclsRequest, DeleteAclsResponse } from '../../../src/wire/kafka/messages/31-delete-acls.ts';
+import {
   DescribeConfigsRequest,
   DescribeConfigsResponse,
 } from '../../../src/wire/kafka/messages/32-describe-configs.ts';
@@ -81,6 +91,10 @@ import {
   AlterConfigsRequest,
   AlterConfigsResponse,
 } from '../../../src/wire/kafka/messages/33-alter-configs.ts';
+import {
+  AlterReplicaLogDirsRequest,
+  AlterReplicaLogDirsResponse,
+} from '../../../src/wire/kafka/messages/34-alter-replica-log-dirs.ts';
 import {
   DescribeLogDirsRequest,
   DescribeLogDirsResponse,
@@ -133,6 +147,14 @@ import {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsResponse,
 } from '../../../src/wire/kafka/messages/51-alter-user-scram-credentials.ts';
+import {
+  AlterPartitionRequest,
+  AlterPartitionResponse,
+} from '../../../src/wire/kafka/messages/56-alter-partition.ts';
+import {
+  UpdateFeaturesRequest,
+  UpdateFeaturesResponse,
+} from '../../../src/wire/kafka/messages/57-update-features.ts';
 import { EnvelopeRequest, EnvelopeResponse } from '../../../src/wire/kafka/messages/58-envelope.ts';
 import {
   DescribeClusterRequest,
@@ -151,6 +173,10 @@ import {
   ListTransactionsResponse,
 } from '../../../src/wire/kafka/messages/66-list-transactions.ts';
 import {
+  AllocateProducerIdsRequest,
+  AllocateProducerIdsResponse,
+} from '../../../src/wire/kafka/messages/67-allocate-producer-ids.ts';
+import {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
 } from '../../../src/wire/kafka/messages/68-consumer-group-heartbeat.ts';
@@ -158,6 +184,10 @@ import {
   ConsumerGroupDescribeRequest,
   ConsumerGroupDescribeResponse,
 } from '../../../src/wire/kafka/messages/69-consumer-group-describe.ts';
+import {
+  ListConfigResourcesRequest,
+  ListConfigResourcesResponse,
+} from '../../../src/wire/kafka/messages/74-list-config-resources.ts';
 import {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
@@ -281,3 +311,24 @@ export const DescribeTransactions = {
   response: DescribeTransactionsResponse,
 };
 export const ListTransactions = { request: ListTransactionsRequest, response: ListTransactionsResponse };
+export const ControlledShutdown = {
+  request: ControlledShutdownRequest,
+  response: ControlledShutdownResponse,
+};
+export const DescribeAcls = { request: DescribeAclsRequest, response: DescribeAclsResponse };
+export const CreateAcls = { request: CreateAclsRequest, response: CreateAclsResponse };
+export const DeleteAcls = { request: DeleteAclsRequest, response: DeleteAclsResponse };
+export const AlterReplicaLogDirs = {
+  request: AlterReplicaLogDirsRequest,
+  response: AlterReplicaLogDirsResponse,
+};
+export const AlterPartition = { request: AlterPartitionRequest, response: AlterPartitionResponse };
+export const UpdateFeatures = { request: UpdateFeaturesRequest, response: UpdateFeaturesResponse };
+export const AllocateProducerIds = {
+  request: AllocateProducerIdsRequest,
+  response: AllocateProducerIdsResponse,
+};
+export const ListConfigResources = {
+  request: ListConfigResourcesRequest,
+  response: ListConfigResourcesResponse,
+};

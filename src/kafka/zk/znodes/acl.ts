@@ -16,6 +16,7 @@ import { encodeJson, members, ZnodeObject } from '../json.ts';
 
 const VERSION = 1;
 const ROOTS = { LITERAL: '/kafka-acl', PREFIXED: '/kafka-acl-extended/prefixed' } as const;
+const FOLDER_NAMES = new Map(RESOURCE_TYPES.map((type) => [type, pascalCase(type)]));
 
 /** A sequential child for each change. Prefixes have a queue of their own, which brokers before 2.0 do not read. */
 export const aclChangesPaths = {
@@ -26,7 +27,7 @@ export const aclChangePrefix = 'acl_changes_';
 
 /** Its children are named as the resources, or the prefixes. */
 export function aclTypePath(patternType: PatternType, resourceType: ResourceType): string {
-  return `${ROOTS[patternType]}/${pascalCase(resourceType)}`;
+  return `${ROOTS[patternType]}/${FOLDER_NAMES.get(resourceType)}`;
 }
 
 export function aclPath({ patternType, resourceType, resourceName }: ResourcePattern): string {

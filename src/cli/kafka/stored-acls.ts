@@ -1,0 +1,86 @@
+import { resolve } from 'node:path';
+import type { AclBinding, AclBindingFilter } from '../../clients/kafka/admin/acls.ts';
+import type { Env } from '../../env/env.ts';
+import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { ACL_AUTHORIZER } from '../../kafka/server/config/authorizer-config.ts';
+import { type GivenProperty, readServerProperties } from '../../kafka/server/config/broker-config.ts';
+import { type AclFilter, withStoredAcls } from '../../kafka/server/direct-acls.ts';
+import type { Acl } from '../../wire/kafka/acl.ts';
+import { CliError } from '../failure.ts';
+import { keyValueArgs } from '../key-value-args.ts';
+import type { AclsOptions } from '../options/kafka-acls.ts';
+import { ToolExit } from '../tool.ts';
+import { FLAGS_OF_KAFKA, zooKeeperProperties } from '../zookeeper-access.ts';
+import type { AclService } from './acl-arguments.ts';
+
+const PREFIX = 'authorizer.';
+const TLS_KEY = /^(authorizer\.)?zookeeper\.(ssl\.|clientCnxnSocket$)/;
+
+/** `kafka-acls --authorizer-properties`: the ACLs in ZooKeeper, past the brokers. */
+export function withZooKeeperAcls(
+  options: AclsOptions,
+  work: (service: AclService) => Promise<void>,
+): Promise<void> {
+  const env = createNodeEnv({ logLevel: 'silent' });
+  const properties = zooKeeperProperties(env, { variables: FLAGS_OF_KAFKA });
+  return withStoredAcls(env, settingsOf(env, options), properties, (acls) =>
+    work({
+      // The command line has been checked for ANY, MATCH and unknown operations.
+      create: async (bindings) => exitOn('adding', await acls.create(bindings as readonly Acl[])),
+      async delete(filters) {
+        const deleted = await acls.delete(filters.map(filled));
+        exitOn(
+          'removing',
+          deleted.flat().map(({ failure }) => failure),
+        );
+      },
+      describe: async (filter) =>
+        acls
+          .describe(filled(filter))
+          .flatMap(({ pattern, entries }) => entries.map((entry): AclBinding => ({ ...pattern, ...entry }))),
+    }),
+  );
+}
+
+function settingsOf(env: Env, options: AclsOptions): GivenProperty[] {
+  const where = '--authorizer-properties';
+  const given = Array.from(keyValueArgs(options.all('authorizer-properties')), ([key, value]) => ({
+    key,
+    value,
+    where,
+  }));
+  const file = options.text('zk-tls-config-file');
+  if (file !== undefined)
+    given.push(
+      ...readServerProperties(env.disk.readFile(file), resolve(file)).filter(({ key }) => TLS_KEY.test(key)),
+    );
+  // What is said of the authorizer's own connection wins, and here there is no other.
+  const own = given
+    .filter(({ key }) => key.startsWith(`${PREFIX}zookeeper.`))
+    .map((each) => ({
+      ...each,
+      key: each.key.slice(PREFIX.length).replace(/^zookeeper\.url$/, 'zookeeper.connect'),
+    }));
+  const all = [...given.filter(({ key }) => !key.startsWith(PREFIX)), ...own];
+  if (!all.some(({ key }) => key === 'zookeeper.connect'))
+    throw new CliError(`${where}: give zookeeper.connect=HOST:PORT`);
+  const value = options.text('authorizer')?.trim() || ACL_AUTHORIZER;
+  return [...all, { key: 'authorizer.class.name', value, where: '--authorizer' }];
+}
+
+function filled(filter: AclBindingFilter): AclFilter {
+  const anything = {
+    resourceType: 'ANY',
+    patternType: 'ANY',
+    operation: 'ANY',
+    permissionType: 'ANY',
+  } as const;
+  return { resourceName: null, principal: null, host: null, ...anything, ...filter };
+}
+
+/** `AclCommand.AuthorizerService` (3.9) goes on, and ends with 0 as if all were done. */
+function exitOn(doing: string, failures: readonly ({ readonly errorMessage: string } | undefined)[]): void {
+  const failure = failures.find((each) => each !== undefined);
+  if (failure !== undefined)
+    throw new ToolExit(1, { stdout: `Error while ${doing} ACLs: ${failure.errorMessage}\n` });
+}
