@@ -17,6 +17,7 @@ import { kafkaConfigsScenarios } from './scenarios/kafka-configs.ts';
 import { kafkaKillsScenarios } from './scenarios/kafka-kills.ts';
 import { kafkaLastReplicaScenarios } from './scenarios/kafka-last-replica.ts';
 import { kafkaMixedScenarios } from './scenarios/kafka-mixed.ts';
+import { kafkaQuotasScenario } from './scenarios/kafka-quotas.ts';
 import { kafkaRollingScenarios } from './scenarios/kafka-rolling.ts';
 import { kafkajsFacadeScenarios } from './scenarios/kafkajs-facade.ts';
 import { kcatScenario } from './scenarios/kcat.ts';
@@ -69,6 +70,7 @@ export const allScenarios: readonly Scenario[] = [
   ...kafkaLastReplicaScenarios,
   ...kafkaRollingScenarios,
   ...kafkaClusterToolsScenarios,
+  kafkaQuotasScenario,
   ...exactlyOnceKillsScenarios,
   ...exactlyOnceProgramsScenarios,
   exactlyOnceMixedScenario,

@@ -4,8 +4,8 @@ import type { ClientQuotas } from './client-quotas.ts';
 import type { QuotaRate } from './quota-rate.ts';
 
 const MAX_INT32 = 0x7fff_ffff;
-/** A millisecond of work in each second is a tenth of a percent. */
-const PERCENT_PER_MS = 0.1;
+/** Of a second. By nanoseconds, so that throttle times round as Apache's do. */
+const PERCENT_PER_NS = 100 / 1e9;
 
 /**
  * What a request may do to topics (KIP-599). A `strict` one is refused while its client is in debt, a `permissive` one never is;
@@ -110,7 +110,7 @@ export class RequestMeter {
     const isBusy = this.#busySinceMs !== undefined;
     this.pause();
     if (isBusy) this.#busySinceMs = this.#clock.monotonicMs();
-    const percent = this.#unrecordedMs * PERCENT_PER_MS;
+    const percent = this.#unrecordedMs * 1e6 * PERCENT_PER_NS;
     this.#unrecordedMs = 0;
     return this.#record(this.#quotas.request, percent, this.#nowMs());
   }

@@ -21,6 +21,8 @@ interface Waiting {
 
 /** One connection to a broker that sends what it is told, in the version it is told, and retries nothing. */
 export class RawKafkaClient {
+  /** Of the requests from now on. */
+  clientId = 'raw';
   private readonly connection: Connection;
   private readonly frames = new FrameSplitter(MAX_FRAME_BYTES);
   private readonly waiting = new Map<number, Waiting>();
@@ -60,7 +62,7 @@ export class RawKafkaClient {
       requestApiKey: api.key,
       requestApiVersion: version,
       correlationId,
-      clientId: 'raw',
+      clientId: this.clientId,
     });
     const body = messages.request.at(version).encode(request);
     const answer = new Promise<Buffer>((resolve, reject) => {

@@ -61,7 +61,7 @@ interface InFlight {
   readonly correlationId: number;
   readonly api: Api;
   readonly version: number;
-  readonly deadlineMs: number;
+  deadlineMs: number;
   /** Wall clock; 0 while nobody observes. */
   readonly sentAtMs: number;
   /** Stands at the body. */
@@ -105,6 +105,8 @@ export class BrokerConnection {
   private timer: Timer | undefined;
   private timerAtMs = Number.POSITIVE_INFINITY;
   private sentMs: number;
+  /** The broker reads nothing before this time (KIP-219), which no request's time is to be used up by. */
+  private throttledUntilMs = Number.NEGATIVE_INFINITY;
   /** Who waits for the system to take what was sent. */
   private readonly drained: (() => void)[] = [];
   private session: SaslSession | undefined;
@@ -266,7 +268,8 @@ export class BrokerConnection {
       const correlationId = this.nextCorrelationId;
       const chunks = this.encode(api, version, body);
       const nowMs = this.env.clock.monotonicMs();
-      const deadlineMs = nowMs + (how.timeoutMs ?? this.#options.requestTimeoutMs);
+      const deadlineMs =
+        Math.max(nowMs, this.throttledUntilMs) + (how.timeoutMs ?? this.#options.requestTimeoutMs);
       this.sentMs = nowMs;
       const isAwaited = how.inBackground !== true;
       if (isAwaited && this.awaited++ === 0) this.#connection.holdProcess?.(true);
@@ -277,7 +280,7 @@ export class BrokerConnection {
         version,
         deadlineMs,
         sentAtMs: this.#options.observer === undefined ? 0 : this.env.clock.nowMs(),
-        answer: (reader) => resolve(how.read(reader)),
+        answer: (reader) => resolve(this.heedThrottle(how.read(reader))),
         fail: reject,
       };
       this.watch(deadlineMs);
@@ -315,7 +318,11 @@ export class BrokerConnection {
     const { security, requestTimeoutMs } = this.#options;
     const timeoutMs = security?.loginTimeoutMs ?? requestTimeoutMs;
     const late = () => this.end('timed-out', `the SASL login has not ended within ${timeoutMs} ms`);
-    this.login = { timer: this.env.timers.after(timeoutMs, late), fail: (error) => first?.reject(error) };
+    const mutedMs = Math.max(0, Math.ceil(this.throttledUntilMs - this.env.clock.monotonicMs()));
+    this.login = {
+      timer: this.env.timers.after(mutedMs + timeoutMs, late),
+      fail: (error) => first?.reject(error),
+    };
     session.logIn().then(
       () => {
         this.login?.timer.cancel();
@@ -365,6 +372,15 @@ export class BrokerConnection {
   private unanswered(): InFlight[] {
     if (this.held.length === 0) return this.inFlight;
     return [...this.inFlight, ...this.held.flatMap(({ request }) => request ?? [])];
+  }
+
+  /** As `InFlightRequests.incrementThrottleTime`. */
+  private heedThrottle<A>(answer: A): A {
+    const { throttleTimeMs = 0 } = answer as { readonly throttleTimeMs?: number };
+    if (throttleTimeMs <= 0) return answer;
+    this.throttledUntilMs = Math.max(this.throttledUntilMs, this.env.clock.monotonicMs() + throttleTimeMs);
+    for (const request of this.unanswered()) request.deadlineMs += throttleTimeMs;
+    return answer;
   }
 
   /** The frame of the next request. */

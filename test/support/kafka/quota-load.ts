@@ -1,0 +1,216 @@
+import assert from 'node:assert/strict';
+import { pause } from '../../../src/clients/kafka/cluster/pause.ts';
+import type { Env } from '../../../src/env/env.ts';
+import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
+import { AlterClientQuotas, ApiVersions, CreatePartitions, Fetch, ListGroups, Produce } from './pairs.ts';
+import { ConnectionLostError, RawKafkaClient } from './raw-kafka-client.ts';
+
+/** A load runs on until it has been measured for its time; what a quota allows at once is left out. */
+const WARM_UP_MS = 12_000;
+
+/** What a client got that takes no notice of throttle times. */
+export interface Measured {
+  readonly perSecond: number;
+  readonly longestThrottleMs: number;
+}
+
+/** Null is the default entity. */
+export type Entity = Readonly<Partial<Record<'user' | 'client-id' | 'ip', string | null>>>;
+
+/** Null removes a quota. */
+export async function setQuota(
+  client: RawKafkaClient,
+  of: Entity,
+  key: string,
+  value: number | null,
+): Promise<void> {
+  const entity = Object.entries(of).map(([entityType, entityName]) => ({ entityType, entityName }));
+  const { entries } = await client.call(AlterClientQuotas, 1, {
+    entries: [{ entity, ops: [{ key, value: value ?? 0, remove: value === null }] }],
+    validateOnly: false,
+  });
+  assert.equal(entries[0]?.errorCode, ErrorCode.NONE);
+}
+
+export function produceBytes(client: RawKafkaClient, topic: string, bytes: number, acks = -1) {
+  const records = buildBatch([{ timestamp: -1, key: null, value: Buffer.alloc(bytes) }]);
+  return client.call(Produce, 9, {
+    acks,
+    timeoutMs: 30_000,
+    topicData: [{ name: topic, partitionData: [{ index: 0, records }] }],
+  });
+}
+
+export function fetchFrom(
+  client: RawKafkaClient,
+  topic: string,
+  fetchOffset: number,
+  session = { sessionId: 0, sessionEpoch: -1 },
+) {
+  return client.call(Fetch, 12, {
+    ...session,
+    maxWaitMs: 0,
+    minBytes: 0,
+    topics: [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000_000 }] }],
+    forgottenTopicsData: [],
+  });
+}
+
+/** Clients that ask one broker for as much as they can get, under either environment. */
+export class QuotaLoad {
+  private readonly env: Pick<Env, 'clock' | 'timers' | 'net'>;
+  private readonly address: { host: string; port: number };
+  private readonly forMs: number;
+
+  constructor(
+    env: Pick<Env, 'clock' | 'timers' | 'net'>,
+    address: { host: string; port: number },
+    forMs: number,
+  ) {
+    this.env = env;
+    this.address = address;
+    this.forMs = forMs;
+  }
+
+  async connect(clientId: string, localHost?: string): Promise<RawKafkaClient> {
+    const client = await RawKafkaClient.connect(this.env.net, {
+      ...this.address,
+      ...(localHost === undefined ? {} : { localHost }),
+    });
+    client.clientId = clientId;
+    return client;
+  }
+
+  /** Bytes of values, with five requests under way. */
+  produce(clientId: string, topic: string, bytes: number): Promise<Measured> {
+    return this.over(clientId, 5, async (client) => {
+      const { responses, throttleTimeMs } = await produceBytes(client, topic, bytes);
+      assert.equal(responses[0]?.partitionResponses[0]?.errorCode, ErrorCode.NONE);
+      return { amount: bytes, throttleTimeMs };
+    });
+  }
+
+  /** Bytes of records, the same again and again. */
+  fetch(clientId: string, topic: string): Promise<Measured> {
+    return this.over(clientId, 1, async (client) => {
+      const { responses, throttleTimeMs } = await fetchFrom(client, topic, 0);
+      assert.equal(
+        responses.length,
+        throttleTimeMs > 0 ? 0 : 1,
+        'an answer is either throttled or has records',
+      );
+      return { amount: responses[0]?.partitions[0]?.records?.length ?? 0, throttleTimeMs };
+    });
+  }
+
+  requests(clientId: string): Promise<Measured> {
+    return this.over(clientId, 1, async (client) => {
+      const { throttleTimeMs } = await client.call(ListGroups, 3, {});
+      return { amount: 1, throttleTimeMs };
+    });
+  }
+
+  /** Partitions that are added, `step` at a time, to a topic that has one. The broker is the controller. */
+  mutations(clientId: string, topic: string, brokerId: number, step: number): Promise<Measured> {
+    let partitions = 1;
+    const assignments = Array.from({ length: step }, () => ({ brokerIds: [brokerId] }));
+    return this.over(clientId, 1, async (client) => {
+      const topics = [{ name: topic, count: partitions + step, assignments }];
+      const { results, throttleTimeMs } = await client.call(CreatePartitions, 3, {
+        topics,
+        timeoutMs: 30_000,
+        validateOnly: false,
+      });
+      const { errorCode, errorMessage } = results[0] ?? {};
+      assert.ok(
+        errorCode === ErrorCode.NONE || errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+        `error ${errorCode}`,
+      );
+      assert.equal(errorMessage, null);
+      const amount = errorCode === ErrorCode.NONE ? step : 0;
+      partitions += amount;
+      return { amount, throttleTimeMs };
+    });
+  }
+
+  /** Connections that are served, one after the other. The throttle time is how long one was held, served or not. */
+  connections(localHost?: string): Promise<Measured> {
+    const { clock, timers } = this.env;
+    return this.measure(1, async () => {
+      const client = await this.connect('connections', localHost);
+      const sinceMs = clock.monotonicMs();
+      const amount = await client.call(ApiVersions, 0, {}).then(
+        () => 1,
+        (error: unknown) => {
+          if (error instanceof ConnectionLostError) return 0;
+          throw error;
+        },
+      );
+      const throttleTimeMs = Math.round(clock.monotonicMs() - sinceMs);
+      client.destroy();
+      // Bounds the load where no quota holds.
+      await pause(timers, 10);
+      return { amount, throttleTimeMs };
+    });
+  }
+
+  private async over(
+    clientId: string,
+    lanes: number,
+    step: (client: RawKafkaClient) => Promise<Step>,
+  ): Promise<Measured> {
+    const client = await this.connect(clientId);
+    try {
+      return await this.measure(lanes, () => step(client));
+    } finally {
+      client.destroy();
+    }
+  }
+
+  private async measure(lanes: number, step: () => Promise<Step>): Promise<Measured> {
+    const { clock } = this.env;
+    const fromMs = clock.monotonicMs() + WARM_UP_MS;
+    const seconds = new Array<number>(Math.floor(this.forMs / 1000)).fill(0);
+    let longestThrottleMs = 0;
+    let steps = 0;
+    const lane = async () => {
+      while (clock.monotonicMs() < fromMs + this.forMs) {
+        assert.ok(++steps < MAX_STEPS, 'no quota holds this client');
+        const { amount, throttleTimeMs } = await step();
+        const second = Math.floor((clock.monotonicMs() - fromMs) / 1000);
+        const before = seconds[second];
+        if (before !== undefined) seconds[second] = before + amount;
+        longestThrottleMs = Math.max(longestThrottleMs, throttleTimeMs);
+      }
+    };
+    await Promise.all(Array.from({ length: lanes }, lane));
+    return { perSecond: slopeOf(seconds), longestThrottleMs };
+  }
+}
+
+const MAX_STEPS = 30_000;
+
+interface Step {
+  readonly amount: number;
+  readonly throttleTimeMs: number;
+}
+
+/** Of the line that fits the running total best: a throttled client is served in bursts, which a mean would cut anywhere. */
+function slopeOf(amounts: readonly number[]): number {
+  const middle = (amounts.length - 1) / 2;
+  let [total, weighted, spread] = [0, 0, 0];
+  for (const [second, amount] of amounts.entries()) {
+    total += amount;
+    weighted += (second - middle) * total;
+    spread += (second - middle) ** 2;
+  }
+  return weighted / spread;
+}
+
+export function assertWithinQuota({ perSecond }: Measured, quota: number, what = 'the rate'): void {
+  assert.ok(
+    Math.abs(perSecond / quota - 1) <= 0.05,
+    `${what} is ${perSecond.toFixed(2)} at a quota of ${quota}`,
+  );
+}
