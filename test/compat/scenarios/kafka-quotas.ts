@@ -19,7 +19,9 @@ const BYTES_PER_SECOND = 50_000;
 const BATCH_BYTES = 10_000;
 /** Each partition is a log that has to be made. */
 const MUTATIONS_PER_SECOND = 0.5;
-const CONNECTIONS_PER_SECOND = 5;
+const CONNECTIONS_PER_SECOND = 10;
+/** Apache's broker closes a refused connection up to half a second late, which would keep a single one below its quota. */
+const CONNECTING_LANES = 3;
 const REQUEST_PERCENTAGE = 0.1;
 const BROKER_RESOURCE = 4;
 
@@ -98,7 +100,12 @@ function clientFigures(side: Side): Promise<Figure>[] {
     ),
     figure(side, 'consumer_byte_rate', BYTES_PER_SECOND, load.fetch(`reader/${id}`, `read-${id}`)),
     figure(side, 'request_percentage', undefined, load.requests(`asker*${id}`)),
-    figure(side, 'connection_creation_rate', CONNECTIONS_PER_SECOND, load.connections(side.address)),
+    figure(
+      side,
+      'connection_creation_rate',
+      CONNECTIONS_PER_SECOND,
+      load.connections(side.address, CONNECTING_LANES),
+    ),
   ];
 }
 

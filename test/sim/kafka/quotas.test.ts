@@ -35,7 +35,7 @@ class Bed {
 
   constructor(cluster: ClusterSimulation) {
     this.cluster = cluster;
-    this.load = new QuotaLoad(this.env, ADDRESS, 66_000);
+    this.load = new QuotaLoad(this.env, ADDRESS, 110_000);
   }
 
   get env() {
@@ -90,13 +90,13 @@ describe('rates stay within 5 % of', () => {
     tell(1, {}, async (bed) => {
       const { load } = bed;
       await bed.cluster.createTopic('read', [[1]]);
-      await produceBytes(await load.connect('writer'), 'read', 2500);
+      await produceBytes(await load.connect('writer'), 'read', 3000);
       await bed.set({ 'client-id': 'app 1' }, 'producer_byte_rate', 10_000);
       await bed.set({ user: 'ANONYMOUS' }, 'consumer_byte_rate', 10_000);
       await bed.set({ 'client-id': null }, 'controller_mutation_rate', 0.25);
       await bed.set({ ip: null }, 'connection_creation_rate', 4);
       const [written, one, other, grown, connected] = await Promise.all([
-        load.produce('app 1', TOPIC, 5000),
+        load.produce('app 1', TOPIC, 20_000),
         load.fetch('one', 'read'),
         load.fetch('other', 'read'),
         load.mutations('grower', TOPIC, 1, 1),
@@ -113,7 +113,7 @@ describe('rates stay within 5 % of', () => {
       const configs = [{ name: 'max.connection.creation.rate', configOperation: 0, value: '2' }];
       const resources = [{ resourceType: 4, resourceName: '', configs }];
       await bed.cluster.ask(1, IncrementalAlterConfigs, 1, { resources, validateOnly: false });
-      assertWithinQuota(await bed.load.connections(), 2);
+      assertWithinQuota(await new QuotaLoad(bed.env, ADDRESS, 33_000).connections(), 2);
     }));
 });
 

@@ -91,16 +91,17 @@ export class QuotaLoad {
     });
   }
 
-  /** Bytes of records, the same again and again. */
+  /** Bytes of answers that have records, the same again and again. */
   fetch(clientId: string, topic: string): Promise<Measured> {
     return this.over(clientId, 1, async (client) => {
-      const { responses, throttleTimeMs } = await fetchFrom(client, topic, 0);
+      const answer = await fetchFrom(client, topic, 0);
+      const { responses, throttleTimeMs } = answer;
       assert.equal(
         responses.length,
         throttleTimeMs > 0 ? 0 : 1,
         'an answer is either throttled or has records',
       );
-      return { amount: responses[0]?.partitions[0]?.records?.length ?? 0, throttleTimeMs };
+      return { amount: throttleTimeMs > 0 ? 0 : Fetch.response.at(12).encode(answer).length, throttleTimeMs };
     });
   }
 
@@ -134,10 +135,10 @@ export class QuotaLoad {
     });
   }
 
-  /** Connections that are served, one after the other. The throttle time is how long one was held, served or not. */
-  connections(localHost?: string): Promise<Measured> {
+  /** Connections that are served, one after the other in each lane. The throttle time is how long one was held, served or not. */
+  connections(localHost?: string, lanes = 1): Promise<Measured> {
     const { clock, timers } = this.env;
-    return this.measure(1, async () => {
+    return this.measure(lanes, async () => {
       const client = await this.connect('connections', localHost);
       const sinceMs = clock.monotonicMs();
       const amount = await client.call(ApiVersions, 0, {}).then(
