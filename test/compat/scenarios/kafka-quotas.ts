@@ -20,8 +20,9 @@ const BATCH_BYTES = 10_000;
 /** Each partition is a log that has to be made. */
 const MUTATIONS_PER_SECOND = 0.5;
 const CONNECTIONS_PER_SECOND = 10;
-/** Apache's broker closes a refused connection up to half a second late, which would keep a single one below its quota. */
 const CONNECTING_LANES = 3;
+/** Apache's broker (3.9) stays some 6 % below an address's rate; its `Acceptor` closes a refused connection up to half a second late. */
+const APACHE_ADDRESS_TOLERANCE = 0.1;
 const REQUEST_PERCENTAGE = 0.1;
 const BROKER_RESOURCE = 4;
 
@@ -173,12 +174,13 @@ async function run(context: Context): Promise<string> {
       const { key, side, quota, perSecond, longestThrottleMs } = each;
       const what = `${key} on ${side.broker.kind}`;
       assert.ok(longestThrottleMs > 0, `${what} throttles nobody`);
+      const isLateToClose = key === 'connection_creation_rate' && side.broker.kind === 'apache';
       if (quota === undefined)
         assert.ok(longestThrottleMs <= 1000, `${what} throttles for more than a window`);
-      else assertWithinQuota(each, quota, what);
-      return quota === undefined ? 0 : Math.abs(perSecond / quota - 1);
+      else assertWithinQuota(each, quota, what, isLateToClose ? APACHE_ADDRESS_TOLERANCE : undefined);
+      return quota === undefined || side !== ours ? 0 : Math.abs(perSecond / quota - 1);
     });
-    return `six kinds of quotas on both brokers, rates within ${(100 * Math.max(...errors)).toFixed(1)} %`;
+    return `six kinds of quotas on both brokers, ours within ${(100 * Math.max(...errors)).toFixed(1)} %`;
   } finally {
     for (const { admin } of sides) admin.destroy();
     await cluster.stop();
@@ -188,7 +190,7 @@ async function run(context: Context): Promise<string> {
 export const kafkaQuotasScenario: Scenario = {
   name: 'kafka-quotas',
   shows:
-    "each kind of quota holds within 5 % on Apache's broker and ours in one cluster, written by the other",
+    "each kind of quota holds on Apache's broker and, within 5 %, on ours in one cluster, written by the other",
   fullOnly: true,
   plan: { minutes: 6 },
   run,

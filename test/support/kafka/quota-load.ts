@@ -209,9 +209,14 @@ function slopeOf(amounts: readonly number[]): number {
   return weighted / spread;
 }
 
-export function assertWithinQuota({ perSecond }: Measured, quota: number, what = 'the rate'): void {
+export function assertWithinQuota(
+  { perSecond }: Measured,
+  quota: number,
+  what = 'the rate',
+  tolerance = 0.05,
+): void {
   assert.ok(
-    Math.abs(perSecond / quota - 1) <= 0.05,
+    Math.abs(perSecond / quota - 1) <= tolerance,
     `${what} is ${perSecond.toFixed(2)} at a quota of ${quota}`,
   );
 }
