@@ -19,6 +19,7 @@ import { kafkaLastReplicaScenarios } from './scenarios/kafka-last-replica.ts';
 import { kafkaMixedScenarios } from './scenarios/kafka-mixed.ts';
 import { kafkaQuotasScenario } from './scenarios/kafka-quotas.ts';
 import { kafkaRollingScenarios } from './scenarios/kafka-rolling.ts';
+import { znodeAclsScenario } from './scenarios/kafka-znode-acls.ts';
 import { kafkajsFacadeScenarios } from './scenarios/kafkajs-facade.ts';
 import { kcatScenario } from './scenarios/kcat.ts';
 import { mainJobScenario } from './scenarios/main-job.ts';
@@ -26,6 +27,7 @@ import { newGroupsScenarios } from './scenarios/new-groups.ts';
 import { ourAdminCommandsScenarios } from './scenarios/our-admin-commands.ts';
 import { ourConsumerScenarios } from './scenarios/our-consumer.ts';
 import { ourProducerScenarios } from './scenarios/our-producer.ts';
+import { ourSecuredZooKeeperClientScenario } from './scenarios/our-secured-zookeeper-client.ts';
 import { ourShellScenario } from './scenarios/our-shell.ts';
 import { ourToolsScenario } from './scenarios/our-tools.ts';
 import { programScenarios } from './scenarios/programs.ts';
@@ -55,6 +57,8 @@ export const allScenarios: readonly Scenario[] = [
   ...kafkaAclsScenarios,
   ...ourAdminCommandsScenarios,
   zookeeperShellScenario,
+  ourSecuredZooKeeperClientScenario,
+  znodeAclsScenario,
   ourShellScenario,
   ourToolsScenario,
   brokerAloneScenario,

@@ -99,6 +99,8 @@ export interface ZooKeeperOptions {
   isConfigured?: boolean;
   /** For the process, where it is ours. */
   env?: Readonly<Record<string, string>> | undefined;
+  /** System properties, as `-Dname=value`. */
+  flags?: readonly string[] | undefined;
   /** Class path of the server, where it is Apache's. Default 3.9. */
   classPath?: string | undefined;
   /** Its largest heap, where it is Apache's. Default 512m. */
@@ -135,7 +137,12 @@ async function ready(daemon: Daemon, sign: RegExp): Promise<Daemon> {
 
 /** Our ZooKeeper alone, by the command that people know. */
 export async function startOurZooKeeper(toolbox: Toolbox, options: ZooKeeperOptions): Promise<Daemon> {
-  const args = [join(toolbox.root, 'bin/zkServer.sh'), 'start-foreground', zooCfg(options)];
+  const args = [
+    join(toolbox.root, 'bin/zkServer.sh'),
+    ...(options.flags ?? []),
+    'start-foreground',
+    zooCfg(options),
+  ];
   const logFile = join(options.workspace.path, `zookeeper-${options.port}.log`);
   return ready(new Daemon(process.execPath, args, { logFile, env: options.env }), /^Ready in /m);
 }
@@ -151,7 +158,11 @@ export async function startOurBroker(toolbox: Toolbox, options: BrokerOptions): 
 export async function startApacheZooKeeper(toolbox: Toolbox, options: ZooKeeperOptions): Promise<Daemon> {
   const file = zooCfg(options);
   const daemon = javaDaemon(toolbox, options.classPath ?? (await toolbox.apache()), {
-    flags: [`-Xmx${options.javaHeap ?? '512m'}`, '-Dzookeeper.extendedTypesEnabled=true'],
+    flags: [
+      `-Xmx${options.javaHeap ?? '512m'}`,
+      '-Dzookeeper.extendedTypesEnabled=true',
+      ...(options.flags ?? []),
+    ],
     mainClass: 'org.apache.zookeeper.server.quorum.QuorumPeerMain',
     args: [file],
     logFile: join(options.workspace.path, `apache-zookeeper-${options.port}.log`),
@@ -169,6 +180,8 @@ interface BrokerOptions {
   workspace: Workspace;
   /** For the process, where it is ours. */
   env?: Readonly<Record<string, string>> | undefined;
+  /** For the JVM, where it is Apache's. */
+  flags?: readonly string[] | undefined;
 }
 
 /** A server.properties that both implementations read. */
@@ -192,7 +205,7 @@ function serverProperties(options: BrokerOptions): string {
 export async function startApacheBroker(toolbox: Toolbox, options: BrokerOptions): Promise<Daemon> {
   const file = serverProperties(options);
   const daemon = javaDaemon(toolbox, await toolbox.apache(), {
-    flags: ['-Xmx1g'],
+    flags: ['-Xmx1g', ...(options.flags ?? [])],
     mainClass: 'kafka.Kafka',
     args: [file],
     logFile: join(options.workspace.path, `apache-kafka-${options.port}.log`),
