@@ -15,7 +15,6 @@ import { joinClassicGroup, joinConsumerGroup, joinShareGroup } from '../support/
 /** What the brokers of a story serve; what they do not has to be refused by its name. */
 export interface Served {
   readonly acls: boolean;
-  readonly tokens: boolean;
   /** Groups of KIP-848, and the configuration of groups. */
   readonly newGroups: boolean;
   readonly shareGroups: boolean;
@@ -326,9 +325,7 @@ export async function accessAndQuotas({ admin, topic, served }: Stage): Promise<
   await admin.alterUserScramCredentials([{ ...credential, remove: true }]);
 
   // Connections without a login are not given tokens.
-  const refused = served.tokens
-    ? isCode('DELEGATION_TOKEN_REQUEST_NOT_ALLOWED', 'DELEGATION_TOKEN_AUTH_DISABLED')
-    : isCode('UNSUPPORTED');
+  const refused = isCode('DELEGATION_TOKEN_REQUEST_NOT_ALLOWED', 'DELEGATION_TOKEN_AUTH_DISABLED');
   await assert.rejects(admin.createDelegationToken({ renewers: ['User:bob'] }), refused);
   await assert.rejects(admin.describeDelegationTokens({ owners: ['User:bob'] }), refused);
   await assert.rejects(admin.renewDelegationToken(Buffer.from('hmac')), refused);

@@ -56,6 +56,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'kafka/replica': ['wire/kafka', 'storage', 'kafka/log', 'kafka/metadata', 'kafka/quota'],
   'kafka/zk': ['wire', 'clients/zookeeper'],
   'kafka/authorizer': ['wire/kafka', 'kafka/zk'],
+  'kafka/tokens': ['wire/kafka', 'security', 'kafka/zk', 'kafka/metadata'],
   'kafka/controller': ['wire/kafka', 'kafka/metadata'],
   'kafka/coordinator': ['wire/kafka', 'kafka/metadata'],
   'kafka/share': ['wire/kafka', 'kafka/log', 'kafka/metadata', 'kafka/replica', 'kafka/coordinator/share'],

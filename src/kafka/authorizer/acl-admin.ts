@@ -13,10 +13,11 @@ import {
 } from '../../wire/kafka/acl.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { type AclStore, type StoredAcls, TooManyAclsError } from '../zk/acl-store.ts';
+import { LANES } from '../zk/change-follower.ts';
 import { ZooKeeperError } from '../zk/port.ts';
 import { aclPath } from '../zk/znodes/acl.ts';
 import { type AclFilter, matchesEntry, matchesEveryEntry } from './acl-filter.ts';
-import { type AclMirror, LANES } from './acl-mirror.ts';
+import type { AclMirror } from './acl-mirror.ts';
 
 /** Why ACLs have not been changed. */
 export interface AclFailure {

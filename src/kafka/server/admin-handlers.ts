@@ -5,6 +5,10 @@ import { deleteAclsHandler } from '../api/31-delete-acls.ts';
 import { describeConfigsHandler } from '../api/32-describe-configs.ts';
 import { alterConfigsHandler } from '../api/33-alter-configs.ts';
 import { saslAuthenticateHandler } from '../api/36-sasl-authenticate.ts';
+import { createDelegationTokenHandler } from '../api/38-create-delegation-token.ts';
+import { renewDelegationTokenHandler } from '../api/39-renew-delegation-token.ts';
+import { expireDelegationTokenHandler } from '../api/40-expire-delegation-token.ts';
+import { describeDelegationTokenHandler } from '../api/41-describe-delegation-token.ts';
 import { incrementalAlterConfigsHandler } from '../api/44-incremental-alter-configs.ts';
 import { describeClientQuotasHandler } from '../api/48-describe-client-quotas.ts';
 import { alterClientQuotasHandler } from '../api/49-alter-client-quotas.ts';
@@ -21,15 +25,19 @@ import { ScramAdmin } from '../api/scram/scram-admin.ts';
 import { configRules } from './config-rules.ts';
 import type { HandlerParts } from './handler-parts.ts';
 
-/** Handlers for those who look after a cluster: configuration, quotas, credentials, ACLs, producers. */
+/** Handlers for those who look after a cluster: configuration, quotas, credentials, ACLs, tokens, producers. */
 export function adminHandlers(parts: HandlerParts): Handler[] {
-  const { metadata, replicas, acls } = parts;
+  const { metadata, replicas, acls, tokens } = parts;
   return [
     ...configHandlers(parts),
     ...userHandlers(parts),
     describeAclsHandler(acls),
     createAclsHandler(acls),
     deleteAclsHandler(acls),
+    createDelegationTokenHandler(tokens),
+    renewDelegationTokenHandler(tokens),
+    expireDelegationTokenHandler(tokens),
+    describeDelegationTokenHandler(tokens),
     describeProducersHandler({ metadata, replicas }),
     ...refusingHandlers(),
   ];

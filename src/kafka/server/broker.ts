@@ -30,6 +30,7 @@ import { ConfigWatcher } from './config-watcher.ts';
 import { ControllerClient } from './controller-client.ts';
 import { controllerSettings } from './controller-settings.ts';
 import { type Coordination, createCoordination } from './coordination.ts';
+import { type DelegationTokens, startDelegationTokens } from './delegation-tokens.ts';
 import { DynamicConfig } from './dynamic-config.ts';
 import { EntityConfigs } from './entity-configs.ts';
 import { FeatureWatcher } from './feature-watcher.ts';
@@ -149,6 +150,7 @@ class BrokerServer implements Broker {
   private readonly entities = new EntityConfigs();
   private sockets: SocketServer | undefined;
   private authorization: Authorization | undefined;
+  private tokens: DelegationTokens | undefined;
   private configWatcher: ConfigWatcher | undefined;
   private featureWatcher: FeatureWatcher | undefined;
   private stopForgetting: (() => void) | undefined;
@@ -214,6 +216,7 @@ class BrokerServer implements Broker {
     claimDirectories(env, logs.liveLogDirs, identity);
     this.authorization = await startAuthorization(env, this.config, zk);
     await renewStoredPasswords(env, this.config, brokerId, stores.configs);
+    this.tokens = await startDelegationTokens(env, this.config, { zk, metadata, brokerId });
     await this.followConfig(stores, zk, logs);
     this.dynamicConfig.react(() => this.security.update());
     await this.security.open();
@@ -308,6 +311,7 @@ class BrokerServer implements Broker {
       coordination,
       security: this.security,
       acls: this.authorization?.acls,
+      tokens: this.tokens?.manager,
       guards: this.options.replicationGuards,
     });
     const quotas = new BrokerQuotas(env, this.dynamicConfig, this.entities);
@@ -506,6 +510,7 @@ class BrokerServer implements Broker {
     this.controllerClient?.close();
     this.configWatcher?.stop();
     this.authorization?.stop();
+    this.tokens?.stop();
     this.featureWatcher?.stop();
     this.stopForgetting?.();
     try {

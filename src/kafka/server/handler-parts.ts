@@ -6,6 +6,7 @@ import type { CommandTarget } from '../metadata/controller-commands.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { ReplicationGuards } from '../replica/guards.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { TokenManager } from '../tokens/token-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
 import type { BrokerIdentity } from './broker-identity.ts';
 import type { BrokerConfig } from './config/broker-config.ts';
@@ -32,6 +33,8 @@ export interface HandlerParts {
   readonly security: Pick<ListenerSecurity, 'check' | 'exchangeStores'>;
   /** Undefined without an authorizer. */
   readonly acls: AclAdmin | undefined;
+  /** Undefined without a key for delegation tokens. */
+  readonly tokens: TokenManager | undefined;
   /** Rules of replication to go without; none by default. */
   readonly guards: Partial<ReplicationGuards> | undefined;
 }

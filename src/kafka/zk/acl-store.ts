@@ -3,19 +3,17 @@ import {
   type AclEntry,
   concrete,
   PATTERN_TYPES,
-  type PatternType,
   RESOURCE_TYPES,
   type ResourcePattern,
 } from '../../wire/kafka/acl.ts';
 import { ensurePath } from './paths.ts';
-import { isZooKeeperError, MAX_ZNODE_BYTES, type Watch, type Znode, type ZooKeeperOp } from './port.ts';
+import { isZooKeeperError, MAX_ZNODE_BYTES, type Znode, type ZooKeeperOp } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 import {
   aclChangePrefix,
   aclChangesPaths,
   aclPath,
   aclTypePath,
-  decodeAclChange,
   decodeAcls,
   encodeAclChange,
   encodeAcls,
@@ -123,31 +121,6 @@ export class AclStore {
       if (isZooKeeperError(error, 'NONODE')) await this.ensurePaths();
       else if (!isZooKeeperError(error, 'BADVERSION') && !isZooKeeperError(error, 'NODEEXISTS')) throw error;
       return false;
-    }
-  }
-
-  /** Names of the notifications that stand in a queue. The watch waits for more. */
-  async changeNodes(queue: PatternType, watch: Watch): Promise<string[]> {
-    const names = await this.#zk.run((session) => session.getChildren(aclChangesPaths[queue], watch));
-    return names.filter((name) => name.startsWith(aclChangePrefix));
-  }
-
-  /** What a notification is about; undefined when it is gone, or nobody can tell. */
-  async change(queue: PatternType, node: string): Promise<ResourcePattern | undefined> {
-    const path = `${aclChangesPaths[queue]}/${node}`;
-    try {
-      return decodeAclChange(queue, path, (await this.#zk.run((session) => session.getData(path))).data);
-    } catch (error) {
-      if (error instanceof MalformedError || isZooKeeperError(error, 'NONODE')) return undefined;
-      throw error;
-    }
-  }
-
-  async removeChange(queue: PatternType, node: string): Promise<void> {
-    try {
-      await this.#zk.run((session) => session.delete(`${aclChangesPaths[queue]}/${node}`, -1));
-    } catch (error) {
-      if (!isZooKeeperError(error, 'NONODE')) throw error;
     }
   }
 }

@@ -2,7 +2,7 @@ import { createRecursive, ensurePath } from './paths.ts';
 import { isZooKeeperError } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 import { clusterIdPath, decodeClusterId, encodeClusterId } from './znodes/cluster-id.ts';
-import { delegationTokenPaths, persistentPaths } from './znodes/persistent-paths.ts';
+import { persistentPaths } from './znodes/persistent-paths.ts';
 
 /** Nodes that the cluster as a whole shares. */
 export class ClusterStore {
@@ -15,10 +15,6 @@ export class ClusterStore {
   /** Creates the nodes that every broker counts on, in Kafka's order. */
   async ensurePersistentPaths(): Promise<void> {
     for (const path of persistentPaths) await ensurePath(this.#zk, path);
-  }
-
-  async ensureDelegationTokenPaths(): Promise<void> {
-    for (const path of delegationTokenPaths) await ensurePath(this.#zk, path);
   }
 
   /** Null before the first broker. */

@@ -78,6 +78,12 @@ export class ZnodeObject {
     return this.#as(key, 'an integer', isInteger);
   }
 
+  /** One of 64 bits; beyond 2^53 it is the largest, or smallest, that a number tells exactly. */
+  long(key: string): number {
+    const value: number = this.#as(key, 'an integer', Number.isInteger);
+    return Math.max(Number.MIN_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));
+  }
+
   string(key: string): string {
     return this.#as(key, 'a string', (value) => typeof value === 'string');
   }

@@ -21,13 +21,12 @@ const STEPS = [
 
 const ALL = {
   acls: true,
-  tokens: true,
   newGroups: true,
   shareGroups: true,
   kraft: true,
 };
 const APACHE_39 = { ...ALL, newGroups: false, shareGroups: false, kraft: false };
-const OURS = { ...ALL, acls: false, tokens: false, kraft: false };
+const OURS = { ...ALL, acls: false, kraft: false };
 
 async function tell(context: Context, bootstrapServers: string, served: story.Served): Promise<string> {
   const env = createNodeEnv({ logLevel: 'warn' });

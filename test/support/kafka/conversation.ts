@@ -11,8 +11,12 @@ export interface Conversation {
   readonly apache?: '4.3';
   /** Of our broker, besides {@link settingsOf}: switches for what Apache 4.3 does by itself. */
   readonly settings?: Readonly<Record<string, string>>;
+  /** Of Apache's broker and of ours. */
+  readonly ofBoth?: Readonly<Record<string, string>>;
   /** Whether Apache's `__consumer_offsets` is kept as it is afterwards, in `test/golden/kafka/group-logs`. */
   readonly groupLog?: boolean;
+  /** Before the first request: a login. */
+  begin?(talk: Talk): Promise<void>;
   hold(talk: Talk): Promise<void>;
 }
 
@@ -38,14 +42,15 @@ const newGroupsSettings: Readonly<Record<string, string>> = {
 };
 
 /** Both brokers run with these settings, besides addresses and directories. */
-export function settingsOf({ apache }: Conversation): Record<string, string> {
+export function settingsOf({ apache, ofBoth }: Conversation): Record<string, string> {
   const own = apache === '4.3' ? newGroupsSettings : { 'group.coordinator.rebalance.protocols': 'classic' };
-  return { ...commonSettings, ...own };
+  return { ...commonSettings, ...own, ...ofBoth };
 }
 
 /** Holds a conversation once the broker knows itself; gives what came of every request. */
 export async function hold(conversation: Conversation, talk: Talk): Promise<readonly Exchange[]> {
   try {
+    await conversation.begin?.(talk);
     const nothing = { topics: [], allowAutoTopicCreation: false };
     await talk.until(
       Metadata,

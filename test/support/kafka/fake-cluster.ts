@@ -5,6 +5,7 @@ import type { CommandResult, ControllerCommand } from '../../../src/kafka/metada
 import { MetadataCache } from '../../../src/kafka/metadata/metadata-cache.ts';
 import type { OpenSession } from '../../../src/kafka/zk/port.ts';
 import { createZkStores, type ZkStores } from '../../../src/kafka/zk/stores.ts';
+import { TokenStore } from '../../../src/kafka/zk/token-store.ts';
 import { ZkConnection } from '../../../src/kafka/zk/zk-connection.ts';
 import type { RegisteredEndpoint } from '../../../src/kafka/zk/znodes/broker-id.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
@@ -106,7 +107,7 @@ export class FakeCluster {
       );
     };
     await register();
-    await stores.cluster.ensureDelegationTokenPaths();
+    await new TokenStore(zk).ensurePaths();
     const controller = new Controller({
       env: this.#env,
       brokerId: id,

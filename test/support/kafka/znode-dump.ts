@@ -14,6 +14,9 @@ const RUN_OF_ITS_OWN: readonly (readonly [pattern: RegExp, instead: string])[] =
   [/"timestamp":"\d+"/, '"timestamp":"some time"'],
   [/"topic_id":"[\w-]{22}"/, '"topic_id":"some id"'],
   [/"id":"[\w-]{22}"/, '"id":"some id"'],
+  [/"tokenId":"[\w-]{22}"/, '"tokenId":"some id"'],
+  [/^[\w-]{22}$/, 'some id'],
+  [/Timestamp":\d+/g, 'Timestamp":0'],
   [/"port":\d+/, '"port":0'],
   [/:\d+"\]/, ':0"]'],
 ];
@@ -28,7 +31,8 @@ export async function dumpZnodes(env: Env, connectString: string): Promise<Dumpe
       const { data, stat } = await client.getData(path);
       const text =
         data === null ? null : RUN_OF_ITS_OWN.reduce((all, each) => all.replace(...each), data.toString());
-      nodes.push({ path, data: text, version: stat.version, ephemeral: stat.ephemeralOwner !== 0n });
+      const shown = path.replace(/(?<=^\/delegation_token\/tokens\/).+/, 'some id');
+      nodes.push({ path: shown, data: text, version: stat.version, ephemeral: stat.ephemeralOwner !== 0n });
       const children = await client.getChildren(path);
       for (const child of children.toSorted()) {
         if (path !== '/' || child !== 'zookeeper')

@@ -21,9 +21,3 @@ export const persistentPaths: readonly string[] = [
   logDirEventsPath,
   ...apacheEntityTypes.map(configTypePath),
 ];
-
-/** Nodes of delegation tokens (KIP-48), created by the first broker after its registration. */
-export const delegationTokenPaths: readonly string[] = [
-  '/delegation_token/token_changes',
-  '/delegation_token/tokens',
-];

@@ -8,6 +8,7 @@ import { reconfiguring } from './reconfiguration.ts';
 import { epochEnds, listingOffsets, producing, sequences, topicRules } from './records.ts';
 import { shareDelivery, shareState } from './share-delivery.ts';
 import { shareGroups } from './share-groups.ts';
+import { delegationTokens } from './tokens.ts';
 import { creatingTopics, deletingTopics, growingTopics, metadata } from './topics.ts';
 import { endingTransactions, transactionalOffsets, transactions } from './transactions.ts';
 import { epochsOfTransactions, offsetsOfTransactions } from './transactions-2.ts';
@@ -33,6 +34,7 @@ export const conversations: readonly Conversation[] = [
   groupOffsets,
   quotas,
   scramCredentials,
+  delegationTokens,
   describingProducers,
   refusing,
   transactions,

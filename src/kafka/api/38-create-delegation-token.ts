@@ -1,0 +1,59 @@
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import {
+  CreateDelegationTokenRequest,
+  CreateDelegationTokenResponse,
+} from '../../wire/kafka/messages/38-create-delegation-token.ts';
+import { may } from '../authorizer/access.ts';
+import { type Handler, handler } from './handler.ts';
+import { ANONYMOUS, mayAskForTokens, ownerFields, principalOf, type Tokens } from './token-request.ts';
+
+const NO_TOKEN = {
+  issueTimestampMs: -1,
+  expiryTimestampMs: -1,
+  maxTimestampMs: -1,
+  tokenId: '',
+  hmac: Buffer.alloc(0),
+};
+
+/** CreateDelegationToken: for the asker, or from version 3 on for another (KIP-373). */
+export function createDelegationTokenHandler(tokens: Tokens): Handler {
+  return handler({
+    request: CreateDelegationTokenRequest,
+    response: CreateDelegationTokenResponse,
+    versions: [0, 3],
+    async handle({ ownerPrincipalType, ownerPrincipalName, renewers, maxLifetimeMs }, context) {
+      const requester = context.connection.principal;
+      const owner = ownerPrincipalName ? `${ownerPrincipalType}:${ownerPrincipalName}` : requester;
+      const answer = (errorCode: number, who = ownerFields(owner, requester, context.apiVersion)) => ({
+        errorCode,
+        throttleTimeMs: 0,
+        ...who,
+        ...NO_TOKEN,
+      });
+      if (ownerPrincipalName && ownerPrincipalType === null)
+        return answer(ErrorCode.UNKNOWN_SERVER_ERROR, ownerFields(ANONYMOUS, ANONYMOUS, context.apiVersion));
+      if (!mayAskForTokens(context.connection)) return answer(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
+      if (owner !== requester && !may(context, 'CREATE_TOKENS', 'USER', owner))
+        return answer(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
+      if (renewers.some(({ principalType }) => principalType !== 'User'))
+        return answer(ErrorCode.INVALID_PRINCIPAL_TYPE);
+      if (tokens === undefined) return answer(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
+      const token = await tokens.create({
+        owner,
+        requester,
+        renewers: renewers.map(principalOf),
+        maxLifetimeMs,
+      });
+      if (token === undefined) return answer(ErrorCode.INVALID_REQUEST);
+      const { issueTimestampMs, expiryTimestampMs, maxTimestampMs, tokenId, hmac } = token;
+      return {
+        ...answer(ErrorCode.NONE),
+        issueTimestampMs,
+        expiryTimestampMs,
+        maxTimestampMs,
+        tokenId,
+        hmac,
+      };
+    },
+  });
+}

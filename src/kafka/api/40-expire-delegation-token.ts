@@ -1,0 +1,19 @@
+import {
+  ExpireDelegationTokenRequest,
+  ExpireDelegationTokenResponse,
+} from '../../wire/kafka/messages/40-expire-delegation-token.ts';
+import { type Handler, handler } from './handler.ts';
+import { changedExpiry, type Tokens } from './token-request.ts';
+
+/** ExpireDelegationToken: for its owner and its renewers. */
+export function expireDelegationTokenHandler(tokens: Tokens): Handler {
+  return handler({
+    request: ExpireDelegationTokenRequest,
+    response: ExpireDelegationTokenResponse,
+    versions: [0, 2],
+    handle: ({ hmac, expiryTimePeriodMs }, context) =>
+      changedExpiry(tokens, context, (manager, principal) =>
+        manager.expire(principal, hmac, expiryTimePeriodMs),
+      ),
+  });
+}

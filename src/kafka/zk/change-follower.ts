@@ -1,0 +1,147 @@
+import { mapInLanes } from '../../base/lanes.ts';
+import { MalformedError } from '../../base/malformed-error.ts';
+import type { Env } from '../../env/env.ts';
+import type { Timer } from '../../env/timers.ts';
+import { isZooKeeperError } from './port.ts';
+import { mostUnderWay, type ZkConnection } from './zk-connection.ts';
+
+const RETRY_MS = 1000;
+/** How long a notification stands for brokers that are behind, as in `ZkNodeChangeNotificationListener` (3.9). */
+const NOTIFICATION_LIFE_MS = 15 * 60_000;
+const PURGE_INTERVAL_MS = 60_000;
+
+/** So many nodes at a time, which leaves room for what else the broker asks of ZooKeeper. */
+export const LANES = mostUnderWay / 2;
+
+/** Nodes that every broker keeps a copy of, and whose changes are told by sequential nodes. */
+export interface Followed<Key> {
+  /** For the log. */
+  readonly what: string;
+  /** The parents of the notifications, and what their names begin with. */
+  readonly queues: readonly string[];
+  readonly prefix: string;
+  ensurePaths(): Promise<void>;
+  /** What a notification is about; undefined, or a `MalformedError`, when nobody can tell. */
+  about(queue: string, path: string, data: Buffer | null): Key | undefined;
+  /** With those that are known, which may have lost their nodes. */
+  all(): Promise<Key[]>;
+  pathOf(key: Key): string;
+  refresh(key: Key): Promise<unknown>;
+}
+
+type Surroundings = Pick<Env, 'clock' | 'timers' | 'log'>;
+
+/** Has everything read at the start and in a new session, and then what notifications name. Removes old notifications. */
+export class ChangeFollower<Key> {
+  readonly #env: Surroundings;
+  readonly #zk: ZkConnection;
+  readonly #followed: Followed<Key>;
+  /** The paths of the notifications that stand and have been dealt with, and since when. */
+  #seen = new Map<string, number>();
+  #due: 'nothing' | 'news' | 'all' = 'nothing';
+  #isBusy = false;
+  #isStopped = false;
+  #retry: Timer | undefined;
+  #purging: Timer | undefined;
+  readonly #watch = (): void => this.#want('news');
+
+  constructor(env: Surroundings, zk: ZkConnection, followed: Followed<Key>) {
+    this.#env = env;
+    this.#zk = zk;
+    this.#followed = followed;
+  }
+
+  /** Resolves when everything has been read; it follows from then on. */
+  async start(): Promise<void> {
+    this.#isBusy = true;
+    this.#zk.listen({ sessionRenewed: () => this.#want('all') });
+    await this.#catchUp(true);
+    if (this.#isStopped) return;
+    this.#purging = this.#env.timers.every(PURGE_INTERVAL_MS, () => void this.#purge());
+    void this.#work();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#retry?.cancel();
+    this.#purging?.cancel();
+  }
+
+  #want(what: 'news' | 'all'): void {
+    if (this.#due !== 'all') this.#due = what;
+    if (!this.#isBusy) void this.#work();
+  }
+
+  async #work(): Promise<void> {
+    this.#isBusy = true;
+    try {
+      while (this.#due !== 'nothing' && !this.#isStopped) {
+        const readsAll = this.#due === 'all';
+        this.#due = 'nothing';
+        await this.#catchUp(readsAll);
+      }
+      this.#isBusy = false;
+    } catch (error) {
+      if (this.#isStopped) return;
+      const { what } = this.#followed;
+      this.#env.log.error(`cannot read changed ${what}; trying again`, { error, retryMs: RETRY_MS });
+      this.#due = 'all';
+      this.#retry = this.#env.timers.after(RETRY_MS, () => void this.#work());
+    }
+  }
+
+  async #catchUp(readsAll: boolean): Promise<void> {
+    const followed = this.#followed;
+    if (readsAll) await followed.ensurePaths();
+    // The watches are set before the reading, so that nothing falls in between.
+    const news = await this.#news();
+    const named = readsAll ? [] : await mapInLanes(news, LANES, (path) => this.#about(path));
+    const changed = named.filter((key) => key !== undefined);
+    // A notification that cannot be read may have been about anything.
+    const keys = readsAll || changed.length < named.length ? await followed.all() : changed;
+    const once = new Map(keys.map((key) => [followed.pathOf(key), key]));
+    await mapInLanes([...once.values()], LANES, async (key) => void (await followed.refresh(key)));
+  }
+
+  async #news(): Promise<string[]> {
+    const { queues, prefix } = this.#followed;
+    const lists = queues.map(async (queue) => {
+      const names = await this.#zk.run((session) => session.getChildren(queue, this.#watch));
+      return names.filter((name) => name.startsWith(prefix)).map((name) => `${queue}/${name}`);
+    });
+    const paths = (await Promise.all(lists)).flat();
+    const [seen, nowMs] = [this.#seen, this.#env.clock.monotonicMs()];
+    this.#seen = new Map(paths.map((path) => [path, seen.get(path) ?? nowMs]));
+    return paths.filter((path) => !seen.has(path)).sort();
+  }
+
+  async #about(path: string): Promise<Key | undefined> {
+    try {
+      const { data } = await this.#zk.run((session) => session.getData(path));
+      return this.#followed.about(path.slice(0, path.lastIndexOf('/')), path, data);
+    } catch (error) {
+      if (error instanceof MalformedError || isZooKeeperError(error, 'NONODE')) return undefined;
+      throw error;
+    }
+  }
+
+  /** By how long this broker has known them: its clock need not agree with ZooKeeper's. */
+  async #purge(): Promise<void> {
+    const sinceMs = this.#env.clock.monotonicMs() - NOTIFICATION_LIFE_MS;
+    const old = [...this.#seen].filter(([, atMs]) => atMs < sinceMs);
+    try {
+      await mapInLanes(old, LANES, ([path]) => this.#remove(path));
+    } catch (error) {
+      const { what } = this.#followed;
+      if (!this.#isStopped) this.#env.log.warn(`cannot remove old notifications of ${what}`, { error });
+    }
+  }
+
+  async #remove(path: string): Promise<void> {
+    try {
+      await this.#zk.run((session) => session.delete(path, -1));
+    } catch (error) {
+      if (!isZooKeeperError(error, 'NONODE')) throw error;
+    }
+  }
+}
