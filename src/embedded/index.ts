@@ -2,4 +2,14 @@
 export type { Env } from '../env/env.ts';
 /** The environment that the servers and clients of the other entry points ask for. */
 export { createNodeEnv, type NodeEnvOptions } from '../env/node/create-node-env.ts';
-export { type Servers, StartError, type StartOptions, start } from './start.ts';
+export type {
+  ClusterSecurity,
+  InitialAcl,
+  JoinOptions,
+  Mechanism,
+  SecureProtocol,
+  SecurityOptions,
+  UserAccess,
+} from './security/security-types.ts';
+export { type SecuredServers, type Servers, type StartOptions, start } from './start.ts';
+export { StartError } from './start-error.ts';

@@ -7,6 +7,10 @@ import { type Broker, startBroker } from '../kafka/server/broker.ts';
 import { loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
 import { serverConfigOf } from '../zookeeper/server/config-file.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
+import { refuseSecured } from './secured-mark.ts';
+import type { Securing } from './security/securing.ts';
+import type { ClusterSecurity, JoinOptions, SecurityOptions } from './security/security-types.ts';
+import { StartError } from './start-error.ts';
 
 export interface StartOptions {
   /**
@@ -20,6 +24,8 @@ export interface StartOptions {
   storage?: 'memory' | { directory: string };
   /** Interface to bind and to advertise. Default 127.0.0.1. */
   host?: string;
+  /** TLS, logins and ACLs on both servers, with an authority, certificates and users made for them: see docs/security.md. */
+  security?: boolean | SecurityOptions | JoinOptions;
   /** What is logged to standard error. Default `warn`. */
   logLevel?: 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** Called when a server has failed and cannot go on. */
@@ -34,13 +40,23 @@ export interface Servers extends AsyncDisposable {
   readonly zookeeperConnect: string;
   /** Absent when everything is in memory. */
   readonly directory: string | undefined;
+  /** What clients of secured servers need. */
+  readonly security?: ClusterSecurity;
   /** Stops the broker, then ZooKeeper, cleanly. */
   close(): Promise<void>;
 }
 
-/** A start that failed for a reason that the user can mend; the message names the remedy. */
-export class StartError extends Error {
-  override name = 'StartError';
+export interface SecuredServers extends Servers {
+  readonly security: ClusterSecurity;
+}
+
+/** Where and how the servers of one start run. */
+interface Place {
+  readonly env: Env;
+  readonly directory: string;
+  readonly host: string;
+  /** Undefined without security. */
+  readonly securing: Securing | undefined;
 }
 
 /** What one broker for one machine wants, as in Apache's sample server.properties. */
@@ -75,6 +91,10 @@ const singleKeeper = {
 };
 
 /** Starts both servers; resolves when clients can use them. Rejects with {@link StartError} or a server's own error. */
+export function start(
+  options: StartOptions & { security: true | SecurityOptions | JoinOptions },
+): Promise<SecuredServers>;
+export function start(options?: StartOptions): Promise<Servers>;
 export async function start(options: StartOptions = {}): Promise<Servers> {
   const inMemory = options.storage === 'memory';
   const directory =
@@ -82,38 +102,54 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
   const real = createNodeEnv({ logLevel: options.logLevel ?? 'warn' });
   const env: Env = inMemory ? { ...real, disk: new MemoryDisk(real.clock) } : real;
   const host = options.host ?? '127.0.0.1';
-  refuseNameless(host, options.kafka);
+  const outside =
+    options.zookeeper !== undefined && 'connect' in options.zookeeper ? options.zookeeper : undefined;
+  let securing: Securing | undefined;
+  if (options.security === undefined || options.security === false) refuseSecured(env.disk, directory);
+  else {
+    const late = await import('./security/securing.ts');
+    const [config, hasOwnZooKeeper] = [texts(options.kafka?.config), outside === undefined];
+    securing = new late.Securing({ env, real, directory, host, config, hasOwnZooKeeper }, options.security);
+  }
+  const place = { env, directory, host, securing };
+  refuseNameless(place, options.kafka);
   makeDirectory(env, directory);
-  const outside = options.zookeeper !== undefined && 'connect' in options.zookeeper;
-  const zookeeper = outside ? undefined : await startKeeper(env, options, directory, host);
-  const zookeeperConnect =
-    options.zookeeper !== undefined && 'connect' in options.zookeeper
-      ? options.zookeeper.connect
-      : (zookeeper?.address ?? '');
+  const zookeeper = outside === undefined ? await startKeeper(place, options) : undefined;
+  const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
+  let broker: Broker | undefined;
   try {
-    const broker = await startKafka(env, options, { directory, host, zookeeperConnect });
-    return running(broker, zookeeper, { zookeeperConnect, directory: inMemory ? undefined : directory });
+    broker = await startKafka(place, options, zookeeperConnect);
+    const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
+    return running(broker, zookeeper, {
+      zookeeperConnect,
+      directory: inMemory ? undefined : directory,
+      ...secured,
+    });
   } catch (error) {
-    await zookeeper?.close();
+    await closeBoth(broker, zookeeper);
     throw error;
+  }
+}
+
+async function closeBoth(
+  broker: Broker | undefined,
+  zookeeper: RunningZooKeeperServer | undefined,
+): Promise<void> {
+  try {
+    await broker?.close();
+  } finally {
+    await zookeeper?.close();
   }
 }
 
 function running(
   broker: Broker,
   zookeeper: RunningZooKeeperServer | undefined,
-  facts: { zookeeperConnect: string; directory: string | undefined },
+  facts: Pick<Servers, 'zookeeperConnect' | 'directory' | 'security'>,
 ): Servers {
   let closing: Promise<void> | undefined;
-  const closeBoth = async () => {
-    try {
-      await broker.close();
-    } finally {
-      await zookeeper?.close();
-    }
-  };
   const close = () => {
-    closing ??= closeBoth();
+    closing ??= closeBoth(broker, zookeeper);
     return closing;
   };
   return {
@@ -125,8 +161,17 @@ function running(
 }
 
 /** Who listens on every interface has to say which name clients are to dial. */
-function refuseNameless(host: string, { port = 9092, config = {} }: NonNullable<StartOptions['kafka']> = {}) {
+function refuseNameless(
+  { host, securing }: Place,
+  { port = 9092, config = {} }: NonNullable<StartOptions['kafka']> = {},
+) {
   if (host !== '0.0.0.0' || 'advertised.listeners' in config || 'listeners' in config) return;
+  if (securing?.namedHost !== undefined) return;
+  if (securing !== undefined) {
+    throw new StartError(
+      `clients cannot dial ${host}: name this machine for them with --certificate-host NAME (in a program: security.hosts)`,
+    );
+  }
   throw new StartError(
     `clients cannot dial ${host}: name this machine for them with --override ` +
       `advertised.listeners=PLAINTEXT://NAME:${port} (in a program: kafka.config)`,
@@ -144,22 +189,24 @@ function makeDirectory(env: Env, directory: string): void {
 }
 
 async function startKeeper(
-  env: Env,
+  { env, directory, host, securing }: Place,
   options: StartOptions,
-  directory: string,
-  host: string,
 ): Promise<RunningZooKeeperServer> {
   const given = options.zookeeper;
   const { port = 2181, config = {} } = given === undefined || 'connect' in given ? {} : given;
   const { options: settings, warnings } = serverConfigOf(env.disk, 'the options of ZooKeeper', {
     ...singleKeeper,
     dataDir: `${directory}/zookeeper`,
-    clientPort: String(port),
+    ...(securing === undefined
+      ? { clientPort: String(port) }
+      : { secureClientPort: String(port), secureClientPortAddress: host }),
     clientPortAddress: host,
+    ...securing?.keeperSettings,
     ...texts(config),
   });
   for (const warning of warnings) env.log.warn(warning);
-  const server = await startZooKeeperServer(env, settings, { process: nodeProcessFacts }).catch(
+  const secured = { ...settings, ...securing?.keeperSecurity(settings) };
+  const server = await startZooKeeperServer(env, secured, { process: nodeProcessFacts }).catch(
     (error: unknown) => {
       throw portTaken(error, port, host, '--zookeeper-port');
     },
@@ -175,27 +222,35 @@ function texts(config: Readonly<Record<string, unknown>> = {}): Record<string, s
 }
 
 async function startKafka(
-  env: Env,
+  { env, directory, host, securing }: Place,
   options: StartOptions,
-  place: { directory: string; host: string; zookeeperConnect: string },
+  zookeeperConnect: string,
 ): Promise<Broker> {
   const port = options.kafka?.port ?? 9092;
   const config = texts(options.kafka?.config);
-  const properties = {
+  const protocol = securing?.protocol ?? 'PLAINTEXT';
+  const named = host === '0.0.0.0' && !('listeners' in config) ? securing?.namedHost : undefined;
+  const plain = {
     ...singleBroker,
     ...quickGroupsBeside(config),
-    listeners: `PLAINTEXT://${place.host}:${port}`,
-    'log.dirs': `${place.directory}/kafka`,
-    'zookeeper.connect': place.zookeeperConnect,
+    listeners: `${protocol}://${host}:${port}`,
+    ...(named && {
+      'advertised.listeners': `${protocol}://${named.includes(':') ? `[${named}]` : named}:${port}`,
+    }),
+    'log.dirs': `${directory}/kafka`,
+    'zookeeper.connect': zookeeperConnect,
     ...config,
   };
+  const properties = securing?.brokerSettings(plain) ?? plain;
   const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the options' }));
   const loaded = loadBrokerConfig(given);
   for (const warning of loaded.warnings) env.log.warn(warning);
   const fatal = options.onFatal;
-  return startBroker(env, loaded.config, fatal === undefined ? {} : { onFatal: fatal }).catch(
+  securing?.claim();
+  const secured = securing?.brokerOptions(loaded.config.logDirectories);
+  return startBroker(env, loaded.config, { ...(fatal && { onFatal: fatal }), ...secured }).catch(
     (error: unknown) => {
-      throw portTaken(error, port, place.host, '--kafka-port');
+      throw portTaken(error, port, host, '--kafka-port');
     },
   );
 }

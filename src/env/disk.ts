@@ -67,6 +67,8 @@ export interface Disk {
   rename(from: string, to: string): void;
   renameAsync?(from: string, to: string): Promise<void>;
   setModified(path: string, modifiedMs: number): void;
+  /** Of a file or directory that is there; absent where a disk knows no owners. */
+  setPermissions?(path: string, permissions: number): void;
   /** Removes a file; silent when it is gone already. */
   remove(path: string): void;
   /** As `remove`, off the main thread: the larger a file, the longer its removal takes. */

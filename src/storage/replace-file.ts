@@ -7,15 +7,15 @@ function draftPath(path: string): string {
   return `${path}.tmp`;
 }
 
-function openDraft(disk: Disk, path: string): DiskFile {
+function openDraft(disk: Disk, path: string, permissions?: number): DiskFile {
   const draft = draftPath(path);
   // What an interrupted replacement left behind.
   disk.remove(draft);
-  return disk.open(draft, 'create');
+  return disk.open(draft, 'create', permissions);
 }
 
-function writeDraft(disk: Disk, path: string, content: Uint8Array): DiskFile {
-  const file = openDraft(disk, path);
+function writeDraft(disk: Disk, path: string, content: Uint8Array, permissions?: number): DiskFile {
+  const file = openDraft(disk, path, permissions);
   try {
     file.write([content], 0);
   } catch (error) {
@@ -30,8 +30,8 @@ function writeDraft(disk: Disk, path: string, content: Uint8Array): DiskFile {
  * Replaces a file, or creates it, so that at every moment a crash leaves the old content or the new one: the new
  * content is written beside it, synced, renamed over it, and the directory synced. Blocks until it is durable.
  */
-export function replaceFile(disk: Disk, path: string, content: Uint8Array): void {
-  const file = writeDraft(disk, path, content);
+export function replaceFile(disk: Disk, path: string, content: Uint8Array, permissions?: number): void {
+  const file = writeDraft(disk, path, content, permissions);
   try {
     file.syncNow();
   } finally {

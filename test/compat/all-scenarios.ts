@@ -31,9 +31,11 @@ import { ourSecuredZooKeeperClientScenario } from './scenarios/our-secured-zooke
 import { ourShellScenario } from './scenarios/our-shell.ts';
 import { ourToolsScenario } from './scenarios/our-tools.ts';
 import { programScenarios } from './scenarios/programs.ts';
+import { securedStartScenario } from './scenarios/secured-start.ts';
 import { shareConsoleScenarios } from './scenarios/share-console.ts';
 import { shareFailoverScenario } from './scenarios/share-failover.ts';
 import { shareGroupsToolScenario } from './scenarios/share-groups-tool.ts';
+import { tokensMixedScenario } from './scenarios/tokens-mixed.ts';
 import { zookeeperEnsembleScenarios } from './scenarios/zookeeper-ensemble.ts';
 import { zookeeperFailoverScenarios } from './scenarios/zookeeper-failover.ts';
 import { zookeeperKillsScenarios } from './scenarios/zookeeper-kills.ts';
@@ -84,6 +86,8 @@ export const allScenarios: readonly Scenario[] = [
   shareFailoverScenario,
   foreignMembersScenario,
   shareGroupsToolScenario,
+  tokensMixedScenario,
+  securedStartScenario,
   mainJobScenario,
   ...documentationScenarios,
 ];

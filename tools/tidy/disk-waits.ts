@@ -14,6 +14,11 @@ type Allowance = readonly [file: string, calls: string, reason: string];
 /** Nobody is served yet, or any more. */
 const AT_REST: readonly Allowance[] = [
   ['storage/replace-file', 'write syncNow syncDirectory replaceFile', 'replaces files at starts'],
+  [
+    'embedded/security/security-files',
+    'replaceFile removeDirectory',
+    'writes secrets and files for clients at a start',
+  ],
   ['kafka/log/clean-shutdown-file', 'stat remove syncDirectory', 'is consumed by the start'],
   ['kafka/log/meta-properties', 'stat readFile replaceFile', 'is written at the first start'],
   ['kafka/log/log-directory', 'stat list makeDirectory syncDirectory lock', 'opens a log directory'],

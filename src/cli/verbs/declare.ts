@@ -47,6 +47,20 @@ export function declareStart(program: Command): void {
     .option('--data <directory>', 'data directory', './data')
     .option('--memory', 'keep everything in memory')
     .option('--zookeeper-connect <host:port>', 'use a ZooKeeper that runs elsewhere')
+    .addOption(
+      new Option('--secure [protocol]', 'TLS, logins and ACLs, with files for clients (SASL_SSL)').choices([
+        'SASL_SSL',
+        'SASL_PLAINTEXT',
+        'SSL',
+      ]),
+    )
+    .option('--user <name>', 'with --secure: a user besides admin (default: app)', collected)
+    .option(
+      '--certificate-host <name>',
+      "with --secure: a further name for the servers' certificate",
+      collected,
+    )
+    .option('--secure-from <directory>', 'with --zookeeper-connect: join secured servers by their files')
     .option('--override <key=value>', 'a key of server.properties', orUsage(collectOverride))
     .option('--zookeeper-override <key=value>', 'a key of zoo.cfg', orUsage(collectOverride))
     .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')

@@ -1,5 +1,6 @@
 import { type Companion, startCompanion } from '../../env/node/companions.ts';
 import { portOfFurther, settingsOfFurther } from './broker-settings.ts';
+import { commandLine } from './command-line.ts';
 
 export interface FurtherBrokersOptions {
   /** How many there are with the first one. */
@@ -12,6 +13,8 @@ export interface FurtherBrokersOptions {
   /** The port and the settings that the first broker was given. */
   readonly port: number;
   readonly settings: Readonly<Record<string, string>>;
+  /** Of secured servers: where their secrets are, which no command line may show, and names for certificates. */
+  readonly secured: { readonly directory: string; readonly hosts: readonly string[] } | undefined;
   /** A broker has ended by itself; `again` is the command that starts it anew. */
   readonly onEnd: (broker: number, how: string, again: string) => void;
 }
@@ -35,7 +38,8 @@ export class FurtherBrokers {
     for (const { index, companion, bootstrapServers } of brokers) {
       const port = bootstrapServers.slice(bootstrapServers.lastIndexOf(':') + 1);
       void companion.ended.then((how) => {
-        if (!this.isClosing) options.onEnd(index, how, commandLine(argumentsOf(index, port, options)));
+        if (!this.isClosing)
+          options.onEnd(index, how, commandLine(['streamkeeper', ...argumentsOf(index, port, options)]));
       });
     }
   }
@@ -77,7 +81,7 @@ async function endAll(companions: readonly Companion[]): Promise<void> {
 }
 
 function argumentsOf(index: number, port: string, options: FurtherBrokersOptions): string[] {
-  const { zookeeperConnect, host, directory, settings } = options;
+  const { zookeeperConnect, host, directory, settings, secured } = options;
   const overrides = Object.entries(settingsOfFurther(index, settings));
   return [
     'start',
@@ -85,17 +89,10 @@ function argumentsOf(index: number, port: string, options: FurtherBrokersOptions
     ...['--kafka-port', port],
     ...['--host', host],
     ...(directory === undefined ? ['--memory'] : ['--data', directory]),
+    ...(secured === undefined ? [] : ['--secure-from', secured.directory]),
+    ...(secured?.hosts ?? []).flatMap((name) => ['--certificate-host', name]),
     ...overrides.flatMap(([key, value]) => ['--override', `${key}=${value}`]),
   ];
-}
-
-/** As people type it. */
-function commandLine(args: readonly string[]): string {
-  const isPlain = (word: string): boolean => /^[\w@%+=:,./-]+$/.test(word);
-  return [
-    'streamkeeper',
-    ...args.map((word) => (isPlain(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`)),
-  ].join(' ');
 }
 
 /** What a broker that serves says of itself; the error of one that does not. */

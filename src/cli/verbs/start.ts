@@ -6,15 +6,15 @@ import { reportStandstills } from '../standstills.ts';
 import { settingsForSeveral } from './broker-settings.ts';
 import { FurtherBrokers } from './further-brokers.ts';
 import type { Output } from './output.ts';
+import { type SecureFlags, securityFacts, securityLines, securityOfFlags } from './start-secure.ts';
 import { type CommonFlags, EXIT, type VerbContext } from './verb.ts';
 
-interface StartFlags extends CommonFlags {
+interface StartFlags extends CommonFlags, SecureFlags {
   readonly zookeeperPort: number;
   readonly kafkaPort: number;
   readonly brokers: number;
   readonly host: string;
   readonly data: string;
-  readonly memory?: boolean;
   readonly zookeeperConnect?: string;
   readonly override?: Record<string, string>;
   readonly zookeeperOverride?: Record<string, string>;
@@ -33,6 +33,7 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
     kafka: { port: flags.kafkaPort, config },
     storage: flags.memory === true ? 'memory' : { directory: flags.data },
     host: flags.host,
+    security: securityOfFlags(flags),
     logLevel: flags.logLevel,
     onFatal: (reason) => {
       output.error('FATAL', reason);
@@ -47,13 +48,16 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
   closeOnSignal(close, (error) => output.error('FATAL', String(error)));
   closeAsCompanion(close);
   reportStandstills(createNodeEnv({ logLevel: flags.logLevel }));
-  const { zookeeperConnect, directory } = servers;
+  const { zookeeperConnect, directory, security } = servers;
   const bootstrapServers = [servers.bootstrapServers, ...(further?.bootstrapServers ?? [])].join(',');
   const readyAfterMs = Math.round(env.clock.monotonicMs());
-  output.result({ zookeeperConnect, bootstrapServers, directory: directory ?? null, readyAfterMs }, () => {
+  const facts = { zookeeperConnect, bootstrapServers, directory: directory ?? null, readyAfterMs };
+  output.result({ ...facts, ...(security && { security: securityFacts(security) }) }, () => {
     output.line(`ZooKeeper  ${zookeeperConnect}`);
     output.line(`Kafka      ${bootstrapServers}`);
     output.line(`Data       ${directory ?? 'in memory'}`);
+    const addresses = { kafka: servers.bootstrapServers, zookeeper: zookeeperConnect };
+    for (const line of security ? securityLines(security, addresses) : []) output.line(line);
     output.line(`Ready in ${(readyAfterMs / 1000).toFixed(2)} s`);
   });
   return EXIT.ok;
@@ -69,9 +73,11 @@ async function startFurther(
   const { zookeeperConnect, directory } = servers;
   const logDirs = directory === undefined ? {} : { 'log.dirs': `${directory}/kafka` };
   const settings = { 'broker.id': '0', ...logDirs, ...config };
+  const files = servers.security?.directory;
+  const secured = files === undefined ? undefined : { directory: files, hosts: flags.certificateHost ?? [] };
   try {
     return await FurtherBrokers.start({
-      ...{ brokers, zookeeperConnect, host, directory, logLevel, port, settings },
+      ...{ brokers, zookeeperConnect, host, directory, logLevel, port, settings, secured },
       onEnd: (broker, how, again) =>
         output.warn(`broker ${broker} has ended (${how}), the others go on. To start it again: ${again}`),
     });

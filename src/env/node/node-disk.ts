@@ -104,6 +104,11 @@ export class NodeDisk implements Disk {
     return this.threads.of(from).run(() => fs.promises.rename(from, to));
   }
 
+  setPermissions(path: string, permissions: number): void {
+    // Only who owns a file may set them, be it to what they are.
+    if ((fs.statSync(path).mode & 0o777) !== permissions) fs.chmodSync(path, permissions);
+  }
+
   setModified(path: string, modifiedMs: number): void {
     fs.utimesSync(path, modifiedMs / 1000, modifiedMs / 1000);
   }

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import type { LoadedSecurity } from '../../clients/zookeeper/security-properties.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { HandlerTable } from '../api/table.ts';
@@ -12,6 +13,7 @@ import { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { ReplicationGuards } from '../replica/guards.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ShareGuards } from '../share/guards.ts';
+import { ConfigStore } from '../zk/config-store.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { createZkStores, type ZkStores } from '../zk/stores.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
@@ -38,6 +40,7 @@ import { forgetGoneTopics } from './gone-topics.ts';
 import { GroupConfigs } from './group-configs.ts';
 import { createHandlers } from './handlers.ts';
 import { interBrokerVersions } from './inter-broker-versions.ts';
+import type { ProvisionParts } from './provision.ts';
 import { createReplication, type Replication } from './replication.ts';
 import { ReplicationThrottles } from './replication-throttles.ts';
 import { RequestDispatcher, type RequestInterceptor } from './request-dispatcher.ts';
@@ -76,6 +79,10 @@ export interface BrokerOptions {
    * @internal No part of the published declarations, for it drags in half of the broker.
    */
   readonly onReplicas?: (replicas: ReplicaManager) => void;
+  /** @internal In the place of `zookeeper.ssl.*` and a JAAS file. */
+  readonly zookeeperSecurity?: LoadedSecurity;
+  /** @internal Called when the directories are this broker's, and before it reads users and opens a port. */
+  readonly provision?: (parts: ProvisionParts) => Promise<void>;
   /** Rules of replication to go without, to show what they are for. */
   readonly replicationGuards?: Partial<ReplicationGuards>;
   /** Likewise, of delivery to share groups. */
@@ -165,7 +172,12 @@ class BrokerServer implements Broker {
     this.throttles = new ReplicationThrottles(config);
     const { systemProperties = new Map<string, string>() } = options;
     this.security = new ListenerSecurity(
-      { env: this.env, systemProperties, entities: this.entities },
+      {
+        env: this.env,
+        systemProperties,
+        entities: this.entities,
+        tokenAccount: (mechanism, id) => this.tokens?.manager.cache.account(mechanism, id),
+      },
       () => this.config,
     );
   }
@@ -194,9 +206,7 @@ class BrokerServer implements Broker {
     const logs = this.openLogs();
     const [logDir = ''] = logs.liveLogDirs;
     this.zk = await (options.zookeeper === undefined
-      ? connectZooKeeper(env, this.config, options.systemProperties ?? new Map(), logDir, () =>
-          logs.lockIdentity(logDir),
-        )
+      ? connectZooKeeper(env, this.config, options, logDir, () => logs.lockIdentity(logDir))
       : linkTo(env, options.zookeeper));
     const zk = this.zk.connection;
     const firstSession = await zk.sessionId();
@@ -215,7 +225,10 @@ class BrokerServer implements Broker {
     await presence.vacant();
     claimDirectories(env, logs.liveLogDirs, identity);
     this.authorization = await startAuthorization(env, this.config, zk);
-    await renewStoredPasswords(env, this.config, brokerId, stores.configs);
+    // The first broker of a cluster has no controller yet.
+    const configs = new ConfigStore(zk, { needsController: false });
+    await options.provision?.({ clusterId: this.clusterId, configs, acls: this.authorization?.acls });
+    await renewStoredPasswords(env, this.config, brokerId, configs);
     this.tokens = await startDelegationTokens(env, this.config, { zk, metadata, brokerId });
     await this.followConfig(stores, zk, logs);
     this.dynamicConfig.react(() => this.security.update());

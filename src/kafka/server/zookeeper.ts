@@ -1,5 +1,9 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
-import { KAFKA_TLS_KEYS, loadZooKeeperSecurity } from '../../clients/zookeeper/security-properties.ts';
+import {
+  KAFKA_TLS_KEYS,
+  type LoadedSecurity,
+  loadZooKeeperSecurity,
+} from '../../clients/zookeeper/security-properties.ts';
 import type { Env } from '../../env/env.ts';
 import { describeDiskError, isDiskError } from '../log/log-error.ts';
 import { clientSessions, endSession, ensureChroot } from '../zk/client-session.ts';
@@ -29,11 +33,14 @@ export async function linkTo(env: Env, open: OpenSession): Promise<ZooKeeperLink
 export async function connectZooKeeper(
   env: Env,
   config: BrokerConfig,
-  systemProperties: ReadonlyMap<string, string>,
+  given: {
+    readonly systemProperties?: ReadonlyMap<string, string>;
+    readonly zookeeperSecurity?: LoadedSecurity;
+  },
   logDir: string,
   lockIdentity: () => string | undefined,
 ): Promise<ZooKeeperLink> {
-  const options = await optionsOf(env, config, systemProperties);
+  const options = await optionsOf(env, config, given.systemProperties ?? new Map(), given.zookeeperSecurity);
   const { connectString } = options;
   await ensureChroot(env, options);
   const file = new SessionFile(env.disk, logDir);
@@ -70,7 +77,12 @@ export async function visitZooKeeper(
   return ZkConnection.open(env, clientSessions(env, { ...options, setsAcls }));
 }
 
-async function optionsOf(env: Env, config: BrokerConfig, systemProperties: ReadonlyMap<string, string>) {
+async function optionsOf(
+  env: Env,
+  config: BrokerConfig,
+  systemProperties: ReadonlyMap<string, string>,
+  security?: LoadedSecurity,
+) {
   const { zookeeperConnect: connectString, zookeeperSessionTimeoutMs, zookeeperConnectionTimeoutMs } = config;
   if (connectString === null) {
     throw new ConfigError(
@@ -82,7 +94,7 @@ async function optionsOf(env: Env, config: BrokerConfig, systemProperties: Reado
     connectString,
     sessionTimeoutMs: zookeeperSessionTimeoutMs,
     connectTimeoutMs: zookeeperConnectionTimeoutMs ?? zookeeperSessionTimeoutMs,
-    security: await securityOf(env, config, systemProperties),
+    security: security ?? (await securityOf(env, config, systemProperties)),
     setsAcls: config.zookeeperSetAcl,
   };
 }

@@ -12,6 +12,7 @@ const NOT_FOR_USERS = ['docs/ARCHITECTURE.md', 'docs/HACKING.md', 'docs/kafka-wi
 const WITH_SERVERS_OF_THEIR_OWN = [
   'README.md',
   'docs/quick-start.md',
+  'docs/security.md',
   'docs/tutorial-cluster.md',
   'docs/tutorial-members.md',
   'docs/tutorial-zookeeper.md',

@@ -30,9 +30,9 @@ import type { Json } from '../normalise.ts';
 import { SaslAuthenticate, SaslHandshake } from '../pairs.ts';
 import type { Talk } from '../talk.ts';
 
-const Create = { request: CreateDelegationTokenRequest, response: CreateDelegationTokenResponse };
-const Renew = { request: RenewDelegationTokenRequest, response: RenewDelegationTokenResponse };
-const Expire = { request: ExpireDelegationTokenRequest, response: ExpireDelegationTokenResponse };
+export const Create = { request: CreateDelegationTokenRequest, response: CreateDelegationTokenResponse };
+export const Renew = { request: RenewDelegationTokenRequest, response: RenewDelegationTokenResponse };
+export const Expire = { request: ExpireDelegationTokenRequest, response: ExpireDelegationTokenResponse };
 const Describe = { request: DescribeDelegationTokenRequest, response: DescribeDelegationTokenResponse };
 const Grant = { request: CreateAclsRequest, response: CreateAclsResponse };
 
@@ -46,7 +46,7 @@ const forOther = (ownerPrincipalName: string) => ({ ownerPrincipalType: 'User', 
 /** Times by their distance from now, which no run takes long enough to change. */
 const fromNow = (ms: number): Json => (ms <= 0 ? ms : `in ${Math.round((ms - Date.now()) / HOUR_MS)} hours`);
 
-interface Made {
+export interface Made {
   readonly tokenId: string;
   readonly hmac: Buffer;
 }
@@ -65,7 +65,14 @@ async function logIn(talk: Talk, login: ClientLogin) {
   }
 }
 
-async function be(talk: Talk, username: string): Promise<void> {
+export async function logInByToken(talk: Talk, mechanism: keyof typeof SCRAM, token: Made, isToken = true) {
+  const who = { username: token.tokenId, password: token.hmac.toString('base64'), isToken };
+  const answer = await logIn(talk, scramLogin(createNodeEnv(), SCRAM[mechanism], who));
+  assert(answer !== undefined, 'a login is answered');
+  return answer;
+}
+
+export async function be(talk: Talk, username: string): Promise<void> {
   const answer = await logIn(talk, plainLogin({ username, password: `${username}-secret` }));
   assert.equal(answer?.errorCode, ErrorCode.NONE);
 }
@@ -135,9 +142,7 @@ class TokenTalk {
   }
 
   async logInBy(step: string, mechanism: keyof typeof SCRAM, token: Made, isToken = true): Promise<void> {
-    const who = { username: token.tokenId, password: token.hmac.toString('base64'), isToken };
-    const answer = await logIn(this.talk, scramLogin(createNodeEnv(), SCRAM[mechanism], who));
-    assert(answer !== undefined, step);
+    const answer = await logInByToken(this.talk, mechanism, token, isToken);
     const { errorCode, errorMessage, sessionLifetimeMs } = answer;
     this.note(step, mechanism, { errorCode, errorMessage, hours: Math.round(sessionLifetimeMs / HOUR_MS) });
   }
@@ -176,22 +181,24 @@ async function grant(
   await be(talk, name);
 }
 
+export const SASL_SETTINGS: Readonly<Record<string, string>> = {
+  'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT',
+  'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512',
+  'sasl.mechanism.inter.broker.protocol': 'PLAIN',
+  'inter.broker.listener.name': 'PLAINTEXT',
+  'listener.name.plaintext.plain.sasl.jaas.config': `${SECURITY}.plain.PlainLoginModule required username="admin" password="admin-secret" ${USERS};`,
+  'listener.name.plaintext.scram-sha-256.sasl.jaas.config': `${SECURITY}.scram.ScramLoginModule required;`,
+  'listener.name.plaintext.scram-sha-512.sasl.jaas.config': `${SECURITY}.scram.ScramLoginModule required;`,
+  'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+  'super.users': 'User:admin',
+  'delegation.token.master.key': KEY,
+  'delegation.token.max.lifetime.ms': String(100 * HOUR_MS),
+};
+
 export const delegationTokens: Conversation = {
   name: 'delegation-tokens',
   znodes: true,
-  ofBoth: {
-    'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT',
-    'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512',
-    'sasl.mechanism.inter.broker.protocol': 'PLAIN',
-    'inter.broker.listener.name': 'PLAINTEXT',
-    'listener.name.plaintext.plain.sasl.jaas.config': `${SECURITY}.plain.PlainLoginModule required username="admin" password="admin-secret" ${USERS};`,
-    'listener.name.plaintext.scram-sha-256.sasl.jaas.config': `${SECURITY}.scram.ScramLoginModule required;`,
-    'listener.name.plaintext.scram-sha-512.sasl.jaas.config': `${SECURITY}.scram.ScramLoginModule required;`,
-    'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
-    'super.users': 'User:admin',
-    'delegation.token.master.key': KEY,
-    'delegation.token.max.lifetime.ms': String(100 * HOUR_MS),
-  },
+  ofBoth: SASL_SETTINGS,
   begin: (talk) => be(talk, 'alice'),
   async hold(talk) {
     const tokens = new TokenTalk(talk);

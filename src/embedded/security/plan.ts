@@ -1,0 +1,117 @@
+/** From the options of security to what they mean, or to a `StartError` before anything is started. */
+import { closestWord } from '../../base/closest-word.ts';
+import { shortened } from '../../base/shortened.ts';
+import { type StoredAcl, storedAclOf } from '../../kafka/server/provision.ts';
+import { StartError } from '../start-error.ts';
+import type { InitialAcl, Mechanism, SecureProtocol, SecurityOptions } from './security-types.ts';
+
+export const ADMIN = 'admin';
+/** As whom brokers log in at each other and at ZooKeeper: what is done to other users never cuts them off. */
+export const BROKER = 'broker';
+
+export const PROTOCOLS: readonly SecureProtocol[] = ['SASL_SSL', 'SASL_PLAINTEXT', 'SSL'];
+export const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'];
+/** Fit for a directory, a subject, and every client's syntax. */
+export const USER_NAME = /^[A-Za-z0-9][\w.@-]{0,63}$/;
+
+export interface Plan {
+  readonly protocol: SecureProtocol;
+  readonly mechanisms: readonly Mechanism[];
+  /** With the passwords that are given; `admin` first. */
+  readonly users: ReadonlyMap<string, string | undefined>;
+  readonly acls: readonly StoredAcl[];
+}
+
+export function planOf(options: SecurityOptions): Plan {
+  refuseUnknown('security', options, ['protocol', 'mechanisms', 'users', 'acls', 'hosts', 'directory']);
+  const protocol = oneOf('protocol', options.protocol ?? 'SASL_SSL', PROTOCOLS);
+  const users = usersOf(listOf('users', options.users ?? ['app']));
+  const acls = listOf('acls', options.acls ?? [...users.keys()].slice(1).flatMap(rightsOfApplication));
+  return { protocol, mechanisms: mechanismsOf(protocol, options), users, acls: acls.map(aclOf) };
+}
+
+/** An option that is passed over here may leave a door open. */
+export function refuseUnknown(what: string, options: object, known: readonly string[]): void {
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined || known.includes(name)) continue;
+    const remedy = closestWord(name, known) ?? known.join(', ');
+    throw new StartError(`${what} has no option ${shortened(name)}: it takes ${remedy}`);
+  }
+}
+
+export function listOf<T>(option: string, list: readonly T[]): readonly T[] {
+  if (Array.isArray(list)) return list;
+  throw new StartError(`security.${option} is no list: write it as [...]`);
+}
+
+function oneOf<T extends string>(what: string, given: string, known: readonly T[]): T {
+  const found = known.find((word) => word === String(given).toUpperCase());
+  if (found !== undefined) return found;
+  throw new StartError(
+    `${shortened(String(given))} is no ${what} of secured servers: take ${known.join(', ')}`,
+  );
+}
+
+function mechanismsOf(protocol: SecureProtocol, { mechanisms }: SecurityOptions): Mechanism[] {
+  if (mechanisms === undefined) return protocol === 'SSL' ? [] : MECHANISMS.slice(0, 3);
+  const named = new Set(listOf('mechanisms', mechanisms).map((name) => oneOf('mechanism', name, MECHANISMS)));
+  if ((protocol === 'SSL') === (named.size === 0)) return [...named];
+  throw new StartError(
+    protocol === 'SSL'
+      ? 'the protocol SSL has no mechanisms, for clients show certificates: leave them out, or take SASL_SSL'
+      : `security.mechanisms is empty: name some of ${MECHANISMS.join(', ')}`,
+  );
+}
+
+function usersOf(given: NonNullable<SecurityOptions['users']>): Map<string, string | undefined> {
+  const users = new Map<string, string | undefined>([[ADMIN, undefined]]);
+  const taken = new Set<string>();
+  for (const user of given) {
+    const fields = typeof user === 'object' && user !== null ? user : { name: user, password: undefined };
+    refuseUnknown('a user', fields, ['name', 'password']);
+    const { name, password } = fields;
+    // Not shown: it may be NAME:PASSWORD.
+    if (typeof name !== 'string' || !USER_NAME.test(name))
+      throw new StartError(
+        'the name of a user is up to 64 letters, digits and . _ @ -, and begins with none of the last',
+      );
+    // Some file systems tell no case.
+    const folded = name.toLowerCase();
+    if (taken.has(folded) || [BROKER, 'anonymous'].includes(folded) || (folded === ADMIN && name !== ADMIN))
+      throw new StartError(`the name ${name} is taken: give the user another`);
+    if (password !== undefined && (typeof password !== 'string' || !/^(?!\s)\P{Cc}+(?<!\s)$/u.test(password)))
+      throw new StartError(
+        `the password of ${name} has to be text, without control characters and blanks at its ends`,
+      );
+    taken.add(folded);
+    users.set(name, password);
+  }
+  return users;
+}
+
+function rightsOfApplication(name: string): InitialAcl[] {
+  return (['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const).map((resourceType) => ({
+    principal: `User:${name}`,
+    operation: 'ALL',
+    resourceType,
+    resourceName: '*',
+  }));
+}
+
+const ACL_FIELDS = [
+  'principal',
+  'operation',
+  'resourceType',
+  'resourceName',
+  'patternType',
+  'permissionType',
+  'host',
+];
+
+function aclOf(given: InitialAcl, index: number): StoredAcl {
+  const what = `security.acls[${index}]`;
+  refuseUnknown(what, { ...given }, ACL_FIELDS);
+  const acl = storedAclOf({ ...given });
+  if (typeof acl === 'string') throw new StartError(`${what}: ${acl}`);
+  return acl;
+}

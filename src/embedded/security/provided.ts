@@ -1,0 +1,45 @@
+/** What earlier starts have put into ZooKeeper, as the mark of a secured data directory has it. It holds no secret. */
+import type { Disk } from '../../env/disk.ts';
+import { type StoredAcl, storedAclOf } from '../../kafka/server/provision.ts';
+import { textOfFile } from '../../storage/text-file.ts';
+import { markPath } from '../secured-mark.ts';
+import { StartError } from '../start-error.ts';
+import { USER_NAME } from './plan.ts';
+import { writePrivateFile } from './security-files.ts';
+
+export interface Provided {
+  /** For which cluster the rest holds. */
+  readonly clusterId: string | null;
+  readonly users: readonly string[];
+  readonly acls: readonly StoredAcl[];
+}
+
+export const NOTHING_PROVIDED: Provided = { clusterId: null, users: [], acls: [] };
+
+/** Undefined for a directory that has not been secured. */
+export function readProvided(disk: Disk, directory: string): Provided | undefined {
+  const path = markPath(directory);
+  if (disk.stat(path) === undefined) return undefined;
+  const provided = parse(textOfFile(disk.readFile(path)));
+  if (provided !== undefined) return provided;
+  throw new StartError(
+    `${path} is damaged: put it back, or remove it and look over the ACLs and users after the start`,
+  );
+}
+
+function parse(text: string): Provided | undefined {
+  try {
+    // Whatever is not as its type says is false below, or throws.
+    const { clusterId, users, acls: given }: Provided = JSON.parse(text);
+    const acls = given.map((acl) => storedAclOf({ ...acl })).filter((acl) => typeof acl !== 'string');
+    const isWhole =
+      acls.length === given.length && users.every((name) => typeof name === 'string' && USER_NAME.test(name));
+    return isWhole ? { clusterId, users, acls } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function writeProvided(disk: Disk, directory: string, provided: Provided): void {
+  writePrivateFile(disk, markPath(directory), `${JSON.stringify(provided, null, 1)}\n`);
+}

@@ -1,0 +1,108 @@
+/** The secrets of secured servers: made once, kept, and renewed where they have to be. */
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import type { Env } from '../../env/env.ts';
+import type { TlsIdentity } from '../../env/tls.ts';
+import { makeAuthority, makeCertificate } from '../../security/tls/make-certificates.ts';
+import { ADMIN, BROKER, MECHANISMS, type Plan, PROTOCOLS, USER_NAME } from './plan.ts';
+
+const VERSION = 1;
+const DAY_MS = 86_400_000;
+const AUTHORITY_LIFE_MS = 3650 * DAY_MS;
+/** So long before its end a certificate is renewed: it has to last until the next start. */
+const RENEWAL_MS = 30 * DAY_MS;
+
+export interface UserSecrets {
+  readonly name: string;
+  readonly password: string;
+  readonly identity: TlsIdentity;
+  /** Of its PKCS12 store. */
+  readonly storePassword: string;
+}
+
+const WORDS = ['brokerPassword', 'zookeeperPassword', 'tokenKey', 'encoderSecret'] as const;
+
+/** All that a further broker has to know. `zookeeperPassword` is that of `admin` there. */
+export interface Secrets
+  extends Pick<Plan, 'protocol' | 'mechanisms'>,
+    Record<(typeof WORDS)[number], string> {
+  readonly version: number;
+  readonly authority: TlsIdentity;
+  readonly users: readonly UserSecrets[];
+}
+
+type Maker = Pick<Env, 'clock' | 'random' | 'log'>;
+
+export const certificateOf = ({ chain }: TlsIdentity): string => chain[0] ?? '';
+
+export function secretsFor(env: Maker, plan: Plan, kept: Secrets | undefined): Secrets {
+  // No shell, JAAS or properties file has to quote it, and it begins with no dash.
+  const word = (): string => env.random.bytes(20).toString('hex');
+  const authority = authorityFor(env, kept?.authority);
+  const users = Array.from(plan.users, ([name, password]) => {
+    const before = kept?.users.find((user) => user.name === name);
+    const identity =
+      before !== undefined && authority === kept?.authority && lasts(env, before.identity)
+        ? before.identity
+        : makeCertificate(env, { subject: `CN=${name}`, uses: ['client'] }, authority);
+    const storePassword = before?.storePassword ?? word();
+    return { name, password: password ?? before?.password ?? word(), identity, storePassword };
+  });
+  return {
+    version: VERSION,
+    protocol: plan.protocol,
+    mechanisms: plan.mechanisms,
+    authority,
+    users,
+    brokerPassword: kept?.brokerPassword ?? word(),
+    zookeeperPassword: kept?.zookeeperPassword ?? word(),
+    tokenKey: kept?.tokenKey ?? word(),
+    encoderSecret: kept?.encoderSecret ?? word(),
+  };
+}
+
+/** Made for each start and kept nowhere, so that it neither runs out nor lacks a host. */
+export function serverIdentity(env: Maker, { authority }: Secrets, hosts: readonly string[]): TlsIdentity {
+  return makeCertificate(env, { subject: `CN=${BROKER}`, hosts }, authority);
+}
+
+function authorityFor(env: Maker, kept: TlsIdentity | undefined): TlsIdentity {
+  if (kept !== undefined && lasts(env, kept)) return kept;
+  if (kept !== undefined)
+    env.log.warn('the certificate authority has run out and is replaced: give clients the new files');
+  const subject = `CN=Streamkeeper ${env.random.bytes(4).toString('hex')},OU=development and tests`;
+  return makeAuthority(env, { subject, validForMs: AUTHORITY_LIFE_MS });
+}
+
+function lasts({ clock }: Maker, identity: TlsIdentity): boolean {
+  const { validFrom, validTo } = new X509Certificate(certificateOf(identity));
+  return Date.parse(validFrom) <= clock.nowMs() && clock.nowMs() + RENEWAL_MS < Date.parse(validTo);
+}
+
+/** Undefined for what this version has not written. No reason is given, which might quote a secret. */
+export function parseSecrets(text: string): Secrets | undefined {
+  try {
+    // Whatever is not as its type says is false below, or throws.
+    const secrets: Secrets = JSON.parse(text);
+    const { version, protocol, mechanisms, authority, users } = secrets;
+    const words = [
+      ...WORDS.map((name) => secrets[name]),
+      ...users.flatMap((user) => [user.password, user.storePassword]),
+    ];
+    const isWhole =
+      version === VERSION &&
+      PROTOCOLS.includes(protocol) &&
+      mechanisms.every((name) => MECHANISMS.includes(name)) &&
+      (protocol === 'SSL') === (mechanisms.length === 0) &&
+      words.every((word) => typeof word === 'string' && word !== '') &&
+      users[0]?.name === ADMIN &&
+      users.every(({ name }) => typeof name === 'string' && USER_NAME.test(name)) &&
+      [authority, ...users.map(({ identity }) => identity)].every(isPair);
+    return isWhole ? secrets : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isPair(identity: TlsIdentity): boolean {
+  return new X509Certificate(certificateOf(identity)).checkPrivateKey(createPrivateKey(identity.key));
+}

@@ -1,0 +1,205 @@
+/** The part that security has in a start, step by step. To be imported late: it loads all that makes certificates. */
+import { join, resolve, sep } from 'node:path';
+import { handshakeOf, loginOf } from '../../clients/zookeeper/security.ts';
+import type { Env } from '../../env/env.ts';
+import type { TlsIdentity } from '../../env/tls.ts';
+import type { BrokerOptions } from '../../kafka/server/broker.ts';
+import { changeAcls, type ProvisionParts, setScramPassword } from '../../kafka/server/provision.ts';
+import type { SecurityConfig } from '../../zookeeper/server/security/security-config.ts';
+import { StartError } from '../start-error.ts';
+import { ADMIN, BROKER, listOf, type Plan, planOf, refuseUnknown } from './plan.ts';
+import { NOTHING_PROVIDED, type Provided, readProvided, writeProvided } from './provided.ts';
+import { certificateOf, type Secrets, secretsFor, serverIdentity } from './secrets.ts';
+import {
+  makePrivateDirectory,
+  readSecrets,
+  removeUserFiles,
+  writeClientFiles,
+  writeSecrets,
+} from './security-files.ts';
+import type { ClusterSecurity, JoinOptions, SecureProtocol, SecurityOptions } from './security-types.ts';
+import { brokerSettings, hostsIn, KEEPER_SETTINGS, keeperSecurity } from './server-settings.ts';
+import { userAccess } from './user-access.ts';
+
+export interface SecuringPlace {
+  /** That of the servers, whose disk may be in memory. */
+  readonly env: Env;
+  /** With the machine's disk, for the files of clients. */
+  readonly real: Env;
+  readonly directory: string;
+  readonly host: string;
+  readonly hasOwnZooKeeper: boolean;
+  /** What is given of server.properties. */
+  readonly config: Readonly<Record<string, string>>;
+}
+
+const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
+const EVERY_INTERFACE = ['0.0.0.0', '::', ''];
+
+/** For brokers that join servers of this process. */
+const secretsOf = new WeakMap<ClusterSecurity, Secrets>();
+
+export class Securing {
+  readonly keeperSettings = KEEPER_SETTINGS;
+  /** The first of `hosts`. */
+  readonly namedHost: string | undefined;
+  readonly #place: SecuringPlace;
+  /** Undefined for a broker that joins, which changes nothing of the cluster's. */
+  readonly #plan: Plan | undefined;
+  readonly #files: string | undefined;
+  readonly #secrets: Secrets;
+  readonly #identity: TlsIdentity;
+  readonly #provided: Provided | undefined;
+  readonly #wasOpen: boolean;
+
+  /** Reads and checks; writes nothing. Throws StartError. */
+  constructor(place: SecuringPlace, given: true | SecurityOptions | JoinOptions) {
+    const { env, real, directory } = place;
+    if (given !== true && (typeof given !== 'object' || given === null || Array.isArray(given)))
+      throw new StartError('security is true, false or an object with options');
+    const options = given === true ? {} : given;
+    this.#place = place;
+    if ('join' in options) {
+      refuseUnknown('security with join', options, ['join', 'hosts']);
+      this.#files = typeof options.join === 'string' ? resolve(options.join) : options.join?.directory;
+      this.#secrets = joined(place, options.join);
+    } else {
+      this.#plan = planOf(options);
+      refuseForeignZooKeeper(place);
+      const usual = env === real ? join(directory, 'security') : undefined;
+      this.#files = options.directory === undefined ? usual : resolve(options.directory);
+      const kept = this.#files === undefined ? undefined : readSecrets(real.disk, this.#files);
+      this.#secrets = secretsFor(env, this.#plan, kept);
+    }
+    const named = listOf('hosts', options.hosts ?? []).map(String);
+    const hosts = new Set([...LOOPBACK, place.host, ...hostsIn(place.config), ...named]);
+    this.namedHost = named[0];
+    this.#identity = serverIdentity(
+      env,
+      this.#secrets,
+      [...hosts].filter((host) => !EVERY_INTERFACE.includes(host)),
+    );
+    this.#provided = readProvided(env.disk, directory);
+    this.#wasOpen = this.#provided === undefined && env.disk.stat(join(directory, 'kafka')) !== undefined;
+  }
+
+  get protocol(): SecureProtocol {
+    return this.#secrets.protocol;
+  }
+
+  keeperSecurity(settings: { readonly adminEnabled?: boolean | undefined }): SecurityConfig {
+    return keeperSecurity(this.#secrets, this.#identity, settings);
+  }
+
+  brokerSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+    return brokerSettings(this.#secrets, this.#identity, settings);
+  }
+
+  /** `logDirs` are those of the broker's configuration. */
+  brokerOptions(logDirs: readonly string[]): BrokerOptions {
+    const { env } = this.#place;
+    const { authority, brokerPassword } = this.#secrets;
+    return {
+      zookeeperSecurity: {
+        shakeHands: handshakeOf(env, { trusted: [certificateOf(authority)] }, 'host'),
+        logIn: loginOf(env, { username: BROKER, password: brokerPassword }),
+        isIdentified: true,
+      },
+      // Only now the directories are this process's, and a start that is refused has changed nothing in them.
+      provision: async (parts) => {
+        this.#shutDirectories(logDirs);
+        await this.#provide(parts);
+      },
+    };
+  }
+
+  /** Once ZooKeeper has its directory, and before a broker puts ACLs on its nodes. */
+  claim(): void {
+    const { env, real, directory } = this.#place;
+    if (this.#plan !== undefined && this.#files !== undefined)
+      writeSecrets(real.disk, this.#files, this.#secrets);
+    if (this.#provided === undefined) writeProvided(env.disk, directory, NOTHING_PROVIDED);
+    if (!this.#wasOpen) return;
+    env.log.warn(
+      `${directory} was open to everybody so far, and starts only secured from now on. Users of SCRAM, ACLs and settings ` +
+        'that were stored meanwhile count: look them over with kafka-configs and kafka-acls',
+    );
+  }
+
+  /** What clients need; written down too, where there are files. */
+  publish(bootstrapServers: string, connectString: string): ClusterSecurity {
+    const { real } = this.#place;
+    const secrets = this.#secrets;
+    const { protocol, mechanisms } = secrets;
+    const [ca, users] = [certificateOf(secrets.authority), secrets.users.map(({ name }) => name)];
+    const security: ClusterSecurity = {
+      ...{ protocol, mechanisms, ca, users, directory: this.#files },
+      user(name, mechanism = mechanisms[0]) {
+        const user = secrets.users.find((each) => each.name === name);
+        if (user === undefined) throw new RangeError(`there is no user ${name}, only ${users.join(', ')}`);
+        if (mechanism !== undefined && !mechanisms.includes(mechanism))
+          throw new RangeError(`${mechanism} is not served: name it in security.mechanisms`);
+        return userAccess(real.clock, secrets, user, { bootstrapServers, mechanism });
+      },
+      zookeeper: () => ({
+        connectString,
+        ssl: { ca },
+        sasl: { username: ADMIN, password: secrets.zookeeperPassword },
+      }),
+    };
+    secretsOf.set(security, secrets);
+    if (this.#plan !== undefined && this.#files !== undefined)
+      writeClientFiles(real, this.#files, secrets, security);
+    return security;
+  }
+
+  /** Records and credentials lie there in the clear. The data directory itself may be shared, as `.` or `/tmp` are. */
+  #shutDirectories(logDirs: readonly string[]): void {
+    const { env, directory, hasOwnZooKeeper } = this.#place;
+    const paths = [
+      ...(hasOwnZooKeeper ? [join(directory, 'zookeeper')] : []),
+      ...logDirs.map((path) => resolve(path)),
+    ];
+    for (const path of paths.filter((each) => each.startsWith(directory + sep)))
+      makePrivateDirectory(env.disk, path);
+  }
+
+  async #provide({ clusterId, configs, acls }: ProvisionParts): Promise<void> {
+    const plan = this.#plan;
+    if (plan === undefined) return;
+    const { env, real, directory } = this.#place;
+    const { mechanisms, users, brokerPassword } = this.#secrets;
+    const before = this.#provided ?? NOTHING_PROVIDED;
+    for (const name of before.users.filter((each) => !plan.users.has(each))) {
+      env.log.warn(`the user ${name} is not named any more, and is removed`);
+      await setScramPassword(env.random, configs, { name, password: undefined, mechanisms });
+      if (this.#files !== undefined) removeUserFiles(real.disk, this.#files, name);
+    }
+    for (const { name, password } of [{ name: BROKER, password: brokerPassword }, ...users])
+      await setScramPassword(env.random, configs, { name, password, mechanisms });
+    await changeAcls(acls, before.clusterId === clusterId ? before.acls : [], plan.acls);
+    writeProvided(env.disk, directory, { clusterId, users: [...plan.users.keys()], acls: plan.acls });
+  }
+}
+
+function refuseForeignZooKeeper({ hasOwnZooKeeper }: SecuringPlace): void {
+  if (hasOwnZooKeeper) return;
+  throw new StartError(
+    'a ZooKeeper that runs elsewhere cannot be secured from here, and would be a way round the ACLs: leave ' +
+      '--zookeeper-connect out, or join secured servers by --secure-from DIRECTORY (in a program: security.join)',
+  );
+}
+
+function joined({ real, hasOwnZooKeeper }: SecuringPlace, other: ClusterSecurity | string): Secrets {
+  if (hasOwnZooKeeper)
+    throw new StartError(
+      'who joins secured servers uses their ZooKeeper: add --zookeeper-connect (in a program: zookeeper.connect)',
+    );
+  const secrets = typeof other === 'string' ? readSecrets(real.disk, other) : secretsOf.get(other);
+  if (secrets !== undefined) return secrets;
+  throw new StartError(
+    typeof other === 'string'
+      ? `${other} has no secrets: name the directory security of the servers that are to be joined`
+      : 'security.join takes the security that start has returned, or its directory',
+  );
+}

@@ -1,0 +1,111 @@
+/** What secures the broker and ZooKeeper. */
+import type { TlsIdentity } from '../../env/tls.ts';
+import { ACL_AUTHORIZER } from '../../kafka/server/config/authorizer-config.ts';
+import type { SecurityConfig } from '../../zookeeper/server/security/security-config.ts';
+import { StartError } from '../start-error.ts';
+import { ADMIN, BROKER } from './plan.ts';
+import { certificateOf, type Secrets } from './secrets.ts';
+import { jaasEntry, quoted } from './user-access.ts';
+
+type Settings = Readonly<Record<string, string>>;
+
+const itemsOf = (list: string | undefined): string[] => (list ?? '').split(',').map((item) => item.trim());
+
+/** The hosts of `listeners` and `advertised.listeners`. */
+export function hostsIn(settings: Settings): string[] {
+  const endpoints = [...itemsOf(settings['listeners']), ...itemsOf(settings['advertised.listeners'])];
+  return endpoints.flatMap((endpoint) => /:\/\/\[?([^[\]]+?)\]?:-?\d+$/.exec(endpoint)?.[1] ?? []);
+}
+
+/** The listeners' protocols by their names. */
+function protocolsIn(settings: Settings): Map<string, string> {
+  const pairs = itemsOf(settings['listener.security.protocol.map']?.toUpperCase()).map((pair) =>
+    pair.split(/\s*:\s*/),
+  );
+  const names = itemsOf(settings['listeners']?.toUpperCase()).map((endpoint) => endpoint.split(':')[0] ?? '');
+  return new Map(names.map((name) => [name, pairs.find(([key]) => key === name)?.[1] ?? name]));
+}
+
+/** `settings` are those of a broker without security, on a listener of the protocol. What they set stays. */
+export function brokerSettings(secrets: Secrets, identity: TlsIdentity, settings: Settings): Settings {
+  const { protocol, mechanisms } = secrets;
+  const protocols = [...protocolsIn(settings)];
+  const [own] = protocols.find(([, each]) => each === protocol) ?? [];
+  if (own === undefined) {
+    throw new StartError(
+      `no listener speaks ${protocol}: write listeners and advertised.listeners as ${protocol}://HOST:PORT`,
+    );
+  }
+  if ((settings['authorizer.class.name'] ?? ACL_AUTHORIZER).trim() === '') {
+    throw new StartError('secured servers have an authorizer: leave authorizer.class.name out');
+  }
+  const isSet = (start: string) => Object.keys(settings).some((key) => key.startsWith(start));
+  const speaksSasl = protocols.filter(([, each]) => each.startsWith('SASL_'));
+  const asksForCertificates = protocols.filter(([, each]) => each === 'SSL');
+  return {
+    ...(!isSet('security.inter.broker.protocol') && { 'inter.broker.listener.name': own }),
+    ...(!isSet('ssl.keystore.') && {
+      'ssl.keystore.type': 'PEM',
+      'ssl.keystore.key': identity.key,
+      'ssl.keystore.certificate.chain': certificateOf(identity),
+    }),
+    ...(!isSet('ssl.truststore.') && {
+      'ssl.truststore.type': 'PEM',
+      'ssl.truststore.certificates': certificateOf(secrets.authority),
+    }),
+    'ssl.principal.mapping.rules': 'RULE:^CN=([^,]+)$/$1/,DEFAULT',
+    ...Object.fromEntries(
+      asksForCertificates.map(([name]) => [
+        `listener.name.${name.toLowerCase()}.ssl.client.auth`,
+        'required',
+      ]),
+    ),
+    ...(mechanisms[0] && {
+      'sasl.enabled.mechanisms': mechanisms.join(','),
+      'sasl.mechanism.inter.broker.protocol': mechanisms[0],
+    }),
+    ...Object.fromEntries(speaksSasl.flatMap(([name]) => jaasSettings(secrets, name))),
+    'authorizer.class.name': ACL_AUTHORIZER,
+    'zookeeper.set.acl': 'true',
+    ...(!isSet('delegation.token.master.key') && { 'delegation.token.secret.key': secrets.tokenKey }),
+    'password.encoder.secret': secrets.encoderSecret,
+    ...settings,
+    'super.users': [`User:${ADMIN}`, `User:${BROKER}`, settings['super.users'] ?? []].flat().join(';'),
+  };
+}
+
+function jaasSettings({ mechanisms, users, brokerPassword }: Secrets, listener: string): [string, string][] {
+  const known = [{ name: BROKER, password: brokerPassword }, ...users].map(
+    ({ name, password }) => `${quoted(`user_${name}`)}=${quoted(password)}`,
+  );
+  return mechanisms.map((mechanism) => [
+    `listener.name.${listener}.${mechanism}.sasl.jaas.config`.toLowerCase(),
+    jaasEntry(mechanism, BROKER, brokerPassword, mechanism === 'PLAIN' ? known : []),
+  ]);
+}
+
+/** Words that are answered without a login, and tell nothing of nodes, sessions or settings. */
+export const KEEPER_SETTINGS: Settings = { '4lw.commands.whitelist': 'ruok,srvr,mntr,isro' };
+
+/**
+ * TLS, and a login that only `admin` and the brokers have. Certificates would not do: those of all users are of the same
+ * authority. Nor would ACLs on the nodes alone: whoever has a session may delete `/controller`, for the root is open.
+ */
+export function keeperSecurity(
+  secrets: Secrets,
+  identity: TlsIdentity,
+  { adminEnabled }: { readonly adminEnabled?: boolean | undefined },
+): SecurityConfig {
+  if (adminEnabled === true) {
+    throw new StartError(
+      "ZooKeeper's AdminServer answers without the login of secured servers: leave admin.enableServer out, or start " +
+        'ZooKeeper from a zoo.cfg with admin.forceHttps and admin.needClientAuth',
+    );
+  }
+  return {
+    clientTls: { identity, trusted: [], clientAuth: 'none' },
+    saslUsers: { [ADMIN]: secrets.zookeeperPassword, [BROKER]: secrets.brokerPassword },
+    saslSuperUsers: [ADMIN, BROKER],
+    sessionRequireClientSaslAuth: true,
+  };
+}

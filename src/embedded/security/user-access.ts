@@ -1,0 +1,92 @@
+/** One user's way in, in the words of each family of clients. */
+import type { Clock } from '../../env/clock.ts';
+import { OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../security/sasl/jaas/login-modules.ts';
+import { certificateOf, type Secrets, type UserSecrets } from './secrets.ts';
+import type { Mechanism, UserAccess, UserLogin } from './security-types.ts';
+
+const TOKEN_LIFE_S = 3600;
+
+export function quoted(text: string): string {
+  return `"${text.replace(/["\\]/g, '\\$&')}"`;
+}
+
+/** An entry of JAAS; `more` are further options, written out. */
+export function jaasEntry(
+  mechanism: Mechanism,
+  name: string,
+  password: string,
+  more: readonly string[] = [],
+): string {
+  if (mechanism === 'OAUTHBEARER')
+    return `${OAUTH_MODULE} required unsecuredLoginStringClaim_sub=${quoted(name)};`;
+  const options = [`username=${quoted(name)}`, `password=${quoted(password)}`, ...more];
+  return `${mechanism === 'PLAIN' ? PLAIN_MODULE : SCRAM_MODULE} required ${options.join(' ')};`;
+}
+
+export interface Way {
+  readonly bootstrapServers: string;
+  /** Undefined with SSL. */
+  readonly mechanism: Mechanism | undefined;
+}
+
+export function userAccess(clock: Clock, secrets: Secrets, user: UserSecrets, way: Way): UserAccess {
+  const { protocol } = secrets;
+  const { name, password } = user;
+  const { mechanism } = way;
+  const [ca, certificate, key] = [
+    certificateOf(secrets.authority),
+    certificateOf(user.identity),
+    user.identity.key,
+  ];
+  const [isTls, isMutual] = [protocol !== 'SASL_PLAINTEXT', protocol === 'SSL'];
+  const common = { 'bootstrap.servers': way.bootstrapServers, 'security.protocol': protocol };
+  return {
+    name,
+    password,
+    certificate,
+    key,
+    options: {
+      ssl: isTls && (isMutual ? { ca, cert: certificate, key } : { ca }),
+      ...(mechanism && { sasl: loginOf(clock, mechanism, user) }),
+    },
+    java: {
+      ...common,
+      ...(mechanism && {
+        'sasl.mechanism': mechanism,
+        'sasl.jaas.config': jaasEntry(mechanism, name, password),
+      }),
+      ...(isTls && { 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': ca }),
+      ...(isMutual && {
+        'ssl.keystore.type': 'PEM',
+        'ssl.keystore.certificate.chain': certificate,
+        'ssl.keystore.key': key,
+      }),
+    },
+    librdkafka: {
+      ...common,
+      ...(mechanism && { 'sasl.mechanism': mechanism, ...librdkafkaLogin(mechanism, user) }),
+      ...(isTls && { 'ssl.ca.pem': ca }),
+      ...(isMutual && { 'ssl.certificate.pem': certificate, 'ssl.key.pem': key }),
+    },
+  };
+}
+
+function loginOf(clock: Clock, mechanism: Mechanism, { name: username, password }: UserSecrets): UserLogin {
+  if (mechanism === 'PLAIN') return { mechanism: 'plain', username, password };
+  if (mechanism === 'SCRAM-SHA-256') return { mechanism: 'scram-sha-256', username, password };
+  if (mechanism === 'SCRAM-SHA-512') return { mechanism: 'scram-sha-512', username, password };
+  const part = (fields: object): string => Buffer.from(JSON.stringify(fields)).toString('base64url');
+  return {
+    mechanism: 'oauthbearer',
+    async oauthBearerProvider() {
+      const iat = Math.floor(clock.nowMs() / 1000);
+      return { value: `${part({ alg: 'none' })}.${part({ sub: username, iat, exp: iat + TOKEN_LIFE_S })}.` };
+    },
+  };
+}
+
+function librdkafkaLogin(mechanism: Mechanism, { name, password }: UserSecrets): Record<string, string> {
+  return mechanism === 'OAUTHBEARER'
+    ? { 'enable.sasl.oauthbearer.unsecure.jwt': 'true', 'sasl.oauthbearer.config': `principal=${name}` }
+    : { 'sasl.username': name, 'sasl.password': password };
+}
