@@ -16,6 +16,7 @@ import { kafkaClusterToolsScenarios } from './scenarios/kafka-cluster-tools.ts';
 import { kafkaConfigsScenarios } from './scenarios/kafka-configs.ts';
 import { kafkaKillsScenarios } from './scenarios/kafka-kills.ts';
 import { kafkaLastReplicaScenarios } from './scenarios/kafka-last-replica.ts';
+import { kafkaListenersScenarios } from './scenarios/kafka-listeners.ts';
 import { kafkaMixedScenarios } from './scenarios/kafka-mixed.ts';
 import { kafkaQuotasScenario } from './scenarios/kafka-quotas.ts';
 import { kafkaRollingScenarios } from './scenarios/kafka-rolling.ts';
@@ -72,6 +73,7 @@ export const allScenarios: readonly Scenario[] = [
   ...zookeeperFailoverScenarios,
   ...zookeeperReconfigScenarios,
   ...kafkaMixedScenarios,
+  ...kafkaListenersScenarios,
   ...kafkaKillsScenarios,
   ...kafkaLastReplicaScenarios,
   ...kafkaRollingScenarios,

@@ -1,5 +1,6 @@
 import { electionMessages } from './election-messages.ts';
 import type { FuzzTarget } from './fuzz-target.ts';
+import { kafkaLogins } from './kafka-logins.ts';
 import { kafkaMessages } from './kafka-messages.ts';
 import { saslMessages } from './sasl.ts';
 import { certificateNames, tlsStores } from './tls-stores.ts';
@@ -7,6 +8,7 @@ import { certificateNames, tlsStores } from './tls-stores.ts';
 /** Every fuzz target; loading its seeds may take a moment. */
 export const fuzzTargets: readonly (() => FuzzTarget)[] = [
   kafkaMessages,
+  kafkaLogins,
   electionMessages,
   saslMessages,
   tlsStores,

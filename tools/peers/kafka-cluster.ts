@@ -6,6 +6,7 @@ import { until } from '../until.ts';
 import type { Workspace } from '../workspace.ts';
 import { Ensemble, type Kind } from './ensemble.ts';
 import type { Daemon } from './process.ts';
+import { type ListenerPorts, listenerPorts, SecuredListeners, type Way } from './secured-listeners.ts';
 import { StallableDisk } from './stallable-disk.ts';
 import { freePorts, startApacheBroker, startOurBroker } from './targets.ts';
 import type { Toolbox } from './toolbox.ts';
@@ -42,6 +43,8 @@ interface ClusterOptions {
   readonly zookeeperConfig?: Readonly<Record<string, string>>;
   /** Settings of all brokers instead of those below. */
   readonly config?: Readonly<Record<string, string>>;
+  /** Gives the brokers the listeners of {@link SecuredListeners} too; they reach each other this way. */
+  readonly secured?: Way;
   /** Log directories of each broker. Default 1. */
   readonly logDirs?: number;
   /** Whether the disks of our servers, ZooKeeper's included, can be slowed down. */
@@ -84,6 +87,8 @@ export class KafkaCluster {
   private readonly options: ClusterOptions;
   /** What ran last on a broker's directories. */
   private readonly lastKinds = new Map<Broker, Kind>();
+  private readonly ports = new Map<Broker, ListenerPorts>();
+  private securedListeners: SecuredListeners | undefined;
 
   private constructor(parts: {
     toolbox: Toolbox;
@@ -129,6 +134,10 @@ export class KafkaCluster {
         this.options.stallableDisks === true ? new StallableDisk(this.workspace, `broker-${id}`) : undefined;
       this.brokers.push({ id, kind, port: ports[id] ?? 0, logDirs, disk, daemon: undefined });
     }
+    if (this.options.secured !== undefined) {
+      await this.security.storeUsers(this.ensemble.connectString, CHROOT);
+      for (const broker of this.brokers) this.ports.set(broker, await listenerPorts(broker.port));
+    }
     // All of them come to an end, so that a failure leaves none behind that nobody knows of.
     const boots = await Promise.allSettled(this.brokers.map((broker) => this.boot(broker)));
     for (const boot of boots) if (boot.status === 'rejected') throw boot.reason;
@@ -136,6 +145,18 @@ export class KafkaCluster {
 
   get workspace(): Workspace {
     return this.ensemble.workspace;
+  }
+
+  /** What clients of secured listeners need. */
+  get security(): SecuredListeners {
+    this.securedListeners ??= new SecuredListeners(this.workspace);
+    return this.securedListeners;
+  }
+
+  portsOf(broker: Broker): ListenerPorts {
+    const ports = this.ports.get(broker);
+    if (ports === undefined) throw new Error('this cluster was not started as a secured one');
+    return ports;
   }
 
   /** All brokers, those that are down included. */
@@ -178,6 +199,7 @@ export class KafkaCluster {
       config: {
         'broker.id': `${broker.id}`,
         ...settingsOf(this.brokers.length),
+        ...(this.options.secured && this.security.broker(this.portsOf(broker), this.options.secured)),
         ...this.options.config,
       },
     };

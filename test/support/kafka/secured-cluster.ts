@@ -4,40 +4,21 @@ import '../../../src/security/tls/principal-mapper.ts';
 import '../../../src/security/tls/read-stores.ts';
 import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
 import type { BrokerSecurity } from '../../../src/clients/kafka/network/broker-security.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
 import type { Env } from '../../../src/env/env.ts';
 import { type TlsIdentity, tlsContext } from '../../../src/env/tls.ts';
 import type { Broker } from '../../../src/kafka/server/broker.ts';
 import type { SecurityProtocol } from '../../../src/kafka/server/config/listeners.ts';
-import { OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { plainLogin } from '../../../src/security/sasl/plain.ts';
+import { PASSWORDS, saslSettings, storedUser, type User } from '../security/listener-users.ts';
 import { Pki } from '../security/pki.ts';
 import { ClusterSimulation } from './cluster-simulation.ts';
 
 export const SECURED_PORT = 9093;
-export const PASSWORDS = {
-  broker: 'secret-of-brokers',
-  alice: 'secret-of-alice',
-  bob: 'secret-of-bob',
-} as const;
 
 type Settings = Readonly<Record<string, string>>;
 
-/** All mechanisms for a listener; the users of PLAIN are those of {@link PASSWORDS}. */
-export function saslSettings(listenerName: string): Settings {
-  const prefix = `listener.name.${listenerName.toLowerCase()}`;
-  const own = `username="broker" password="${PASSWORDS.broker}"`;
-  const users = Object.entries(PASSWORDS).map(([name, password]) => `user_${name}="${password}"`);
-  return {
-    'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
-    'sasl.mechanism.inter.broker.protocol': 'PLAIN',
-    [`${prefix}.plain.sasl.jaas.config`]: `${PLAIN_MODULE} required ${own} ${users.join(' ')};`,
-    [`${prefix}.scram-sha-256.sasl.jaas.config`]: `${SCRAM_MODULE} required ${own};`,
-    [`${prefix}.scram-sha-512.sasl.jaas.config`]: `${SCRAM_MODULE} required ${own};`,
-    [`${prefix}.oauthbearer.sasl.jaas.config`]: `${OAUTH_MODULE} required unsecuredLoginStringClaim_sub="broker";`,
-  };
-}
-
-export function loginOf(username: keyof typeof PASSWORDS): BrokerSecurity {
+export function loginOf(username: User): BrokerSecurity {
   return { login: plainLogin({ username, password: PASSWORDS[username] }) };
 }
 
@@ -55,6 +36,18 @@ export class SecuredCluster extends ClusterSimulation {
       ...settings,
     });
     this.protocol = protocol;
+  }
+
+  zookeeper(): Promise<ZooKeeperClient> {
+    return ZooKeeperClient.connect(this.client, { connectString: 'zk:2181', sessionTimeoutMs: 10_000 });
+  }
+
+  /** Their credentials of SCRAM, before any broker has run. */
+  async storeUsers(...users: User[]): Promise<void> {
+    const client = await this.zookeeper();
+    for (const path of ['/config', '/config/users']) await client.create(path, Buffer.alloc(0));
+    for (const user of users) await client.create(`/config/users/${user}`, storedUser(user));
+    await client.close();
   }
 
   identityOf(id: number): TlsIdentity {

@@ -174,7 +174,8 @@ export class SaslSession {
     const errorCode = enabled === undefined ? ErrorCode.UNSUPPORTED_SASL_MECHANISM : ErrorCode.NONE;
     const answer = answerTo(request, SaslHandshakeResponse, { errorCode, mechanisms });
     if (enabled === undefined) {
-      return failure(`the mechanism ${shownName(mechanism)} is not in sasl.enabled.mechanisms`, { answer });
+      const reason = `the mechanism ${shownName(mechanism)} is not in sasl.enabled.mechanisms`;
+      return failure(reason, this.first === undefined ? { answer } : { isDelayed: false });
     }
     const { server, maxSessionMs } = enabled;
     this.state =

@@ -17,11 +17,12 @@ test('docs/kafka-config.md lists the keys without effect', () => {
 });
 
 test('keys that are not listed there are asked for somewhere', () => {
-  const folder = new URL('src/kafka/', root);
+  const folder = new URL('src/', root);
   const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter(
       (path) =>
-        path.endsWith('.ts') && !/server\/config\/(broker-defs\/|topic-defs|reconfiguration)/.test(path),
+        /^(kafka|security)\/.*\.ts$/.test(path) &&
+        !/server\/config\/(broker-defs\/|topic-defs|reconfiguration)/.test(path),
     )
     .map((path) => readFileSync(new URL(path, folder), 'utf8'))
     .join('\n');
