@@ -200,7 +200,7 @@ const mixedPair: Scenario = {
     try {
       const [ours, apache] = [cluster.broker(0), cluster.broker(1)];
       await using admin = createAdmin({ bootstrapServers: cluster.bootstrap });
-      await admin.createTopics([{ name: 'both', numPartitions: 2, replicationFactor: 2 }]);
+      await admin.createTopics([{ name: 'both', partitions: 2, replicationFactor: 2 }]);
       await cluster.inSync('both');
       const input = Array.from({ length: 200 }, (_, i) => `${i}:record ${i}\n`).join('');
       const keyed = { args: ['--property', 'parse.key=true', '--property', 'key.separator=:'], input };

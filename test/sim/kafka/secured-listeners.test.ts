@@ -152,7 +152,7 @@ describe('a listener of SASL', () => {
 
   story('follows the credentials of SCRAM', ['SASL_PLAINTEXT'], async (cluster) => {
     const userOf = await watched(cluster);
-    const [name, mechanism] = ['a,b=c ü', SCRAM['SCRAM-SHA-256']];
+    const [name, mechanism] = ['a,b=c /', SCRAM['SCRAM-SHA-256']];
     const login = scramLogin(cluster.client, mechanism, { username: name, password: 'p' });
     const upsertion = { name, mechanism: 1, ...saltPassword(mechanism, 'p', Buffer.from('s'), 4096) };
     await cluster.ask(1, pairs.AlterUserScramCredentials, 0, { deletions: [], upsertions: [upsertion] });

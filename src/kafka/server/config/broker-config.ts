@@ -168,7 +168,7 @@ export function buildBrokerConfig(layers: ConfigLayers): BrokerConfig {
     ...values,
     securityInterBrokerProtocolGiven: given.has('security.inter.broker.protocol'),
   });
-  return Object.freeze({
+  const config = {
     ...values,
     groupConsumerAssignors: servedAssignors(values.groupConsumerAssignors),
     layers,
@@ -176,7 +176,13 @@ export function buildBrokerConfig(layers: ConfigLayers): BrokerConfig {
     logDirectories,
     resolvedListeners,
     topicDefaults: topics,
-  });
+  };
+  // Who prints a broker, or its configuration, gets no password.
+  const shown = () => [...checked].filter(([key]) => definitionOf(key)?.type !== 'PASSWORD');
+  const inspect = () => Object.fromEntries(shown().map(([key, { value }]) => [key, value]));
+  return Object.freeze(
+    Object.defineProperty(config, Symbol.for('nodejs.util.inspect.custom'), { value: inspect }),
+  );
 }
 
 /** A dynamic setting puts aside what was said in other units: log.retention.ms also drops minutes and hours. */

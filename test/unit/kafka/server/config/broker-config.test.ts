@@ -1,6 +1,7 @@
 import { strict as assert } from 'node:assert';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { inspect } from 'node:util';
 import { ConfigError } from '../../../../../src/base/config-keys/config-error.ts';
 import {
   loadBrokerConfig,
@@ -201,4 +202,20 @@ describe('dynamic configuration', () => {
     assert.equal(altered.messageMaxBytes, 1000);
     assert.match(warnings[0] ?? '', /Invalid value x for configuration message\.max\.bytes/);
   });
+});
+
+test('neither warnings nor a printed configuration show a secret, also one whose lines were not joined', () => {
+  const file = [
+    'zookeeper.connect=zk',
+    'ssl.keystore.key=-----BEGIN',
+    'hush1',
+    'hush2=',
+    'ssl.key.password="hush3"',
+  ];
+  const { config, warnings } = loadBrokerConfig(readServerProperties(Buffer.from(file.join('\n')), 'f'));
+  assert.match(
+    warnings[1] ?? '',
+    /^f, line 4: .* if it belongs to ssl.keystore.key, end the line before it with \\$/,
+  );
+  assert.doesNotMatch(inspect({ config, warnings }, { depth: 9, maxArrayLength: null }), /hush/);
 });

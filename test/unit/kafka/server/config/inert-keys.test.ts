@@ -9,6 +9,9 @@ import { topicDefs } from '../../../../../src/kafka/server/config/topic-defs.ts'
 
 const root = new URL('../../../../../../', import.meta.url);
 
+/** `src/security` puts these names together. */
+const NAMED_IN_PARTS = /^ssl\.(key|trust)store\.(type|password)$|^sasl\..*\.retry\.backoff\./;
+
 test('docs/kafka-config.md lists the keys without effect', () => {
   const page = readFileSync(new URL('docs/kafka-config.md', root), 'utf8');
   const listed = [...page.matchAll(/^- `([a-zA-Z0-9.]+)`$/gm)].map(([, key]) => key);
@@ -34,6 +37,7 @@ test('keys that are not listed there are asked for somewhere', () => {
     ([key, { inert }]) =>
       inert !== true &&
       !Object.hasOwn(KAFKA_TLS_KEYS, key) &&
+      !NAMED_IN_PARTS.test(key) &&
       !ofTopics.has(key) &&
       !ofGroups.includes(key) &&
       !sources.includes(`'${key}'`) &&
