@@ -133,7 +133,9 @@ async function fetchIn(
   );
   if (request.isRenewAck) return [];
   if (!session.isOpen || maxRecords <= 0 || maxBytes <= 0) return barred;
-  return new ShareFetch(env, partitions, session, {
+  // They do not cut short the wait for the others: a member that goes on would spin.
+  const denied = barred.filter(({ problem }) => problem.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  const fetched = await new ShareFetch(env, partitions, session, {
     memberId: session.memberId,
     maxRecords,
     batchSize,
@@ -143,8 +145,9 @@ async function fetchIn(
     maxBytes,
     room,
     closeListeners: connection.closeListeners,
-    barrier,
+    denied: new Set(denied.map(({ of }) => of)),
   }).run();
+  return fetched.concat(denied);
 }
 
 function fill(

@@ -16,8 +16,8 @@ export interface ShareFetchParams extends Wish {
   readonly room: ReadRoom | undefined;
   /** Of its connection. */
   readonly closeListeners: Set<() => void>;
-  /** Why the member gets nothing of a partition, if so. */
-  readonly barrier: (of: SessionPartition) => Problem | undefined;
+  /** Partitions of the session that the member may not read. */
+  readonly denied: ReadonlySet<SessionPartition>;
 }
 
 export interface Fetched {
@@ -75,14 +75,16 @@ export class ShareFetch {
     this.partitions = partitions;
     this.session = session;
     this.params = params;
-    const all = Array.from(session.partitions.values(), (of) => {
-      const watcher = (): void => {
-        this.due.add(target);
-        this.wake();
-      };
-      const target: Target = { of, partition: undefined, result: undefined, watcher };
-      return target;
-    });
+    const all = [...session.partitions.values()]
+      .filter((of) => !params.denied.has(of))
+      .map((of) => {
+        const watcher = (): void => {
+          this.due.add(target);
+          this.wake();
+        };
+        const target: Target = { of, partition: undefined, result: undefined, watcher };
+        return target;
+      });
     // Each is the first in its turn. By the epoch, as in 4.3, every other one never is where each fetch is acknowledged apart.
     const first = session.fetches++ % Math.max(1, all.length);
     this.targets = [...all.slice(first), ...all.slice(0, first)];
@@ -142,10 +144,7 @@ export class ShareFetch {
   private partitionOf(target: Target): SharePartition | undefined {
     const known = target.partition;
     if (known?.isClosed === false) return known;
-    const found =
-      known?.failure ??
-      this.params.barrier(target.of) ??
-      this.partitions.open(this.session.groupId, target.of);
+    const found = known?.failure ?? this.partitions.open(this.session.groupId, target.of);
     if (!(found instanceof SharePartition)) return this.fail(target, found);
     target.partition = found;
     found.watchers.add(target.watcher);

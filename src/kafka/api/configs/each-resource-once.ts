@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Asker } from '../../authorizer/access.ts';
-import { type ApiError, apiError } from '../api-error.ts';
+import { type ApiError, apiError, withText } from '../api-error.ts';
 import { configDenial } from './config-access.ts';
 import type { Resource } from './config-admin.ts';
 
@@ -15,7 +15,9 @@ export async function eachResourceOnce<R extends Resource>(
   for (const resource of resources) counts.set(keyOf(resource), (counts.get(keyOf(resource)) ?? 0) + 1);
   const handleAllowed = (resource: R) => {
     const denied = configDenial(asker, 'ALTER_CONFIGS', resource);
-    return denied === undefined ? handle(resource) : apiError(denied);
+    if (denied === undefined) return handle(resource);
+    // Those of groups are answered as by 4.3, which has a sentence.
+    return denied === ErrorCode.GROUP_AUTHORIZATION_FAILED ? withText(denied) : apiError(denied);
   };
   const results: (ApiError & Resource)[] = [];
   for (const resource of resources) {

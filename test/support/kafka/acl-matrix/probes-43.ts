@@ -41,8 +41,8 @@ function groupProbes(): Probe[] {
   ];
 }
 
-function fetchOf(topicId: string, memberId: string) {
-  const partitions = [0, 5].map((partitionIndex) => ({ partitionIndex, acknowledgementBatches: [] }));
+function fetchOf(topicId: string, memberId: string, partitionIndex = 0) {
+  const partitions = [{ partitionIndex, acknowledgementBatches: [] }];
   const limits = { maxWaitMs: 0, minBytes: 0, maxRecords: 1, batchSize: 1 };
   return {
     groupId: 'm-share',
@@ -67,6 +67,7 @@ function deliveryProbes(topicId: string): Probe[] {
   });
   const start = { stateEpoch: 0, startOffset: 0 };
   return [
+    probe(shares.ShareFetch, 1, (user) => fetchOf(topicId, user, 5), { what: 'of no partition' }),
     probe(shares.ShareFetch, 2, (user) => fetchOf(topicId, user)),
     probe(shares.ShareAcknowledge, 2, (memberId) => ({
       groupId,
@@ -122,17 +123,15 @@ async function prepare(stage: Stage, admin: RawKafkaClient): Promise<Probe[]> {
   await assigned(stage, (memberEpoch) =>
     admin.call(api.ConsumerGroupHeartbeat, 1, { groupId: 'm-new', ...NEW_MEMBER, ...reading, memberEpoch }),
   );
+  const starts = [{ topicName: 'm-topic', partitions: [{ partitionIndex: 0, startOffset: 0 }] }];
+  for (const groupId of ['m-group', 'm-share']) {
+    const alter = () => admin.call(api.AlterShareGroupOffsets, 0, { groupId, topics: starts });
+    await until(stage, alter, ({ responses }) => responses[0]?.partitions[0]?.errorCode === ErrorCode.NONE);
+  }
   await assigned(stage, (memberEpoch) =>
     admin.call(api.ShareGroupHeartbeat, 1, { groupId: 'm-share', ...JOINING, ...reading, memberEpoch }),
   );
-  const starts = [{ topicName: 'm-topic', partitions: [{ partitionIndex: 0, startOffset: 0 }] }];
-  await admin.call(api.AlterShareGroupOffsets, 0, { groupId: 'm-group', topics: starts });
-  const { topics, ...fetch } = fetchOf(topicId, 'first');
-  const waiting = {
-    ...fetch,
-    maxWaitMs: 500,
-    topics: topics.map((each) => ({ topicId, partitions: each.partitions.slice(0, 1) })),
-  };
+  const waiting = { ...fetchOf(topicId, 'first'), maxWaitMs: 500 };
   await until(
     stage,
     () => admin.call(shares.ShareFetch, 2, waiting),
