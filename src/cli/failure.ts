@@ -68,6 +68,9 @@ export function describeFailure(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (EXPECTED.has(error.name)) return error.message;
   if (error.name === 'ZooKeeperError') {
+    if (/^(NOAUTH|SESSIONCLOSEDREQUIRESASLAUTH)/.test(error.message)) {
+      return `${error.message}: log in to ZooKeeper as one who may, by the JAAS section Client or a certificate`;
+    }
     const isLost = /^(CONNECTIONLOSS|SESSIONEXPIRED)/.test(error.message);
     return isLost ? `${error.message}: check the address, and that ZooKeeper runs there` : error.message;
   }

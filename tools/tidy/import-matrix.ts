@@ -47,9 +47,14 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'clients/kafkajs': ['wire/kafka', 'security', 'clients/kafka'],
   // Where users get clients that run in their process: composition roots.
   'clients/index.ts': ['clients'],
-  'clients/kafka/index.ts': ['clients/kafka', 'wire/kafka', 'env/node'],
+  'clients/kafka/index.ts': ['clients/kafka', 'wire/kafka', 'security/tls/ssl-options.ts', 'env/node'],
   'clients/kafkajs/kafkajs.ts': ['clients/kafkajs', 'wire/kafka', 'env/node'],
-  'clients/zookeeper/index.ts': ['clients/zookeeper', 'wire/zookeeper', 'env/node'],
+  'clients/zookeeper/index.ts': [
+    'clients/zookeeper',
+    'wire/zookeeper',
+    'security/tls/ssl-options.ts',
+    'env/node',
+  ],
   'kafka/log': ['wire/kafka', 'storage'],
   'kafka/metadata': ['wire/kafka', 'storage'],
   'kafka/quota': ['kafka/log'],

@@ -54,3 +54,8 @@ export class ZooKeeperError extends Error {
 export function isZooKeeperError(error: unknown, code: ErrorName): error is ZooKeeperError {
   return error instanceof ZooKeeperError && error.code === code;
 }
+
+/** Whether only a new session helps. That of a login which was refused at a reconnection may be taken again. */
+export function endsSession(error: unknown): boolean {
+  return isZooKeeperError(error, 'SESSIONEXPIRED') || isZooKeeperError(error, 'AUTHFAILED');
+}

@@ -1,7 +1,7 @@
 import { Lanes } from '../../base/lanes.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
-import { isZooKeeperError, type OpenSession, type ZooKeeperSession } from './port.ts';
+import { endsSession, isZooKeeperError, type OpenSession, type ZooKeeperSession } from './port.ts';
 
 /** Who wants to know of a change of session. */
 export interface SessionChangeListener {
@@ -22,11 +22,6 @@ export class ZkClosedError extends Error {
 const reopenDelayMs = 1000;
 /** So many answers at once are dealt with in a few milliseconds, whatever a controller has to write for a large topic. */
 export const mostUnderWay = 32;
-
-/** A login that is refused at a reconnection ends it too, as in Kafka's `ZooKeeperClient`: the next may succeed. */
-function endsSession(error: unknown): boolean {
-  return isZooKeeperError(error, 'SESSIONEXPIRED') || isZooKeeperError(error, 'AUTHFAILED');
-}
 
 /**
  * One broker's standing connection to ZooKeeper, through as many sessions as it takes.

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
+import { ZooKeeperProducer } from '../../../src/clients/kafka/classic/zookeeper-producer.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { nodeAcl } from '../../../src/kafka/zk/node-acls.ts';
@@ -104,16 +105,27 @@ describe('a broker on a secured ZooKeeper', () => {
     );
   });
 
-  story('comes back when its login, refused for a while, is taken again', async (zk) => {
-    await using _ = await brokerOf(zk, SETS_ACLS);
-    await zk.boot({ password: 'other-secret' });
-    await zk.sim.advance(4000);
-    assert.match(zk.logged, /the ZooKeeper session is given up: no login by SASL at zk:2181/);
-    await zk.boot();
-    await zk.sim.advance(10_000);
-    await live(zk);
-    assert.deepEqual(await exceptions(zk, USUAL), SPECIAL);
-  });
+  story(
+    'comes back, as a producer by ZooKeeper does, when its login, refused for a while, is taken again',
+    async (zk) => {
+      await using _ = await brokerOf(zk, SETS_ACLS);
+      await live(zk);
+      const options = {
+        zookeeperConnect: 'zk:2181/a/kafka',
+        zookeeperSecurity: { sasl: ANN },
+        acks: -1,
+      } as const;
+      await using producer = await ZooKeeperProducer.connect(zk.sim.host('producer').env, options);
+      await zk.boot({ password: 'other-secret' });
+      await zk.sim.advance(4000);
+      assert.match(zk.logged, /the ZooKeeper session is given up: no login by SASL at zk:2181/);
+      await zk.boot();
+      await zk.sim.advance(10_000);
+      await live(zk, 'more');
+      await producer.send('more', [{ value: 'a' }]);
+      assert.deepEqual(await exceptions(zk, USUAL), SPECIAL);
+    },
+  );
 
   story('does not start as nobody, with a wrong password, or where it may not write', async (zk) => {
     await assert.rejects(brokerOf(zk, SETS_ACLS, {}), {

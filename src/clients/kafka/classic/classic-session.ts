@@ -24,7 +24,12 @@ export const CLASSIC_SESSION_OPTIONS: OptionNames<ClassicSessionOptions> = {
 
 const DEFAULT_SESSION_TIMEOUT_MS = 6000;
 
-/** Opens a session, and says once when it has expired. */
+/** Whether a session has expired, or its login was refused at a reconnection. */
+export function isLost(state: string): boolean {
+  return state === 'expired' || state === 'authFailed';
+}
+
+/** Opens a session, and says once when it is lost. */
 export function openClassicSession(
   env: Env,
   options: ClassicSessionOptions,
@@ -37,7 +42,7 @@ export function openClassicSession(
     sessionTimeoutMs: zookeeperSessionTimeoutMs,
     connectTimeoutMs: options.zookeeperConnectionTimeoutMs ?? zookeeperSessionTimeoutMs,
     onEvent: (event) => {
-      if (event === 'expired') onExpired();
+      if (isLost(event)) onExpired();
     },
   });
 }

@@ -5,7 +5,7 @@ import { ListOffsetsRequest, ListOffsetsResponse } from '../../../wire/kafka/mes
 import { batchesIn } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
-import { isZooKeeperError } from '../../zookeeper/zookeeper-error.ts';
+import { endsSession } from '../../zookeeper/zookeeper-error.ts';
 import type { BrokerPool } from '../cluster/broker-pool.ts';
 import type { BrokerNode } from '../cluster/cluster-metadata.ts';
 import { pause } from '../cluster/pause.ts';
@@ -89,7 +89,7 @@ export class PartitionFetchers {
       await loop();
     } catch (error) {
       // A session that has expired is its owner's to replace.
-      if (this.isStopped || isZooKeeperError(error, 'SESSIONEXPIRED')) return;
+      if (this.isStopped || endsSession(error)) return;
       this.context.env.log.error('fetching ended', { error: String(error) });
       const failure = error instanceof Error ? error : new Error(String(error));
       for (const owned of [...this.leaderless, ...[...this.led.values()].flatMap((each) => [...each])]) {

@@ -3,7 +3,7 @@ import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.t
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import type { ZooKeeperClient } from '../../zookeeper/zookeeper-client.ts';
-import { isZooKeeperError, ZooKeeperError } from '../../zookeeper/zookeeper-error.ts';
+import { endsSession, ZooKeeperError } from '../../zookeeper/zookeeper-error.ts';
 import type { BrokerPool } from '../cluster/broker-pool.ts';
 import { atLeast } from '../cluster/cluster-options.ts';
 import { pause } from '../cluster/pause.ts';
@@ -12,6 +12,7 @@ import { classicConnections } from './classic-connections.ts';
 import {
   CLASSIC_SESSION_OPTIONS,
   type ClassicSessionOptions,
+  isLost,
   openClassicSession,
 } from './classic-session.ts';
 import { GroupMembership } from './group-membership.ts';
@@ -92,7 +93,8 @@ export class ZooKeeperConsumer implements AsyncDisposable {
   /** The name of the member's registration. */
   readonly consumerId: string;
   private readonly env: Env;
-  private readonly options: ZooKeeperConsumerOptions;
+  /** May hold a password, which `util.inspect` is not to show. */
+  readonly #options: ZooKeeperConsumerOptions;
   private readonly pool: BrokerPool;
   private readonly fetchSettings: FetchSettings;
   private readonly autoCommitTimer: Timer | undefined;
@@ -110,7 +112,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
 
   private constructor(env: Env, options: ZooKeeperConsumerOptions, client: ZooKeeperClient) {
     this.env = env;
-    this.options = options;
+    this.#options = options;
     this.client = client;
     this.consumerId = options.consumerId ?? `${env.net.hostname()}:${uuid(env)}`;
     this.fetchSettings = fetchSettings(options);
@@ -244,9 +246,9 @@ export class ZooKeeperConsumer implements AsyncDisposable {
           if (this.isClosing) break;
         }
       } catch (error) {
-        if (!this.isClosing && !isZooKeeperError(error, 'SESSIONEXPIRED')) throw error;
+        if (!this.isClosing && !endsSession(error)) throw error;
       } finally {
-        await membership.end(this.client.state === 'expired');
+        await membership.end(isLost(this.client.state));
       }
       if (!this.isClosing) await this.openSession();
     }
@@ -257,7 +259,8 @@ export class ZooKeeperConsumer implements AsyncDisposable {
   }
 
   private join(): GroupMembership {
-    const { env, options, subscription } = this;
+    const { env, subscription } = this;
+    const options = this.#options;
     assert(subscription !== undefined, 'subscribed');
     this.membership = new GroupMembership(
       { env, pool: this.pool, client: this.client, settings: this.fetchSettings },
@@ -275,7 +278,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
 
   /** Repeats what fails as long as somebody else has what is to be taken. */
   private async whileTaken(what: string, attempt: () => Promise<boolean>): Promise<void> {
-    const { rebalanceMaxRetries: most = 4, rebalanceBackoffMs = 2000, groupId } = this.options;
+    const { rebalanceMaxRetries: most = 4, rebalanceBackoffMs = 2000, groupId } = this.#options;
     for (let attempts = 1; !(await attempt()); attempts++) {
       if (attempts % most === 0) {
         const text = `consumer ${this.consumerId} of group ${groupId} could not take ${what} in ${attempts} attempts`;
@@ -290,12 +293,12 @@ export class ZooKeeperConsumer implements AsyncDisposable {
   private async openSession(): Promise<void> {
     while (!this.isClosing) {
       try {
-        this.client = await openClassicSession(this.env, this.options, () => this.changes.call());
+        this.client = await openClassicSession(this.env, this.#options, () => this.changes.call());
         return;
       } catch (error) {
         if (!(error instanceof ZooKeeperError)) throw error;
         this.env.log.warn('no new session with ZooKeeper yet', { error: error.message });
-        await pause(this.env.timers, this.options.rebalanceBackoffMs ?? 2000);
+        await pause(this.env.timers, this.#options.rebalanceBackoffMs ?? 2000);
       }
     }
   }
@@ -310,7 +313,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
   private autoCommit(): void {
     this.commitOffsets().catch((error: unknown) => {
       this.env.log.warn('offsets could not be committed', {
-        group: this.options.groupId,
+        group: this.#options.groupId,
         error: String(error),
       });
     });

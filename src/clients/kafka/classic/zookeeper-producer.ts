@@ -7,7 +7,7 @@ import { ProduceRequest, ProduceResponse } from '../../../wire/kafka/messages/00
 import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../wire/kafka/records/builder.ts';
 import type { ZooKeeperClient } from '../../zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../zookeeper/zookeeper-error.ts';
+import { endsSession } from '../../zookeeper/zookeeper-error.ts';
 import type { BrokerPool } from '../cluster/broker-pool.ts';
 import type { BrokerNode } from '../cluster/cluster-metadata.ts';
 import { atLeast } from '../cluster/cluster-options.ts';
@@ -20,6 +20,7 @@ import { classicConnections } from './classic-connections.ts';
 import {
   CLASSIC_SESSION_OPTIONS,
   type ClassicSessionOptions,
+  isLost,
   openClassicSession,
 } from './classic-session.ts';
 import { partitionOfKey } from './key-partitioner.ts';
@@ -91,7 +92,8 @@ const PRODUCE_VERSIONS = { min: 3, max: 12 };
  */
 export class ZooKeeperProducer implements AsyncDisposable {
   private readonly env: Env;
-  private readonly options: ZooKeeperProducerOptions;
+  /** May hold a password, which `util.inspect` is not to show. */
+  readonly #options: ZooKeeperProducerOptions;
   private readonly pool: BrokerPool;
   private readonly requestTimeoutMs: number;
   private client: ZooKeeperClient;
@@ -101,7 +103,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
 
   private constructor(env: Env, options: ZooKeeperProducerOptions, client: ZooKeeperClient) {
     this.env = env;
-    this.options = options;
+    this.#options = options;
     this.client = client;
     this.requestTimeoutMs = atLeast('requestTimeoutMs', 1, options.requestTimeoutMs ?? 10_000);
     this.pool = classicConnections(env, {
@@ -122,7 +124,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
    * and some records may have been written then.
    */
   async send(topic: string, records: readonly ClassicRecord[]): Promise<ClassicReport[]> {
-    const { messageSendMaxRetries: most = 3, retryBackoffMs = 100 } = this.options;
+    const { messageSendMaxRetries: most = 3, retryBackoffMs = 100 } = this.#options;
     const reports: ClassicReport[] = [];
     let left = records.map((record, index): Placed => ({ index, record }));
     for (let attempt = 0; ; attempt++) {
@@ -180,7 +182,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
   }
 
   private async currentView(): Promise<View> {
-    if (this.client.state === 'expired') {
+    if (isLost(this.client.state)) {
       this.reopening ??= this.reopen().finally(() => {
         this.reopening = undefined;
       });
@@ -204,7 +206,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
 
   private async reopen(): Promise<void> {
     this.view = undefined;
-    this.client = await openClassicSession(this.env, this.options, () => undefined);
+    this.client = await openClassicSession(this.env, this.#options, () => undefined);
   }
 
   private async place(
@@ -222,7 +224,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
         'ZooKeeper has no such topic',
       );
     }
-    const choose = this.options.partitioner ?? partitionOfKey;
+    const choose = this.#options.partitioner ?? partitionOfKey;
     const byPartition = new Map<number, Placed[]>();
     for (const placed of left) {
       const { key } = placed.record;
@@ -256,7 +258,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
     if (node === undefined) throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, what);
     const { connection, versions } = await this.pool.toBroker(node, 'data');
     const version = versions.highest(ProduceRequest, PRODUCE_VERSIONS);
-    const { acks = 0, compression = 'none' } = this.options;
+    const { acks = 0, compression = 'none' } = this.#options;
     const timestamp = this.env.clock.nowMs();
     const drafts = placed.map(({ record }) => ({
       timestamp,
@@ -280,7 +282,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
 
 function mayPass(error: unknown): boolean {
   // The topic may be on its way, the session is opened anew.
-  return isRetriable(error) || isZooKeeperError(error, 'SESSIONEXPIRED');
+  return isRetriable(error) || endsSession(error);
 }
 
 function bytesOf(value: string | Uint8Array | null | undefined, context: SerdeContext): Uint8Array | null {
