@@ -3,6 +3,8 @@ import type { Env } from '../env/env.ts';
 import { TlsError } from '../env/tls.ts';
 
 const LIMIT_MS = 5000;
+/** How a port with TLS begins its answer to what is none. */
+const TLS_ALERT = '\x15\x03';
 
 /** Asks a ZooKeeper server a four-letter word; undefined when nobody answers. `refused` hears why TLS has failed. */
 export async function fourLetterWord(
@@ -29,7 +31,9 @@ export async function fourLetterWord(
         ended(error);
         timer.cancel();
         const text = Buffer.concat(parts).toString();
-        settle(text === '' ? undefined : text);
+        const wantsTls = text.startsWith(TLS_ALERT);
+        if (wantsTls) refused(new TlsError('mismatch', 'this port takes nothing else'));
+        settle(text === '' || wantsTls ? undefined : text);
       },
     });
     connection.write([Buffer.from(word)]);

@@ -9,7 +9,7 @@ import { CliError, runCommand } from './failure.ts';
 import { readEnvironment } from './java-flags.ts';
 import { tellingUnreachable } from './unreachable.ts';
 import { Shell } from './zk-shell/shell.ts';
-import { FLAGS_OF_ZOOKEEPER, zooKeeperProperties } from './zookeeper-access.ts';
+import { zooKeeperProperties } from './zookeeper-access.ts';
 
 interface Invocation {
   server: string;
@@ -68,8 +68,7 @@ function propertiesOf(env: Env, { clientConfiguration, tlsFile }: Invocation): M
   const directory = process.env['ZOOCFGDIR'] ?? 'conf';
   const environment = readEnvironment(env.disk, directory, process.env, (text) => console.error(text));
   return zooKeeperProperties(env, {
-    variables: FLAGS_OF_ZOOKEEPER,
-    environment,
+    flags: [environment['CLIENT_JVMFLAGS'], environment['JVMFLAGS']],
     file: clientConfiguration,
     tlsFile,
   });

@@ -209,11 +209,13 @@ async function status(env: Env, invocation: Invocation): Promise<number> {
 
 /** Apache's script needs a client's stores. Without them the server's own do here, whose names may lack this address. */
 async function statusSecurity(env: Env, invocation: Invocation): Promise<ZooKeeperSecurity> {
-  const { FLAGS_OF_ZOOKEEPER, zooKeeperProperties } = await import('./zookeeper-access.ts');
+  const { zooKeeperProperties } = await import('./zookeeper-access.ts');
   const { loadZooKeeperSecurity } = await import('../clients/zookeeper/security-properties.ts');
   const { environment, configPath } = invocation;
-  const given = zooKeeperProperties(env, { variables: FLAGS_OF_ZOOKEEPER, environment });
-  const ofFile = zooKeeperProperties(env, { variables: [], file: configPath });
+  const given = zooKeeperProperties(env, {
+    flags: [environment['CLIENT_JVMFLAGS'], environment['JVMFLAGS']],
+  });
+  const ofFile = zooKeeperProperties(env, { flags: [], file: configPath });
   const own = [
     ...propertiesOf(invocation),
     ...Array.from(ofFile, ([key, value]) => [`zookeeper.${key}`, value] as const),

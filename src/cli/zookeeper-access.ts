@@ -8,16 +8,10 @@ import {
 import type { Env } from '../env/env.ts';
 import { parsePropertiesFile } from '../storage/properties.ts';
 import { CliError } from './failure.ts';
-import type { Environment } from './java-flags.ts';
-
-/** The variables whose `-Dname=value` the scripts hand to Java; later ones win. */
-export const FLAGS_OF_ZOOKEEPER = ['CLIENT_JVMFLAGS', 'JVMFLAGS'];
-export const FLAGS_OF_KAFKA = ['KAFKA_OPTS'];
 
 export interface PropertySources {
-  readonly variables: readonly string[];
-  /** By default that of the process. */
-  readonly environment?: Environment;
+  /** The values of the variables whose `-Dname=value` a script hands to Java; later ones win. */
+  readonly flags: readonly (string | undefined)[];
   /** Any properties of the client, as `zkCli.sh -client-configuration` takes them. */
   readonly file?: string | undefined;
   /** `--zk-tls-config-file`, of which only Kafka's settings of TLS count: it may be a server.properties. */
@@ -26,9 +20,9 @@ export interface PropertySources {
 
 /** Files win over flags. */
 export function zooKeeperProperties(env: Env, sources: PropertySources): Map<string, string> {
-  const { variables, environment = process.env, file, tlsFile } = sources;
+  const { flags, file, tlsFile } = sources;
   return new Map([
-    ...systemProperties(variables.flatMap((name) => splitFlags(environment[name]))),
+    ...systemProperties(flags.flatMap(splitFlags)),
     ...propertiesIn(env, file),
     ...propertiesIn(env, tlsFile).filter(([key]) => Object.hasOwn(KAFKA_TLS_KEYS, key)),
   ]);
@@ -36,13 +30,16 @@ export function zooKeeperProperties(env: Env, sources: PropertySources): Map<str
 
 /** For Kafka's commands. */
 export function securityOfTool(env: Env, tlsFile?: string): Promise<LoadedSecurity> {
-  return loadZooKeeperSecurity(env, zooKeeperProperties(env, { variables: FLAGS_OF_KAFKA, tlsFile }));
+  return loadZooKeeperSecurity(
+    env,
+    zooKeeperProperties(env, { flags: [process.env['KAFKA_OPTS']], tlsFile }),
+  );
 }
 
 /** For the verbs of `streamkeeper`; `file` is their `--zookeeper-config`. */
 export function securityOfVerb(env: Env, file: string | undefined): Promise<LoadedSecurity> {
-  const variables = [...FLAGS_OF_KAFKA, ...FLAGS_OF_ZOOKEEPER];
-  return loadZooKeeperSecurity(env, zooKeeperProperties(env, { variables, file }));
+  const flags = ['KAFKA_OPTS', 'CLIENT_JVMFLAGS', 'JVMFLAGS'].map((name) => process.env[name]);
+  return loadZooKeeperSecurity(env, zooKeeperProperties(env, { flags, file }));
 }
 
 function propertiesIn({ disk }: Env, path: string | undefined): [string, string][] {

@@ -8,7 +8,7 @@ import { CliError } from '../failure.ts';
 import { illegalArgument } from '../java-error.ts';
 import type { SecurityMigrationOptions } from '../options/zookeeper-security-migration.ts';
 import type { ToolExit } from '../tool.ts';
-import { FLAGS_OF_KAFKA, zooKeeperProperties } from '../zookeeper-access.ts';
+import { zooKeeperProperties } from '../zookeeper-access.ts';
 
 const NO_IDENTITY = `ERROR: No JAAS configuration file has been specified and no TLS client certificate has been specified. Please make sure that you set the system property ${JAAS_FILE_PROPERTY} or provide a ZooKeeper client TLS configuration via --zk-tls-config-file <filename> identifying at least zookeeper.ssl.client.enable, zookeeper.clientCnxnSocket, and zookeeper.ssl.keystore.location`;
 
@@ -19,7 +19,7 @@ export async function migrateSecurity(
 ): Promise<number> {
   const env = createNodeEnv({ logLevel: 'silent' });
   const tlsFile = options.text('zk-tls-config-file');
-  const properties = zooKeeperProperties(env, { variables: FLAGS_OF_KAFKA, tlsFile });
+  const properties = zooKeeperProperties(env, { flags: [process.env['KAFKA_OPTS']], tlsFile });
   const security = await loadZooKeeperSecurity(env, properties);
   if (!security.isIdentified) {
     const file = properties.get(JAAS_FILE_PROPERTY);

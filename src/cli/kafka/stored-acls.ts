@@ -10,7 +10,7 @@ import { CliError } from '../failure.ts';
 import { keyValueArgs } from '../key-value-args.ts';
 import type { AclsOptions } from '../options/kafka-acls.ts';
 import { ToolExit } from '../tool.ts';
-import { FLAGS_OF_KAFKA, zooKeeperProperties } from '../zookeeper-access.ts';
+import { zooKeeperProperties } from '../zookeeper-access.ts';
 import type { AclService } from './acl-arguments.ts';
 
 const PREFIX = 'authorizer.';
@@ -22,7 +22,7 @@ export function withZooKeeperAcls(
   work: (service: AclService) => Promise<void>,
 ): Promise<void> {
   const env = createNodeEnv({ logLevel: 'silent' });
-  const properties = zooKeeperProperties(env, { variables: FLAGS_OF_KAFKA });
+  const properties = zooKeeperProperties(env, { flags: [process.env['KAFKA_OPTS']] });
   return withStoredAcls(env, settingsOf(env, options), properties, (acls) =>
     work({
       // The command line has been checked for ANY, MATCH and unknown operations.

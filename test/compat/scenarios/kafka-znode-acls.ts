@@ -59,6 +59,7 @@ class TwoClusters {
         'zookeeper.set.acl': 'true',
         'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
         'super.users': 'User:ANONYMOUS',
+        'delegation.token.secret.key': 'token-secret',
       },
     };
     this.daemons.push(await (side === 'ours' ? startOurBroker : startApacheBroker)(this.toolbox, options));

@@ -76,6 +76,7 @@ async function ofCommands(zk: SecuredApacheZooKeeper): Promise<void> {
     zk.ours('streamkeeper', [...words, '-z', zk.secure, '--zookeeper-config', file]);
   await shows(verb('zk', 'ls', '/'), 0, /zookeeper/);
   await shows(verb('zk', 'status'), 0, /standalone/);
+  await shows(zk.ours('streamkeeper', ['zk', 'status', '-z', zk.secure]), 1, /no TLS|no answer/);
   const zooCfg = zk.propertiesFile('status.cfg', {
     dataDir: zk.workspace.dir('status'),
     secureClientPort: zk.secure.split(':')[1] ?? '',
