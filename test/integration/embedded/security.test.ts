@@ -85,8 +85,7 @@ describe('secured servers in the process', { timeout: 120_000 }, () => {
 
   for (const way of [
     { protocol: 'SSL' },
-    { protocol: 'SASL_PLAINTEXT', mechanisms: ['PLAIN'] },
-    { mechanisms: ['OAUTHBEARER'] },
+    { protocol: 'SASL_PLAINTEXT', mechanisms: ['OAUTHBEARER', 'PLAIN'] },
   ] as const) {
     it(`keep users to their ACLs, on two brokers, by ${JSON.stringify(way)}`, async () => {
       const name = 'a.b@c';
@@ -108,6 +107,7 @@ describe('secured servers in the process', { timeout: 120_000 }, () => {
         { name: 'orders', replicationFactor: 2, configs: { 'min.insync.replicas': '2' } },
       ]);
       assert.equal(await write(second, second.security.user(name)), 0);
+      assert.equal(await write(first, security.user(name, security.mechanisms.at(-1))), 1);
       await assert.rejects(write(first, security.user('eve')), /AUTHORIZATION_FAILED/);
     });
   }

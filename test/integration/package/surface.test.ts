@@ -46,6 +46,9 @@ const COMPATIBLE = [
   'server.properties group.share.partition.max.record.locks is: -200 +2000',
   // Only connections with TLS, which were refused, fail so.
   ...['KafkaError', 'NetworkError'].map((name) => `${name}.code is: +"SSL_AUTHENTICATION_FAILED"`),
+  // An overload, for calls with the option `security`; the signature that was there is still the last.
+  'start() is: +Promise<SecuredServers>',
+  'start(...) needs: +0',
   // It takes an extension of that type, whose further member is optional.
   'Admin.listShareGroupOffsets(1) takes: -CallOptions',
 ];

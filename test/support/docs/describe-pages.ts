@@ -11,6 +11,7 @@ const NOT_FOR_USERS = ['docs/ARCHITECTURE.md', 'docs/HACKING.md', 'docs/kafka-wi
 /** Pages that start the servers which their programs talk to; for the others there is one of each. */
 const WITH_SERVERS_OF_THEIR_OWN = [
   'README.md',
+  'docs/kafka-delegation-tokens.md',
   'docs/quick-start.md',
   'docs/security.md',
   'docs/tutorial-cluster.md',
