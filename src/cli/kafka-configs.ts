@@ -142,9 +142,15 @@ const MISTAKES = [
   'org.apache.kafka.common.errors.InvalidConfigurationException',
 ];
 
+/** Apache's tool repeats passwords with the rest of its command line. */
+const FROM_A_SECRET_ON = /((?:password|secret|jaas\.config|keystore\.key)\s*=).*/s;
+
 function failureText(error: JavaError): string {
   if (error instanceof OptionError || MISTAKES.includes(error.javaClass)) return messageOnly(error);
-  const args = process.argv.slice(2).join(' ');
+  const args = process.argv
+    .slice(2)
+    .map((arg) => arg.replace(FROM_A_SECRET_ON, '$1[hidden]'))
+    .join(' ');
   return `Error while executing config command with args '${args}'\n${error.toTrace()}`;
 }
 

@@ -11,6 +11,9 @@ const LANES = 40;
 
 const [count = 0, saslPort = 0, tlsPort = 0] = process.argv.slice(2).map(Number);
 
+/** Another address than that of good clients, where loopback has several. */
+const localAddress = process.platform === 'linux' ? '127.0.0.2' : '127.0.0.1';
+
 const hello = await new Promise<Buffer>((resolve) => {
   connectTls({ socket: new Duplex({ read() {}, write: (bytes: Buffer) => resolve(Buffer.from(bytes)) }) });
 });
@@ -22,7 +25,7 @@ async function lane(): Promise<void> {
   while (begun < count) {
     const kind = begun++ % 4;
     await new Promise<void>((resolve) => {
-      const socket = connect({ host: '127.0.0.1', port: kind < 2 ? saslPort : tlsPort }, () => {
+      const socket = connect({ localAddress, host: '127.0.0.1', port: kind < 2 ? saslPort : tlsPort }, () => {
         opened += 1;
         if (kind % 2 === 1) socket.write(kind === 1 ? beginning : hello);
         resolve();

@@ -9,7 +9,7 @@ import { type Client, ClientConnection, type ClientConnectionOptions } from '../
 import { FrameByFrame } from './frame-by-frame.ts';
 import type { ListenerGuard } from './listener-guard.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
-import { type Guest, HANDSHAKE_WORK, type Lobby, workOfFrame } from './lobby.ts';
+import type { Guest, Lobby } from './lobby.ts';
 import { type LoginFailure, oversized, SaslSession } from './sasl-session.ts';
 
 /** For a client that is refused to take its answer and go. */
@@ -83,7 +83,7 @@ export class GuardedClient implements Client, Guest {
       this.secured(this.connection);
       return;
     }
-    const turn = () => new Promise<void>((resolve) => lobby.inTurn(this, HANDSHAKE_WORK, resolve));
+    const turn = () => new Promise<void>((resolve) => lobby.inTurn(this, 'handshake', resolve));
     guard.tls.server
       .accept(this.connection, { clientAuth: guard.tls.clientAuth, timeoutMs, turn })
       .then((connection) => this.secured(connection))
@@ -153,7 +153,7 @@ export class GuardedClient implements Client, Guest {
       this.refuse(oversized(login.frames.rest, login.sasl));
     } else {
       login.isBusy = true;
-      this.options.lobby.inTurn(this, workOfFrame(frame.length), () => {
+      this.options.lobby.inTurn(this, frame.length, () => {
         login.isBusy = false;
         try {
           if (!this.isClosed) this.step(login, frame);

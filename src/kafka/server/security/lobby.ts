@@ -1,12 +1,9 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
-import type { Timers } from '../../../env/timers.ts';
+import type { Env } from '../../../env/env.ts';
+import { type LoginJob, LoginTurns } from './login-turns.ts';
 
 /** What all who have not logged in may have sent together; a login takes a few hundred bytes, with a token a few thousand. */
 const MOST_BYTES = 16 * 1024 * 1024;
-/** The work of one turn of the event loop, in small frames: about two milliseconds. */
-const WORK_PER_TURN = 16;
-export const HANDSHAKE_WORK = 8;
-export const workOfFrame = (bytes: number): number => 1 + (bytes >>> 12);
 
 /** A connection that has not logged in yet. */
 export interface Guest {
@@ -15,29 +12,23 @@ export interface Guest {
   makeWay(reason: string): void;
 }
 
-interface Job {
-  readonly work: number;
-  readonly run: () => void;
-}
-
 /**
  * Bounds what strangers cost a broker: their number, the memory for what they send, and their share of each turn. Beyond a
  * bound it is not the newcomer who is turned away, or a flood would keep everybody out.
  */
 export class Lobby {
-  private readonly timers: Timers;
+  private readonly turns: LoginTurns;
   private readonly mostGuests: number;
   /** How much each has sent. */
   private readonly guests = new Map<Guest, number>();
   /** Of each address, first the one that has not got on for longest. */
   private readonly byHost = new Map<string, Set<Guest>>();
   private bytes = 0;
-  /** In order; a guest has one at most. */
-  private readonly jobs = new Map<Guest, Job>();
-  private workOfTurn = 0;
+  /** The last of each. */
+  private readonly jobs = new Map<Guest, LoginJob>();
 
-  constructor(timers: Timers, mostGuests: number) {
-    this.timers = timers;
+  constructor(env: Pick<Env, 'clock' | 'timers'>, mostGuests: number) {
+    this.turns = new LoginTurns(env);
     this.mostGuests = mostGuests;
   }
 
@@ -62,11 +53,20 @@ export class Lobby {
     }
   }
 
-  /** Runs `run` within the call if this turn has room for it, else in a later one; at the latest when the guest leaves. */
-  inTurn(guest: Guest, work: number, run: () => void): void {
-    this.jobs.set(guest, { work, run });
-    if (this.guests.has(guest)) this.work();
-    else this.leave(guest);
+  /** Runs `action` within the call if this turn has room for it, else in a later one; at the latest when the guest leaves. */
+  inTurn(guest: Guest, what: LoginJob['what'], action: () => void): void {
+    const run = () => {
+      const ofHost = this.byHost.get(guest.host);
+      if (ofHost?.delete(guest)) ofHost.add(guest);
+      action();
+    };
+    if (!this.guests.has(guest)) {
+      action();
+      return;
+    }
+    const job = { host: guest.host, what, run };
+    this.jobs.set(guest, job);
+    this.turns.add(job);
   }
 
   leave(guest: Guest): void {
@@ -76,25 +76,7 @@ export class Lobby {
     if (ofHost?.delete(guest) && ofHost.size === 0) this.byHost.delete(guest.host);
     const job = this.jobs.get(guest);
     this.jobs.delete(guest);
-    job?.run();
-  }
-
-  private work(): void {
-    if (this.workOfTurn >= WORK_PER_TURN) return;
-    for (const [guest, { work, run }] of this.jobs) {
-      if (this.workOfTurn === 0) this.timers.soon(() => this.nextTurn());
-      this.workOfTurn += work;
-      this.jobs.delete(guest);
-      const ofHost = this.byHost.get(guest.host);
-      if (ofHost?.delete(guest)) ofHost.add(guest);
-      run();
-      if (this.workOfTurn >= WORK_PER_TURN) return;
-    }
-  }
-
-  private nextTurn(): void {
-    this.workOfTurn = 0;
-    this.work();
+    if (job !== undefined && this.turns.remove(job)) job.run();
   }
 }
 

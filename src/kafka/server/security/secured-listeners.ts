@@ -47,7 +47,7 @@ export class SecuredListeners {
   constructor(parts: SecurityParts, config: BrokerConfig) {
     this.parts = parts;
     this.config = config;
-    this.lobby = new Lobby(parts.env.timers, config.streamkeeperLoginMaxConnections);
+    this.lobby = new Lobby(parts.env, config.streamkeeperLoginMaxConnections);
     this.refusals = new RefusalLog(parts.env);
   }
 
