@@ -27,7 +27,8 @@ export function readEnvironment(
       const value = assignment === null ? undefined : shellWord(assignment[2] ?? '', environment);
       if (assignment?.[1] === undefined || value === undefined) {
         if (/^\s*export\s+[\w\s]+$/.test(line)) continue;
-        warn(`${path}, line ${index + 1} is no plain NAME=value and is ignored: ${line.trim()}`);
+        const shown = /passw|secret|superDigest/i.test(line) ? '' : `: ${line.trim()}`;
+        warn(`${path}, line ${index + 1} is no plain NAME=value and is ignored${shown}`);
       } else {
         environment[assignment[1]] = value;
       }

@@ -7,6 +7,7 @@ import { isRunning, listProcesses, startDetached, terminate } from '../env/node/
 import { parsePropertiesFile } from '../storage/properties.ts';
 import { completeConfig } from '../zookeeper/server/config.ts';
 import { loadServerConfig, type ServerConfigFile } from '../zookeeper/server/config-file.ts';
+import { isSecretKey } from '../zookeeper/server/security/secrets.ts';
 import { SERVER_VERSION } from '../zookeeper/server/version.ts';
 import { CliError, runCommand } from './failure.ts';
 import { fourLetterWord } from './four-letter-word.ts';
@@ -20,6 +21,8 @@ const usage =
 /** A server that lives so long after its start counts as started, as in Apache's script; ensembles take longer. */
 const START_LIMIT_MS = 5_000;
 const STOP_LIMIT_MS = 30_000;
+/** Hands flags with passwords to the server that `start` leaves behind, a line each: anybody can read its arguments. */
+const SECRET_FLAGS = 'STREAMKEEPER_SECRET_FLAGS';
 
 interface Invocation {
   readonly verb: string;
@@ -47,7 +50,9 @@ function parse(args: readonly string[], env: Env): Invocation {
   // A bare name lies in the configuration directory, as in Apache's script, unless it is here.
   const inPlace = dirname(given) !== '.' || (named !== undefined && env.disk.stat(given) !== undefined);
   const configPath = resolve(inPlace ? given : join(configDir, given));
-  const flags = args.filter((arg) => arg.startsWith('-D'));
+  const flags = [...(process.env[SECRET_FLAGS]?.split('\n') ?? []), ...args].filter((arg) =>
+    arg.startsWith('-D'),
+  );
   return {
     verb,
     configPath,
@@ -135,7 +140,9 @@ async function start(env: Env, invocation: Invocation): Promise<number> {
   const before = env.disk.readFile(pidPath);
   try {
     const output = outputFile(env, environment);
-    const args = foregroundArguments(invocation);
+    const secret = invocation.flags.filter((flag) => isSecretKey(flag.split('=', 1)[0] ?? ''));
+    process.env[SECRET_FLAGS] = secret.join('\n');
+    const args = foregroundArguments(invocation).filter((arg) => !secret.includes(arg));
     const child = startDetached(process.argv[1] ?? '', args, output);
     record.truncate(0);
     record.write([Buffer.from(`${child.pid}`)], 0);

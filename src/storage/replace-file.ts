@@ -51,8 +51,9 @@ export async function replaceFileAsync(
   path: string,
   content: Uint8Array,
   isWanted: () => boolean = () => true,
+  permissions?: number,
 ): Promise<void> {
-  const file = openDraft(disk, path);
+  const file = openDraft(disk, path, permissions);
   try {
     try {
       const written = writeAsync(file, [content], 0);

@@ -39,10 +39,13 @@ import { shareGroupsToolScenario } from './scenarios/share-groups-tool.ts';
 import { tokensMixedScenario } from './scenarios/tokens-mixed.ts';
 import { zookeeperEnsembleScenarios } from './scenarios/zookeeper-ensemble.ts';
 import { zookeeperFailoverScenarios } from './scenarios/zookeeper-failover.ts';
+import { zookeeperHalfOpenScenario } from './scenarios/zookeeper-half-open.ts';
 import { zookeeperKillsScenarios } from './scenarios/zookeeper-kills.ts';
 import { zookeeperReconfigScenarios } from './scenarios/zookeeper-reconfig.ts';
 import { zookeeperRegisteredScenarios } from './scenarios/zookeeper-registered.ts';
 import { zookeeperRollingScenarios } from './scenarios/zookeeper-rolling.ts';
+import { zookeeperSecuredEnsembleScenario } from './scenarios/zookeeper-secured-ensemble.ts';
+import { zookeeperSecurityScenarios } from './scenarios/zookeeper-security.ts';
 import { zookeeperShellScenario } from './scenarios/zookeeper-shell.ts';
 
 /** In the order of the table. */
@@ -72,6 +75,9 @@ export const allScenarios: readonly Scenario[] = [
   ...zookeeperRollingScenarios,
   ...zookeeperFailoverScenarios,
   ...zookeeperReconfigScenarios,
+  ...zookeeperSecurityScenarios,
+  zookeeperSecuredEnsembleScenario,
+  zookeeperHalfOpenScenario,
   ...kafkaMixedScenarios,
   ...kafkaListenersScenarios,
   ...kafkaKillsScenarios,

@@ -4,12 +4,14 @@ import { kafkaLogins } from './kafka-logins.ts';
 import { kafkaMessages } from './kafka-messages.ts';
 import { saslMessages } from './sasl.ts';
 import { certificateNames, tlsStores } from './tls-stores.ts';
+import { zooKeeperLogins } from './zookeeper-logins.ts';
 
 /** Every fuzz target; loading its seeds may take a moment. */
 export const fuzzTargets: readonly (() => FuzzTarget)[] = [
   kafkaMessages,
   kafkaLogins,
   electionMessages,
+  zooKeeperLogins,
   saslMessages,
   tlsStores,
   certificateNames,

@@ -51,6 +51,8 @@ export class ZkEnsemble {
   readonly servers = new Map<number, RunningZooKeeperServer>();
   /** Why servers have stopped for good. */
   readonly failures = new Map<number, unknown>();
+  /** Options of single servers for their starts to come, above those of all. */
+  readonly changes = new Map<number, Partial<ZooKeeperServerOptions>>();
   private readonly options: ZkEnsembleOptions;
 
   constructor(options: ZkEnsembleOptions = {}) {
@@ -138,6 +140,7 @@ export class ZkEnsemble {
             ...(this.options.hasFiles === true
               ? this.fileOptions(id)
               : { ensemble: this.ensembleConfig(id) }),
+            ...this.changes.get(id),
           },
           {
             ...(this.options.observer === undefined ? {} : { observer: this.options.observer(id) }),

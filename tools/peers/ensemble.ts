@@ -55,6 +55,8 @@ interface EnsembleOptions {
   readonly reconfigEnabled?: boolean;
   /** Settings instead of those below. */
   readonly config?: Readonly<Record<string, string>>;
+  /** System properties of all servers, as `-Dname=value`. */
+  readonly flags?: readonly string[];
   /** Whether the disks of our servers can be slowed down. */
   readonly stallableDisks?: boolean;
   /** For the processes of our servers. */
@@ -69,6 +71,8 @@ interface EnsembleOptions {
 export class Ensemble {
   readonly members: Member[] = [];
   readonly workspace = new Workspace();
+  /** Settings for the starts to come, above those of the options. */
+  changes: Readonly<Record<string, string>> = {};
   private readonly clients: ZooKeeperClient[] = [];
   private readonly toolbox: Toolbox;
   private readonly options: EnsembleOptions;
@@ -131,6 +135,7 @@ export class Ensemble {
       env: { ...this.options.env, ...member.disk?.env },
       classPath: this.options.isOldApache === true ? await this.toolbox.oldZooKeeper() : undefined,
       javaHeap: this.options.javaHeap,
+      flags: this.options.flags,
       dataDir: member.dataDir,
       port: member.port,
       workspace: this.workspace,
@@ -142,6 +147,7 @@ export class Ensemble {
         syncLimit: '10',
         maxClientCnxns: '0',
         ...this.options.config,
+        ...this.changes,
         ...(isReconfigurable ? { reconfigEnabled: 'true', skipACL: 'yes' } : {}),
         ...Object.fromEntries(servers),
       },

@@ -4,6 +4,7 @@ import { removeAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
 import { parsePropertiesFile, propertyLine } from '../../storage/properties.ts';
 import { replaceFileAsync } from '../../storage/replace-file.ts';
 import type { QuorumVerifier } from '../election/quorum-verifier.ts';
+import { withoutSecrets } from './security/secrets.ts';
 
 /** What a key of zoo.cfg begins with that lives in the dynamic file once there is one. */
 const MOVED_KEYS = ['server.', 'group', 'weight', 'dynamicConfigFile', 'peerType'];
@@ -37,7 +38,7 @@ export class DynamicConfigFiles {
 
   /** Keeps the operator's file, comments included, before the servers are moved out of it. */
   async backUp(): Promise<void> {
-    await replaceFileAsync(this.disk, `${this.path}.bak`, await this.read());
+    await this.replace(`${this.path}.bak`, await this.read());
   }
 
   async writeNext(config: QuorumVerifier): Promise<void> {
@@ -78,7 +79,19 @@ export class DynamicConfigFiles {
   }
 
   private write(path: string, lines: readonly string[]): Promise<void> {
-    return replaceFileAsync(this.disk, path, Buffer.from(lines.join('\n'), 'latin1'));
+    return this.replace(path, Buffer.from(lines.join('\n'), 'latin1'));
+  }
+
+  /** A file with a password is its owner's alone. */
+  private replace(path: string, content: Buffer): Promise<void> {
+    const text = content.toString('latin1');
+    return replaceFileAsync(
+      this.disk,
+      path,
+      content,
+      undefined,
+      withoutSecrets(text) === text ? undefined : 0o600,
+    );
   }
 }
 

@@ -83,7 +83,7 @@ async function story(context: Context, kinds: readonly Kind[]): Promise<string> 
 }
 
 /** Kills leaders until a server of that kind leads. */
-async function letLead(ensemble: Ensemble, kind: Kind, led: Set<Kind>): Promise<void> {
+export async function letLead(ensemble: Ensemble, kind: Kind, led: Set<Kind>): Promise<void> {
   for (let attempt = 0; attempt < 6 && !led.has(kind); attempt++) {
     const leader = await ensemble.serving();
     led.add(leader.kind);
