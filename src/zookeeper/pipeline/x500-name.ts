@@ -4,7 +4,7 @@ const TYPE =
 /** No certificate has a longer one, and the patterns stay quick. */
 const MAX_CHARS = 16 * 1024;
 const ESCAPE = String.raw`\\(?:[\da-fA-F]{2}|[,=\n+<>#;\\" ])`;
-const VALUE = String.raw`"(?:[^"\\]|${ESCAPE})*"[ \n]*|#(?:[\da-fA-F]{2}){2,}|(?![#" \n])(?:[^,;+\\]|${ESCAPE})*`;
+const VALUE = String.raw`"(?:[^"\\]|${ESCAPE})*"[ \n]*|#(?:[\da-fA-F]{2}){2,}|(?![#" \n])(?:[^,;+<>"\\]|${ESCAPE})*`;
 
 /** Whether Java's `X500Principal` takes the text for a distinguished name. */
 export function isX500Name(text: string): boolean {
