@@ -5,8 +5,9 @@ import type { TlsIdentity } from '../../../src/env/tls.ts';
 import { type Daemon, run } from '../../../tools/peers/process.ts';
 import { freePorts, startApacheZooKeeper, startOurZooKeeper } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
+import { RawZkClient } from '../../support/raw-zk-client.ts';
 import { Pki } from '../../support/security/pki.ts';
-import { jaasSection, providerOf } from '../../support/security/zk-logins.ts';
+import { jaasSection, logIn, providerOf } from '../../support/security/zk-logins.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
 type Settings = Readonly<Record<string, string>>;
@@ -20,6 +21,8 @@ interface Attempt {
   /** What the client does otherwise. */
   readonly twist?: 'distrusts' | 'asks for another host' | 'speaks TLS 1.2';
 }
+
+const env = createNodeEnv({ logLevel: 'silent' });
 
 const LOGINS = {
   ann: { username: 'ann', password: 'ann-secret' },
@@ -97,7 +100,7 @@ const SAME_TIME_MS = 5000;
 
 class Trial {
   readonly workspace = new Workspace('zookeeper-security');
-  readonly pki = new Pki(createNodeEnv({ logLevel: 'silent' }));
+  readonly pki = new Pki(env);
   private readonly identities: Readonly<Record<string, TlsIdentity>> = identitiesOf(this.pki);
   private readonly jaas = this.workspace.file(
     'jaas.conf',
@@ -142,8 +145,7 @@ class Trial {
   async byJava(attempts: readonly [Attempt, number][]): Promise<string> {
     const { toolbox } = this.context;
     const lines = attempts.map(([{ shows, user, twist }, port]) => {
-      const issuer =
-        twist === 'distrusts' ? new Pki(createNodeEnv({ logLevel: 'silent' }), 'CN=Other') : this.pki;
+      const issuer = twist === 'distrusts' ? new Pki(env, 'CN=Other') : this.pki;
       const properties = {
         'zookeeper.sasl.client': `${user !== undefined}`,
         ...(user && { 'zookeeper.sasl.clientconfig': user, 'zookeeper.fips-mode': 'false' }),
@@ -180,6 +182,17 @@ class Trial {
     });
     const args = [join(toolbox.sources, 'kazoo-logins/logins.py'), JSON.stringify(all)];
     return (await run(await toolbox.python('kazoo-logins'), args, { timeoutMs: 400_000 })).stdout;
+  }
+}
+
+/** What a server says to a wrong password, whatever a client makes of it. */
+async function answerToWrongLogin(port: number): Promise<string> {
+  const client = await RawZkClient.open(env.net, port);
+  try {
+    await client.connect();
+    return await logIn(env, client, LOGINS.wrong.username, LOGINS.wrong.password);
+  } finally {
+    client.destroy();
   }
 }
 
@@ -223,11 +236,18 @@ async function story(context: Context): Promise<string> {
         attempts.flatMap((attempt) =>
           servers.map((server): [Attempt, number] => [attempt, server[attempt.port]]),
         );
+      const [ofApache, ofOurs] = await Promise.all(
+        servers.map(({ clientPort }) => answerToWrongLogin(clientPort)),
+      );
+      assert.equal(ofOurs, ofApache);
+      // Of that answer Java's client makes AUTHFAILED or CONNECTIONLOSS, by whether it notices the close behind it first.
+      const isRace = ofApache === 'SESSIONCLOSEDREQUIRESASLAUTH';
+      const ofJava = ATTEMPTS.filter(({ user }) => !isRace || (user !== 'wrong' && user !== 'unknown'));
       // kazoo has no word for versions of TLS.
       const ofKazoo = ATTEMPTS.filter(({ twist }) => twist !== 'speaks TLS 1.2');
-      admitted += compare(`${name}, Java`, ATTEMPTS, await trial.byJava(atBoth(ATTEMPTS)));
+      admitted += compare(`${name}, Java`, ofJava, await trial.byJava(atBoth(ofJava)));
       admitted += compare(`${name}, kazoo`, ofKazoo, await trial.byKazoo(atBoth(ofKazoo)));
-      made += ATTEMPTS.length + ofKazoo.length;
+      made += ofJava.length + ofKazoo.length;
       context.say(`${name}: the same`);
       for (const daemon of daemons.splice(0)) await daemon.stop('SIGKILL');
     }

@@ -17,6 +17,7 @@ const WITH_SERVERS_OF_THEIR_OWN = [
   'docs/tutorial-cluster.md',
   'docs/tutorial-members.md',
   'docs/tutorial-zookeeper.md',
+  'docs/zookeeper-security.md',
 ];
 
 export const userPages = new Map([...readPages()].filter(([page]) => !NOT_FOR_USERS.includes(page)));
