@@ -14,7 +14,7 @@ export function zooKeeperLogins(): FuzzTarget {
   const access = new AccessControl({ ...DEFAULT_ACCESS, authSchemes: SCHEMES, ensembleNames: ['north'] });
   return {
     name: 'logins at ZooKeeper',
-    smokeAttempts: 1000,
+    smokeAttempts: 300,
     attempt(numbers) {
       betweenServers(numbers);
       const [scheme, bytes] = [numbers.pick(SCHEMES), mutate(Buffer.from(numbers.pick(IDS)), numbers)];

@@ -121,9 +121,7 @@ export class ClientPort {
     if (tls === undefined) {
       arrived({ socket, subject: undefined, isOfSecurePort: isSecure });
     } else {
-      void this.lobby
-        .hold(socket, this.shakeHands(socket, tls))
-        .then(arrived, (error) => this.failed(socket, error));
+      void this.shakeHands(socket, tls).then(arrived, (error) => this.failed(socket, error));
     }
   }
 
@@ -156,10 +154,11 @@ export class ClientPort {
 
   private async shakeHands(plain: Connection, tls: ClientTls): Promise<Arrival> {
     const { config, isSecure } = this.options;
-    const socket = await tls.port.accept(plain, {
+    const handshake = tls.port.accept(plain, {
       allowsPlain: !isSecure,
       timeoutMs: config.sessionlessTimeoutMs,
     });
+    const socket = await this.lobby.hold(plain, handshake);
     const certificate = socket.tls?.certificates[0];
     try {
       return { socket, subject: certificate && tls.subjectOf(certificate), isOfSecurePort: isSecure };

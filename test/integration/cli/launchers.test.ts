@@ -5,15 +5,21 @@ import { after, before, describe, it } from 'node:test';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { isRunning, listProcesses } from '../../../src/env/node/processes.ts';
 import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/server/config/broker-config.ts';
+import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
+import { digestId } from '../../../src/zookeeper/index.ts';
 import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher, runScript } from '../../support/command.ts';
+import { RawZkClient } from '../../support/raw-zk-client.ts';
+import { whoAmI } from '../../support/security/zk-logins.ts';
 
 const zkServer = launcher('zkServer.sh');
 const kafkaStart = launcher('kafka-server-start.sh');
 const kafkaStop = launcher('kafka-server-stop.sh');
 const zookeeperStart = launcher('zookeeper-server-start.sh');
+
+const SUPER = digestId('super:secret');
 
 function lastLine(text: string): string {
   return text.trimEnd().split('\n').at(-1) ?? '';
@@ -56,7 +62,11 @@ describe('the launchers', { timeout: 120_000 }, () => {
       `zookeeper.connect=127.0.0.1:${clientPort}`,
       'zookeeper.connection.timeout.ms=5000',
     );
-    const started = await zk('start', zooCfg);
+    const started = await zk(
+      `-Dzookeeper.DigestAuthenticationProvider.superDigest=${SUPER}`,
+      'start',
+      zooCfg,
+    );
     assert.equal(started.stdout, 'Starting zookeeper ... STARTED\n', started.stderr);
   });
 
@@ -113,6 +123,17 @@ describe('the launchers', { timeout: 120_000 }, () => {
     const { code, stderr } = await zk('--config', dir, 'start');
     assert.equal(code, 1);
     assert.match(lastLine(stderr), /^-Dzookeeper\.snapCount=many is not a whole number/);
+  });
+
+  it('hand ZooKeeper its secrets otherwise than by its arguments', async () => {
+    const command = listProcesses().find(({ pid }) => pid === pidNow())?.command ?? '';
+    assert.ok(command.includes('start-foreground') && !String(command).includes(SUPER));
+    const client = await RawZkClient.open(createNodeEnv().net, clientPort);
+    await client.connect();
+    await client.call(OpCode.auth, { type: 0, scheme: 'digest', auth: Buffer.from('super:secret') });
+    assert.deepEqual(await whoAmI(client), ['digest:super', 'super:']);
+    await client.call(OpCode.closeSession);
+    client.destroy();
   });
 
   it('answer through a link as npm makes it', async () => {

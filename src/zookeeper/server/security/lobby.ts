@@ -18,7 +18,7 @@ export class Lobby {
   }
 
   /** What `opening` comes to, which has to reject when the socket is destroyed. */
-  async hold<T>(socket: Connection, opening: Promise<T>): Promise<T> {
+  async hold(socket: Connection, opening: Promise<Connection>): Promise<Connection> {
     this.waiting.add(socket);
     const [oldest] = this.waiting;
     if (this.waiting.size > this.capacity && oldest !== undefined) {
@@ -27,8 +27,9 @@ export class Lobby {
     }
     try {
       const opened = await opening;
-      if (!this.waiting.has(socket)) throw new Error('it has waited too long among too many');
-      return opened;
+      if (this.waiting.has(socket)) return opened;
+      opened.destroy();
+      throw new Error('it has waited too long among too many');
     } finally {
       this.waiting.delete(socket);
     }

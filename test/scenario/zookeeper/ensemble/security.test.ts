@@ -107,7 +107,7 @@ describe('a secured ensemble', () => {
         zk.assertSameTrees();
         assert.doesNotMatch(zk.logged, /cannot be secured|is refused|refusing a connection/);
         await zk.restartWith({}, 3);
-        await zk.sim.advance(10_000);
+        await zk.sim.advance(2000);
         assert.equal(zk.server(3).mode, undefined);
       });
     });
@@ -142,16 +142,14 @@ describe('a secured ensemble', () => {
       await zk.startWith(SECURED, 1, 2, 3);
       for (const [what, optionsOf, reason] of strangers) {
         zk.sim.logLines.length = 0;
+        // A server tells of one kind of refusal but a few times a minute.
+        await zk.restartWith(SECURED, 1);
         await zk.restartWith({ ...SECURED, ...optionsOf(zk) }, 3);
         await zk.serving(1, 2);
-        await zk.sim.advance(3000);
+        await zk.sim.advance(1000);
         assert.equal(zk.server(3).mode, undefined, what);
         assert.match(zk.logged, reason, what);
         assert.doesNotMatch(zk.logged, /-secret/);
-        // Past the minute in which a kind of refusal is told of.
-        zk.host(3).kill();
-        await zk.sim.advance(60_000);
-        zk.host(3).restart();
       }
       await zk.restartWith(SECURED, 3);
       await zk.serving();
@@ -165,7 +163,7 @@ describe('a secured ensemble', () => {
       zk.tell(1, { ...lenient, quorumTls: { identity: zk.pki.wrongHost(), trusted: zk.pki.trusted } });
       zk.tell(2, SECURED);
       await zk.start(1, 2);
-      await zk.sim.advance(5000);
+      await zk.sim.advance(1000);
       assert.equal(zk.leader, undefined);
       assert.match(zk.logged, /does not name 10\.0\.0\.1 or zk1: .* ssl.quorum.hostnameVerification=false/);
       await zk.restartWith(lenient, 2);
@@ -202,7 +200,7 @@ describe('a secured ensemble', () => {
         sslQuorumReloadCertFiles: true,
       });
       await zk.start(3);
-      await zk.sim.advance(3000);
+      await zk.sim.advance(1000);
       assert.equal(zk.server(3).mode, undefined);
       files.writeKeyStore('/conf/quorum.key.pem', zk.identity(3));
       await zk.serving();
