@@ -76,6 +76,17 @@ describe('the launchers', { timeout: 120_000 }, () => {
     scratch.remove();
   });
 
+  it('hand ZooKeeper its secrets otherwise than by its arguments', async () => {
+    const command = listProcesses().find(({ pid }) => pid === pidNow())?.command ?? '';
+    assert.ok(command.includes('start-foreground') && !String(command).includes(SUPER));
+    const client = await RawZkClient.open(createNodeEnv().net, clientPort);
+    await client.connect();
+    await client.call(OpCode.auth, { type: 0, scheme: 'digest', auth: Buffer.from('super:secret') });
+    assert.deepEqual(await whoAmI(client), ['digest:super', 'super:']);
+    await client.call(OpCode.closeSession);
+    client.destroy();
+  });
+
   it('start ZooKeeper in the background, with its pid in the data directory', async () => {
     assert.ok(isRunning(pidNow()));
     const { code, stdout, stderr } = await zk('status', zooCfg);
@@ -123,17 +134,6 @@ describe('the launchers', { timeout: 120_000 }, () => {
     const { code, stderr } = await zk('--config', dir, 'start');
     assert.equal(code, 1);
     assert.match(lastLine(stderr), /^-Dzookeeper\.snapCount=many is not a whole number/);
-  });
-
-  it('hand ZooKeeper its secrets otherwise than by its arguments', async () => {
-    const command = listProcesses().find(({ pid }) => pid === pidNow())?.command ?? '';
-    assert.ok(command.includes('start-foreground') && !String(command).includes(SUPER));
-    const client = await RawZkClient.open(createNodeEnv().net, clientPort);
-    await client.connect();
-    await client.call(OpCode.auth, { type: 0, scheme: 'digest', auth: Buffer.from('super:secret') });
-    assert.deepEqual(await whoAmI(client), ['digest:super', 'super:']);
-    await client.call(OpCode.closeSession);
-    client.destroy();
   });
 
   it('answer through a link as npm makes it', async () => {
