@@ -54,6 +54,20 @@ export function asJavaError(error: unknown): unknown {
   return error;
 }
 
+/** As {@link asJavaError}, for producers and consumers: Java's name the topic or group that they may not use. */
+export function asRecordsError(error: unknown): unknown {
+  const known = asJavaError(error);
+  if (!(error instanceof BrokerError && known instanceof JavaError)) return known;
+  const { code, subject } = error;
+  const topic = /^topic (\S+)$/.exec(subject) ?? /(\S+)-\d+(?: at offset \d+)?$/.exec(subject);
+  const group = /group (?:coordinator of )?(.+)$/.exec(subject);
+  if (code === 'TOPIC_AUTHORIZATION_FAILED' && topic !== null)
+    return new JavaError(known.javaClass, `Not authorized to access topics: [${topic[1]}]`);
+  if (code === 'GROUP_AUTHORIZATION_FAILED' && group !== null)
+    return new JavaError(known.javaClass, `Not authorized to access group: ${group[1]}`);
+  return known;
+}
+
 function authenticationException(error: AuthenticationError): JavaError {
   if (error.code !== 'SSL_AUTHENTICATION_FAILED') return new JavaError(clientErrorClass(error), error.reason);
   const why = error.cause instanceof Error ? error.cause.message : error.reason;

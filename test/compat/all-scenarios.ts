@@ -28,6 +28,7 @@ import { newGroupsScenarios } from './scenarios/new-groups.ts';
 import { ourAdminCommandsScenarios } from './scenarios/our-admin-commands.ts';
 import { ourConsumerScenarios } from './scenarios/our-consumer.ts';
 import { ourProducerScenarios } from './scenarios/our-producer.ts';
+import { ourSecuredClientsScenario } from './scenarios/our-secured-clients.ts';
 import { ourSecuredZooKeeperClientScenario } from './scenarios/our-secured-zookeeper-client.ts';
 import { ourShellScenario } from './scenarios/our-shell.ts';
 import { ourToolsScenario } from './scenarios/our-tools.ts';
@@ -56,6 +57,7 @@ export const allScenarios: readonly Scenario[] = [
   kcatScenario,
   ...ourProducerScenarios,
   ...ourConsumerScenarios,
+  ourSecuredClientsScenario,
   ...zookeeperRegisteredScenarios,
   ...javaToolsScenarios,
   ...kafkaConfigsScenarios,

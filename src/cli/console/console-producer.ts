@@ -6,7 +6,7 @@ import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { ByteLines } from '../byte-lines.ts';
 import { loadProperties, producerOptionsFor } from '../client-settings.ts';
 import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
+import { asRecordsError } from '../kafka-failure.ts';
 import { keyValueArgs } from '../key-value-args.ts';
 import { logLine } from '../log-line.ts';
 import { withNetworkWarnings } from '../network-warnings.ts';
@@ -124,7 +124,7 @@ async function inTime(sent: Promise<RecordMetadata>): Promise<void> {
   try {
     await sent;
   } catch (error) {
-    const cause = asJavaError(error);
+    const cause = asRecordsError(error);
     if (!(cause instanceof JavaError)) throw error;
     throw new JavaError('java.util.concurrent.ExecutionException', cause.toJavaString(), { cause });
   }
@@ -136,6 +136,6 @@ function tellFailure({ topic, key, value }: ConsoleRecord, error: unknown): void
     text === null || text === undefined ? 'null' : `${Buffer.byteLength(text)} bytes`;
   const what = `Error when sending message to topic ${topic} with key: ${size(key)}, value: ${size(value)} with error:`;
   logLine('ERROR', what, 'org.apache.kafka.clients.producer.internals.ErrorLoggingCallback');
-  const cause = asJavaError(error);
+  const cause = asRecordsError(error);
   console.error(cause instanceof JavaError ? cause.toTrace() : cause);
 }

@@ -1,6 +1,6 @@
 import { outputClosed } from '../../env/node/standard-output.ts';
 import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
+import { asRecordsError } from '../kafka-failure.ts';
 import { logLine } from '../log-line.ts';
 import type { MessageFormatter, PrintableRecord } from './formatters/message-formatter.ts';
 import { OutputBuffer } from './output-buffer.ts';
@@ -88,7 +88,7 @@ class Printer<R extends PrintableRecord> {
       throw new JavaError('org.apache.kafka.common.errors.TimeoutException', null);
     } catch (error) {
       if (signal.aborted) return undefined;
-      const known = asJavaError(error);
+      const known = asRecordsError(error);
       logLine('ERROR', 'Error processing message, terminating consumer process: ', logger);
       console.error(known instanceof JavaError ? known.toTrace() : known);
       return undefined;

@@ -7,7 +7,7 @@ import { textOfFile } from '../../storage/text-file.ts';
 import type { ArgValues } from '../argparse/parse-args.ts';
 import { loadProperties, producerOptionsFor } from '../client-settings.ts';
 import { illegalArgument, JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
+import { asRecordsError } from '../kafka-failure.ts';
 import { withNetworkWarnings } from '../network-warnings.ts';
 import { LatencyStats } from './latency-stats.ts';
 import { printProducerMetrics } from './print-metrics.ts';
@@ -83,7 +83,7 @@ async function sendAll(
         stats.record(nowMs - sentMs, value.length, nowMs);
       },
       (error: unknown) => {
-        const known = asJavaError(error);
+        const known = asRecordsError(error);
         console.error(known instanceof JavaError ? known.toTrace() : known);
       },
     );

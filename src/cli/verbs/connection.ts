@@ -1,3 +1,4 @@
+import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
@@ -61,6 +62,11 @@ export function clientEnv({ env, output }: Pick<VerbContext<unknown>, 'env' | 'o
   });
 }
 
+/** Options of a client that tells of ports that seem to speak another security protocol. A refusal ends the verb. */
+export function tellingTrouble(output: Output): Pick<ClusterOptions, 'onConnectionTrouble'> {
+  return { onConnectionTrouble: (error) => (error.retriable ? output.warn(`${error.message}. Trying on`) : undefined) };
+}
+
 /** An admin client for the cluster that the flags name. `isSecond`: the settings are another client's, which has told of them. */
 export function connectAdmin<Flags extends ConnectionFlags>(
   context: VerbContext<Flags>,
@@ -71,6 +77,7 @@ export function connectAdmin<Flags extends ConnectionFlags>(
   if (!isSecond) tellNotes(output, notes);
   return new Admin(clientEnv(context), {
     ...options,
+    ...tellingTrouble(output),
     ...(flags.timeout === undefined ? {} : { apiTimeoutMs: flags.timeout }),
   });
 }

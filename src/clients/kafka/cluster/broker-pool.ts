@@ -48,6 +48,8 @@ export class BrokerPool {
   private readonly settings: ConnectionSettings;
   private readonly securing: Securing;
   private readonly slots = new Map<string, Slot>();
+  /** Of connections that are being made: a handshake or a login would keep the process. */
+  private readonly attempts = new Set<AbortController>();
   private readonly sweep: Timer;
   private closed = false;
   /** The newest that a broker told when it was connected to. */
@@ -91,6 +93,7 @@ export class BrokerPool {
     this.closed = true;
     this.sweep.cancel();
     this.securing.security?.close();
+    for (const attempt of this.attempts) attempt.abort();
     for (const { open } of this.slots.values()) open?.connection.close();
     this.slots.clear();
   }
@@ -129,21 +132,26 @@ export class BrokerPool {
     const waitMs = slot.nextAttemptMs - clock.monotonicMs();
     if (waitMs > 0) await pause(timers, waitMs);
     if (this.closed) throw closedError();
+    const attempt = new AbortController();
+    this.attempts.add(attempt);
     try {
-      const open = await this.connect(slot.address);
+      const open = await this.connect(slot.address, attempt.signal);
       slot.failures = 0;
       slot.open = open;
       return open;
     } catch (error) {
+      if (this.closed) throw closedError();
       if (error instanceof NetworkError) this.ended(slot.address, error);
       slot.failures++;
       const { reconnectBackoffMs: first, reconnectBackoffMaxMs: longest } = this.settings;
       slot.nextAttemptMs = clock.monotonicMs() + backoffMs(random, first, longest, slot.failures);
       throw error;
+    } finally {
+      this.attempts.delete(attempt);
     }
   }
 
-  private async connect(address: Address): Promise<OpenConnection> {
+  private async connect(address: Address, signal: AbortSignal): Promise<OpenConnection> {
     const { clientId, connectTimeoutMs, requestTimeoutMs, observer } = this.settings;
     const { security } = this.securing;
     const connection = await BrokerConnection.connect(this.env, {
@@ -152,6 +160,7 @@ export class BrokerPool {
       connectTimeoutMs,
       requestTimeoutMs,
       observer,
+      signal,
       security: security && (await security.get()),
       onClose: (reason) => this.ended(address, reason),
     });

@@ -48,6 +48,8 @@ export interface BrokerConnectionOptions {
   readonly observer?: RequestObserver | undefined;
   /** Without it the bytes travel as they are and nobody logs in. */
   readonly security?: BrokerSecurity | undefined;
+  /** Gives up a handshake or a login that is under way, and closes the connection. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** An API as it is asked: both messages of the catalog. */
@@ -70,11 +72,11 @@ interface InFlight {
 }
 
 /** A request that waits for the session to be renewed. */
-interface Held {
-  readonly chunks: Buffer[];
-  /** Undefined where it gets no answer. */
-  readonly request: InFlight | undefined;
-}
+type Held = { readonly chunks: Buffer[] } & (
+  | { readonly request: InFlight }
+  /** It gets no answer. */
+  | { readonly request?: undefined; readonly taken: () => void; readonly fail: (error: NetworkError) => void }
+);
 
 /**
  * One connection to a broker. Requests go out as they are made, as many at a time as the caller likes; answers come
@@ -143,9 +145,11 @@ export class BrokerConnection {
    * `AuthenticationError` says that another try will fare no better.
    */
   static async connect(env: Env, options: BrokerConnectionOptions): Promise<BrokerConnection> {
-    const { host, port, connectTimeoutMs: timeoutMs, security } = options;
-    const socket = await openSocket(env, { host, port, timeoutMs }, security?.tls);
+    const { host, port, connectTimeoutMs: timeoutMs, security, signal } = options;
+    const socket = await openSocket(env, { host, port, timeoutMs }, security?.tls, signal);
     const connection = new BrokerConnection(env, options, socket);
+    signal?.addEventListener('abort', () => connection.close(), { once: true });
+    if (signal?.aborted === true) connection.close();
     if (security?.login === undefined) return connection;
     try {
       const versions = await connection.apiVersions();
@@ -203,14 +207,14 @@ export class BrokerConnection {
 
   /**
    * Sends a request that gets no answer: Produce with acks=0. Returns a promise when more is waiting than should, of
-   * when the system will have taken it, or the connection is gone.
+   * when the system will have taken it, or the connection is gone. That rejects where it has never left.
    */
   send<Q extends Message>(request: Q, version: number, body: Draft<Q>): Promise<void> | undefined {
     if (this.reason !== undefined) throw this.reason;
     this.sentMs = this.env.clock.monotonicMs();
     const chunks = this.encode(apiOf(request), version, body);
-    if (this.mustHold()) this.hold({ chunks, request: undefined });
-    else if (this.#connection.write(chunks)) return undefined;
+    if (this.mustHold()) return new Promise((taken, fail) => this.hold({ chunks, taken, fail }));
+    if (this.#connection.write(chunks)) return undefined;
     return new Promise((resolve) => this.drained.push(resolve));
   }
 
@@ -358,14 +362,15 @@ export class BrokerConnection {
       if (this.inFlight.length === 0) this.logIn(session);
       return;
     }
-    let hasRoom = true;
     while (!this.isKeptBeyond(session.renewAtMs)) {
       const next = this.held.shift();
       if (next === undefined) break;
       if (next.request !== undefined) this.inFlight.push(next.request);
-      hasRoom = this.#connection.write(next.chunks);
+      const hasRoom = this.#connection.write(next.chunks);
+      if (next.request !== undefined) continue;
+      if (hasRoom) next.taken();
+      else this.drained.push(next.taken);
     }
-    if (hasRoom) this.tellDrained();
     this.observeQueue();
   }
 
@@ -469,7 +474,6 @@ export class BrokerConnection {
   }
 
   private tellDrained(): void {
-    if (this.held.some(({ request }) => request === undefined)) return;
     for (const action of this.drained.splice(0)) action();
   }
 
@@ -527,9 +531,8 @@ export class BrokerConnection {
     else this.#connection.destroy();
     this.login?.timer.cancel();
     this.login?.fail(reason);
-    for (const { fail } of this.unanswered().splice(0)) fail(reason);
-    this.inFlight.length = 0;
-    this.held.length = 0;
+    for (const { fail } of this.inFlight.splice(0)) fail(reason);
+    for (const held of this.held.splice(0)) (held.request === undefined ? held : held.request).fail(reason);
     this.tellDrained();
     this.#options.onClose?.(reason);
   }

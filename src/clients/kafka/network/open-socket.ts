@@ -10,6 +10,7 @@ export async function openSocket(
   env: Env,
   to: { readonly host: string; readonly port: number; readonly timeoutMs: number },
   tls: BrokerSecurity['tls'],
+  signal?: AbortSignal,
 ): Promise<Connection> {
   const { host, port, timeoutMs } = to;
   let connection: Connection;
@@ -20,11 +21,16 @@ export async function openSocket(
     throw new NetworkError('unreachable', `cannot connect to ${host}:${port}: ${why}`, { cause });
   }
   if (tls === undefined) return connection;
+  const giveUp = () => connection.destroy();
+  signal?.addEventListener('abort', giveUp);
+  if (signal?.aborted === true) giveUp();
   try {
     return await tls.context.connect(connection, { host, timeoutMs, verifies: tls.verifies });
   } catch (cause) {
     if (!(cause instanceof TlsError)) throw cause;
     const text = `cannot connect to ${host}:${port}: ${cause.message}; this port may speak no TLS (ssl, security.protocol)`;
     throw refusalOfTls(`${host}:${port}`, cause) ?? new OtherProtocolError('unreachable', text, { cause });
+  } finally {
+    signal?.removeEventListener('abort', giveUp);
   }
 }

@@ -8,15 +8,18 @@ export interface ClientSecurity {
   sasl?: SaslOptions;
 }
 
+interface ScramOptions<Mechanism> {
+  mechanism: Mechanism;
+  username: string;
+  password: string;
+  /** `username` is the id of a delegation token and `password` its HMAC in Base64. */
+  tokenAuth?: boolean;
+}
+
 export type SaslOptions =
   | { mechanism: 'plain'; username: string; password: string }
-  | {
-      mechanism: 'scram-sha-256' | 'scram-sha-512';
-      username: string;
-      password: string;
-      /** `username` is the id of a delegation token and `password` its HMAC in Base64. */
-      tokenAuth?: boolean;
-    }
+  | ScramOptions<'scram-sha-256'>
+  | ScramOptions<'scram-sha-512'>
   | { mechanism: 'oauthbearer'; oauthBearerProvider: () => Promise<OAuthBearerToken> };
 
 export interface OAuthBearerToken {
