@@ -1,6 +1,6 @@
-import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
+import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
 import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
 import type { ConfigNote } from '../../clients/kafka/config/client-config.ts';
 import { isSecretKey } from '../../clients/kafka/config/security-properties.ts';
@@ -64,7 +64,10 @@ export function clientEnv({ env, output }: Pick<VerbContext<unknown>, 'env' | 'o
 
 /** Options of a client that tells of ports that seem to speak another security protocol. A refusal ends the verb. */
 export function tellingTrouble(output: Output): Pick<ClusterOptions, 'onConnectionTrouble'> {
-  return { onConnectionTrouble: (error) => (error.retriable ? output.warn(`${error.message}. Trying on`) : undefined) };
+  return {
+    onConnectionTrouble: (error) =>
+      error.retriable ? output.warn(`${error.message}. Trying on`) : undefined,
+  };
 }
 
 /** An admin client for the cluster that the flags name. `isSecond`: the settings are another client's, which has told of them. */

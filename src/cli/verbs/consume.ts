@@ -6,7 +6,14 @@ import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
 import { kafkaOpts } from '../client-settings.ts';
 import { OutputBuffer } from '../console/output-buffer.ts';
-import { type ConnectionFlags, clientEnv, clientProperties, connectAdmin, tellingTrouble, tellNotes } from './connection.ts';
+import {
+  type ConnectionFlags,
+  clientEnv,
+  clientProperties,
+  connectAdmin,
+  tellingTrouble,
+  tellNotes,
+} from './connection.ts';
 import { jsonText } from './output.ts';
 import { recordFormat, recordJson } from './record-format.ts';
 import { type Begin, parseBegin } from './record-range.ts';
@@ -41,7 +48,10 @@ export async function consume(given: Context): Promise<number> {
   if (flags.group === undefined && begin === 'stored')
     throw new UsageError('--offset stored needs a --group');
   const print = printer(context);
-  const consumer = new Consumer(clientEnv(context), { ...consumerOptions(context, begin), ...tellingTrouble(context.output) });
+  const consumer = new Consumer(clientEnv(context), {
+    ...consumerOptions(context, begin),
+    ...tellingTrouble(context.output),
+  });
   try {
     const ends = flags.group === undefined ? await assign(context, consumer, begin) : undefined;
     if (ends === undefined) consumer.subscribe(context.args);

@@ -5,7 +5,13 @@ import type { ProducerRecord } from '../../clients/kafka/producer/producer-recor
 import { ByteLines } from '../byte-lines.ts';
 import { kafkaOpts } from '../client-settings.ts';
 import { closeProducer, inputUntil, orAborted } from '../sending.ts';
-import { type ConnectionFlags, clientEnv, clientProperties, tellingTrouble, tellNotes } from './connection.ts';
+import {
+  type ConnectionFlags,
+  clientEnv,
+  clientProperties,
+  tellingTrouble,
+  tellNotes,
+} from './connection.ts';
 import { jsonText } from './output.ts';
 import { Progress } from './progress.ts';
 import { unescaped } from './record-format.ts';
@@ -29,7 +35,10 @@ export async function produce(context: Context): Promise<number> {
   const { env, output, flags, args, signal } = context;
   const [topic = '', ...values] = args;
   const recordOf = recordMaker(topic, flags);
-  const producer = new Producer<Sendable, Sendable>(clientEnv(context), { ...producerOptions(context), ...tellingTrouble(context.output) });
+  const producer = new Producer<Sendable, Sendable>(clientEnv(context), {
+    ...producerOptions(context),
+    ...tellingTrouble(context.output),
+  });
   const progress = new Progress(output, env.clock, 'records');
   const counts = { sent: 0, failed: 0 };
   const told = new Set<string>();

@@ -1,4 +1,3 @@
-import { memoryEnv } from '../../support/memory-env.ts';
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { inspect } from 'node:util';
@@ -10,6 +9,7 @@ import { freePorts } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher, runScript } from '../../support/command.ts';
 import { type RunningCluster, startCluster } from '../../support/kafka/real-broker.ts';
+import { memoryEnv } from '../../support/memory-env.ts';
 import {
   ALICE,
   ClientBed,
@@ -30,10 +30,7 @@ describe('clients and commands over real TLS', { timeout: 120_000 }, () => {
 
   before(async () => {
     const ports = await freePorts(4);
-    cluster = await startCluster(
-      memoryEnv(),
-      securedBrokerSettings(pki, '127.0.0.1', ports),
-    );
+    cluster = await startCluster(memoryEnv(), securedBrokerSettings(pki, '127.0.0.1', ports));
     bed = new ClientBed(env, pki, '127.0.0.1', ports);
     await prepareClientBed(bed);
   });

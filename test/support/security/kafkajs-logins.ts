@@ -93,7 +93,12 @@ async function aclsOf(library: Library, admin: kafkajs.Admin): Promise<unknown> 
 }
 
 async function seenBy(library: Library, bed: ClientBed): Promise<Record<string, unknown>> {
-  const common = { logLevel: library.logLevel.NOTHING, retry: { retries: 0 }, connectionTimeout: 20_000, reauthenticationThreshold: SESSION_MS / 4 };
+  const common = {
+    logLevel: library.logLevel.NOTHING,
+    retry: { retries: 0 },
+    connectionTimeout: 20_000,
+    reauthenticationThreshold: SESSION_MS / 4,
+  };
   const kafkaAt = (at: Protocol, config: object) =>
     new library.Kafka({ ...common, brokers: [bed.address(at)], ...config });
   const seen: Record<string, unknown> = {};

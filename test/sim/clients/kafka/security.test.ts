@@ -1,7 +1,7 @@
-import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { checkSecurity } from '../../../../src/cli/doctor/security.ts';
+import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { pause } from '../../../../src/clients/kafka/cluster/pause.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
