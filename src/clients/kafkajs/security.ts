@@ -43,7 +43,8 @@ export function securityOf(env: Env, config: KafkaConfig, logger: Logger): Secur
   const login = sasl ? loginOf(env, sasl, logger) : undefined;
   return {
     protocol: ssl ? (login ? 'SASL_SSL' : 'SSL') : 'SASL_PLAINTEXT',
-    tls: ssl ? async () => tlsOf(env, ssl) : undefined,
+    // With options, be they none, certificates are judged by Node, whose codes programs go by.
+    tls: ssl ? async () => tlsOf(env, ssl === true ? {} : ssl) : undefined,
     login: login && (() => login),
     times: {
       loginTimeoutMs: config.authenticationTimeout ?? DEFAULT_AUTHENTICATION_TIMEOUT_MS,

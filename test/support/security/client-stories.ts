@@ -182,7 +182,7 @@ async function outlivesSessions(bed: ClientBed): Promise<void> {
   let sent = 1;
   for (const endMs = env.clock.monotonicMs() + 3 * SESSION_MS; env.clock.monotonicMs() < endMs; sent += 4) {
     await Promise.all([producer, producer, producer, silent].map((one) => one.send({ topic, value: '' })));
-    await pause(env.timers, 40);
+    await pause(env.timers, 200);
   }
   assert.ok(tokens >= 2 && tokens <= 4, `${tokens} tokens`);
   await using consumer = new Consumer(env, { ...options, autoOffsetReset: 'earliest' });

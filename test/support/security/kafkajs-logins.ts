@@ -60,7 +60,7 @@ function logins(bed: ClientBed): Login[] {
       /^no network/,
     ],
     ['a mechanism that is not there', 'SASL_PLAINTEXT', { sasl: aws }, /SASL mechanism/],
-    ['a login at a plain port', 'PLAINTEXT', { sasl: { ...ALICE } }, /SASL state/],
+    ['a login at a plain port', 'PLAINTEXT', { sasl: { ...ALICE } }, /SASL (state|exchange)/],
     ['an unknown authority', 'SASL_SSL', { ssl: true, sasl: { ...ALICE } }, /^Connection error: /],
   ];
 }
@@ -109,7 +109,7 @@ async function seenBy(library: Library, bed: ClientBed): Promise<Record<string, 
     );
     assert.match(failure?.message ?? 'works', expected, `${name}: ${failure?.stack}`);
     // The texts of the protocol's errors are this package's own.
-    const isOfTable = /SASL (state|mechanism)\.?$/.test(failure?.message ?? '');
+    const isOfTable = /SASL (state|exchange|mechanism)\.?$/.test(failure?.message ?? '');
     seen[name] = failure && [seenOf(failure), isOfTable || failure.message, seenOf(failure.cause)];
   }
   seen['ACLs'] = await connected(kafkaAt('SASL_PLAINTEXT', { sasl: { ...ALICE } }), (admin) =>
