@@ -4,7 +4,7 @@ import { KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
 import { BrokerConnection } from '../../clients/kafka/network/broker-connection.ts';
 import type { BrokerSecurity } from '../../clients/kafka/network/broker-security.ts';
-import { NetworkError } from '../../clients/kafka/network/network-error.ts';
+import { NetworkError, OtherProtocolError } from '../../clients/kafka/network/network-error.ts';
 import { openSocket } from '../../clients/kafka/network/open-socket.ts';
 import { securitySource } from '../../clients/kafka/security/security-source.ts';
 import type { Env } from '../../env/env.ts';
@@ -84,6 +84,8 @@ class Probe {
         return { hasTls, mechanisms: await this.mechanismsAt(hasTls ? believing : undefined) };
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error;
+        const isOfProtocol = error instanceof OtherProtocolError || error instanceof AuthenticationError;
+        if (error.kind === 'unreachable' && !isOfProtocol) return undefined;
         const isAlert = error.cause instanceof TlsError && error.cause.kind === 'refused';
         if (isAlert) return { hasTls, mechanisms: undefined };
         if (hasTls && (await this.shakeHands(believing)) !== undefined)

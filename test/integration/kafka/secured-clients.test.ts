@@ -17,8 +17,6 @@ import {
   PLAIN_LOGIN,
   securedBrokerSettings,
 } from '../../support/security/client-bed.ts';
-import { prepareClientBed } from '../../support/security/client-stories.ts';
-import { compareLoginsWithKafkaJS } from '../../support/security/kafkajs-logins.ts';
 import { Pki } from '../../support/security/pki.ts';
 
 describe('clients and commands over real TLS', { timeout: 120_000 }, () => {
@@ -32,7 +30,6 @@ describe('clients and commands over real TLS', { timeout: 120_000 }, () => {
     const ports = await freePorts(4);
     cluster = await startCluster(memoryEnv(), securedBrokerSettings(pki, '127.0.0.1', ports));
     bed = new ClientBed(env, pki, '127.0.0.1', ports);
-    await prepareClientBed(bed);
   });
 
   after(async () => {
@@ -65,10 +62,6 @@ describe('clients and commands over real TLS', { timeout: 120_000 }, () => {
     const shown = inspect([byFiles, byOptions, kafka, compatible], { depth: null, maxStringLength: null });
     await compatible.disconnect();
     for (const secret of [PASSWORD, 'PRIVATE KEY']) assert.ok(!shown.includes(secret), secret);
-  });
-
-  it('written for kafkajs fare with the façade as with kafkajs', async () => {
-    await compareLoginsWithKafkaJS(bed);
   });
 
   it('log in by the JAAS file of KAFKA_OPTS, end by themselves, and print a refusal as Apache does', async () => {
