@@ -16,7 +16,12 @@ import {
   SCRAM_LOGIN,
   securedBrokerSettings,
 } from '../../support/security/client-bed.ts';
-import { byDelegationToken, CLIENT_STORIES, prepareClientBed, roundTrip } from '../../support/security/client-stories.ts';
+import {
+  byDelegationToken,
+  CLIENT_STORIES,
+  prepareClientBed,
+  roundTrip,
+} from '../../support/security/client-stories.ts';
 import { compareLoginsWithKafkaJS } from '../../support/security/kafkajs-logins.ts';
 import { Pki } from '../../support/security/pki.ts';
 import type { Context, Scenario } from '../scenario.ts';
