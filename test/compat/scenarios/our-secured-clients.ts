@@ -16,12 +16,7 @@ import {
   SCRAM_LOGIN,
   securedBrokerSettings,
 } from '../../support/security/client-bed.ts';
-import {
-  byDelegationToken,
-  CLIENT_STORIES,
-  prepareClientBed,
-  roundTrip,
-} from '../../support/security/client-stories.ts';
+import { CLIENT_STORIES, prepareClientBed, roundTrip } from '../../support/security/client-stories.ts';
 import { compareLoginsWithKafkaJS } from '../../support/security/kafkajs-logins.ts';
 import { Pki } from '../../support/security/pki.ts';
 import type { Context, Scenario } from '../scenario.ts';
@@ -123,7 +118,6 @@ async function run(context: Context): Promise<string> {
     await prepareClientBed(bed);
     const parts: readonly (readonly [string, (bed: ClientBed) => Promise<unknown>])[] = [
       ...CLIENT_STORIES,
-      ['get in by a delegation token', byDelegationToken],
       ['get in by properties', () => byProperties(bed, workspace)],
       ['of kafkajs and of the façade fare alike', compareLoginsWithKafkaJS],
       ["of commands fail as those of Apache's", () => compareTools(context, bed, workspace)],

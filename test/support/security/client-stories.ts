@@ -161,7 +161,7 @@ async function timesOut(bed: ClientBed, options: ClusterOptions, message: RegExp
   await assert.rejects(producer.send({ topic: 'any', value: '' }), expected);
 }
 
-export async function byDelegationToken(bed: ClientBed): Promise<void> {
+async function byDelegationToken(bed: ClientBed): Promise<void> {
   await using admin = new Admin(bed.env, bed.as(ALICE));
   const { tokenId: username, hmac } = await admin.createDelegationToken();
   const options = bed.as({ ...SCRAM, username, password: hmac.toString('base64'), tokenAuth: true });
@@ -297,6 +297,7 @@ export const CLIENT_STORIES: readonly Story[] = [
   ...Object.entries(WAYS_IN).map(
     ([way, of]): Story => [`get in by ${way}`, (bed) => roundTrip(bed, of(bed), way)],
   ),
+  ['get in by a delegation token', byDelegationToken],
   ...REFUSALS.map(
     ([what, of, code, message]): Story => [
       `fail at once for ${what}`,
