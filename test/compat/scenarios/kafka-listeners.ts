@@ -69,6 +69,8 @@ const halfOpen: Scenario = {
       brokers: ['ours'],
       zookeeper: ['ours'],
       secured: { protocol: 'PLAINTEXT' },
+      // With the default of 50 it is the system that slows the flood.
+      config: { 'socket.listen.backlog.size': '1024' },
     });
     let flood: Daemon | undefined;
     try {
