@@ -195,4 +195,18 @@ export const regressions: readonly Regression[] = [
     story:
       'a new controller told a broker that had just started of one partition of three first, and a producer refused records for the others; it begins with all of them now',
   },
+  {
+    system: 'kafka-cluster',
+    seed: 741,
+    steps: 10_000,
+    story:
+      'after a lapse an empty record came to the offset of a lost empty record, and the simulation took it for a survivor behind a loss; only records that are unique count now',
+  },
+  {
+    system: 'kafka-cluster',
+    seed: 783,
+    steps: 10_000,
+    story:
+      'a power loss took a batch that was never acknowledged from a compacted log and kept the empty segment behind it; the simulation allows that hole now, as the broker and Apache do',
+  },
 ];

@@ -81,7 +81,8 @@ function firstLoss(
       return `offset ${each.offset} was acknowledged for ${content} and holds ${contents.get(each.offset)}`;
     }
     const lost = firstLost.get(each.era);
-    if (isKept && lost !== undefined) {
+    // The same content may have come to the same offset again.
+    if (isKept && lost !== undefined && isUnique(each.record)) {
       return `offset ${lost.offset} (${contentOf(lost.record)}) is lost but not offset ${each.offset} behind it`;
     }
     if (!isKept && lost === undefined) firstLost.set(each.era, each);
