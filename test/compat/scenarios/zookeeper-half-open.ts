@@ -79,7 +79,7 @@ async function story({ toolbox }: Context): Promise<string> {
   };
   try {
     const client = await newClient();
-    const [quiet, beset]: [number[], number[]] = [[], []];
+    const [quiet, beset, beside]: [number[], number[], number[]] = [[], [], []];
     while (quiet.length < 500) quiet.push(await timedRead(client));
     const before = await residentMiB(daemon.child.pid);
     const hello = await clientHello();
@@ -100,10 +100,11 @@ async function story({ toolbox }: Context): Promise<string> {
       await timedRead(await newClient());
       peak = Math.max(peak, await residentMiB(daemon.child.pid));
     }
+    while (beside.length < 500) beside.push(await timedRead(client));
     await until('the server has closed all strangers', async () => strangers.size === 0 || undefined);
     assert.ok(peak - before < MOST_GROWTH_MIB, `the server has grown from ${before} to ${peak} MiB`);
     assert.ok(Math.max(...beset) < SLOWEST_READ_MS, `a read has taken ${Math.max(...beset)} ms`);
-    return `RSS ${before} to ${peak} MiB; reads ${spread(quiet)} before, ${spread(beset)} meanwhile; all closed`;
+    return `RSS ${before} to ${peak} MiB; reads ${spread(quiet)} before, ${spread(beset)} while they come, ${spread(beside)} while they stall; all closed`;
   } finally {
     for (const connection of [...strangers, ...clients]) connection.destroy();
     await daemon.stop('SIGKILL');
