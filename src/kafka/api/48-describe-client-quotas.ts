@@ -4,7 +4,7 @@ import {
   DescribeClientQuotasResponse,
 } from '../../wire/kafka/messages/48-describe-client-quotas.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
-import { isApiError, apiError } from './api-error.ts';
+import { apiError, isApiError } from './api-error.ts';
 import { type Handler, handler } from './handler.ts';
 import type { ClientQuotaAdmin } from './quotas/client-quota-admin.ts';
 import { readFilter } from './quotas/quota-filter.ts';

@@ -1,4 +1,3 @@
-import { withText } from './api-error.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   DeleteShareGroupOffsetsRequest,
@@ -7,6 +6,7 @@ import {
 import { byAccess, may } from '../authorizer/access.ts';
 import { Refusal } from '../coordinator/group/epoch/requests.ts';
 import { zeroUuid } from '../metadata/model.ts';
+import { withText } from './api-error.ts';
 import { errorFields } from './epoch-groups.ts';
 import type { GroupApi } from './group-request.ts';
 import { type Handler, handler } from './handler.ts';

@@ -65,7 +65,9 @@ export function encodePassword(random: Random, settings: EncoderSettings, passwo
 
 /** Undefined for what was not encoded, or not with this secret. */
 export function decodePassword(secret: string, encoded: string): string | undefined {
-  const fields = new Map(encoded.split(/\s*,\s*/).map((field) => field.split(':', 2) as [string, string | undefined]));
+  const fields = new Map(
+    encoded.split(/\s*,\s*/).map((field) => field.split(':', 2) as [string, string | undefined]),
+  );
   const text = (name: string) => fields.get(name) ?? '';
   const bytes = (name: string) => Buffer.from(text(name), 'base64');
   const recipe = {
