@@ -360,6 +360,8 @@ describe('brokers', () => {
       [{ 'ssl.keystore.location': '' }, /speaks TLS and has no key/],
       [{ 'ssl.truststore.location': foreign }, /cannot connect to a server with them/],
       [{ 'config.providers': 'env', 'ssl.key.password': `$\{env:KEY}` }, /refers to one of config.providers/],
+      [{ 'config.providers': 'env', 'delegation.token.secret.key': `$\{env:KEY}` }, /secret.key refers to/],
+      [{ 'config.providers': 'env', 'password.encoder.secret': `$\{env:KEY}` }, /encoder.secret refers to/],
     ] as const) {
       await assert.rejects(cluster.startBroker(1, wrong), { name: 'ConfigError', message });
     }
