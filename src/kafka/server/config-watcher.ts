@@ -1,6 +1,7 @@
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { ConfigStore } from '../zk/config-store.ts';
+import { isZooKeeperError } from '../zk/port.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
 import type { ConfigChange } from '../zk/znodes/config-change.ts';
 import { desanitize, groupEntity } from '../zk/znodes/entity-config.ts';
@@ -56,8 +57,12 @@ export class ConfigWatcher {
 
   /** Reads everything once, and follows what changes from then on. */
   async start(zk: ZkConnection): Promise<void> {
-    await this.reload();
+    // First: a session that ends during the reading takes the watch with it.
     zk.listen({ sessionRenewed: () => this.enqueue(() => this.reload()) });
+    const reading = this.reload();
+    // The caller hears of a failure.
+    this.tail = reading.catch(() => undefined);
+    await reading;
   }
 
   stop(): void {
@@ -122,8 +127,14 @@ export class ConfigWatcher {
 
   private async loadEntities(type: FollowedEntityType): Promise<void> {
     const stored = await this.configs.entities(type);
-    const pairsOf = async (user: string) =>
-      (await this.configs.clientsOf(user)).map((client) => `${user}/clients/${client}`);
+    const pairsOf = async (user: string) => {
+      const clients = await this.configs.clientsOf(user).catch((error: unknown) => {
+        if (!isZooKeeperError(error, 'NOAUTH')) throw error;
+        this.env.log.error('the quotas of the clients of a user cannot be read', { user });
+        return [];
+      });
+      return clients.map((client) => `${user}/clients/${client}`);
+    };
     const pairs = type === 'users' ? await Promise.all(stored.map(pairsOf)) : [];
     // Those that are known may have lost their nodes meanwhile.
     const all = new Set([...stored, ...pairs.flat(), ...this.listener.entities.entities(type)]);
@@ -132,10 +143,10 @@ export class ConfigWatcher {
 
   private async loadEntity(type: FollowedEntityType, entity: string): Promise<void> {
     const config = await this.configs.get(type, entity).catch((error: unknown) => {
-      if (!(error instanceof MalformedError)) throw error;
-      // Without the reason, which may quote credentials.
+      // Also where it is closed to this broker: the password from before must not go on holding.
+      if (!(error instanceof MalformedError) && !isZooKeeperError(error, 'NOAUTH')) throw error;
       const text = 'the configuration of an entity cannot be read: it has none until it is written anew';
-      this.env.log.error(text, { type, entity });
+      this.env.log.error(text, { type, entity, reason: error.message });
       return new Map<string, string>();
     });
     this.listener.entities.set(type, entity, config);

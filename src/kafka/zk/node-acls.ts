@@ -30,8 +30,12 @@ export const secureRootPaths: readonly string[] = [
   '/kafka-acl-extended-changes',
 ];
 
+export function holdsSecrets(path: string): boolean {
+  return SENSITIVE.some((root) => path.startsWith(root));
+}
+
 /** `isSecure` is `zookeeper.set.acl`. Old consumers write below `/consumers` whoever they are. */
 export function nodeAcl(isSecure: boolean, path: string): readonly ACL[] {
   if (!isSecure || path === consumersPath) return OPEN_ACL;
-  return SENSITIVE.some((root) => path.startsWith(root)) ? [CREATOR_ALL] : [CREATOR_ALL, WORLD_READ];
+  return holdsSecrets(path) ? [CREATOR_ALL] : [CREATOR_ALL, WORLD_READ];
 }

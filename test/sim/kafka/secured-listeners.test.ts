@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import type { BrokerSecurity } from '../../../src/clients/kafka/network/broker-security.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
+import { configChangePath, encodeConfigChange } from '../../../src/kafka/zk/znodes/config-change.ts';
 import { PLAIN_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { plainLogin } from '../../../src/security/sasl/plain.ts';
 import { scramLogin } from '../../../src/security/sasl/scram.ts';
@@ -161,6 +162,30 @@ describe('a listener of SASL', () => {
     await cluster.ask(1, pairs.AlterUserScramCredentials, 0, { deletions: [upsertion], upsertions: [] });
     await cluster.sim.advance(100);
     await assert.rejects(userOf({ login }), { code: 'SASL_AUTHENTICATION_FAILED' });
+  });
+
+  story('forgets a credential whose node it cannot read any more', ['SASL_PLAINTEXT'], async (cluster) => {
+    await cluster.startZooKeeper();
+    await cluster.storeUsers('alice', 'bob');
+    await cluster.startBroker(1);
+    const logIn = (username: 'alice' | 'bob') => {
+      const user = { username, password: PASSWORDS[username] };
+      return cluster.dial(1, { login: scramLogin(cluster.client, SCRAM['SCRAM-SHA-256'], user) });
+    };
+    const zk = await cluster.zookeeper();
+    await zk.setData('/config/users/alice', Buffer.from('{"config":{"SCRAM-SHA-256":"secret-of-alice'), -1);
+    await zk.setACL('/config/users/bob', [{ perms: 31, id: { scheme: 'digest', id: 'other:x' } }], -1);
+    for (const entity of ['alice', 'bob'] as const) {
+      await logIn(entity);
+      const news = encodeConfigChange({ type: 'users', entity });
+      await zk.create(configChangePath(), news, { mode: 'persistentSequential' });
+      await cluster.sim.advance(100);
+      await assert.rejects(logIn(entity), { code: 'SASL_AUTHENTICATION_FAILED' });
+    }
+    await assert.rejects(
+      cluster.ask(1, pairs.DescribeUserScramCredentials, 0, { users: [{ name: 'alice' }] }),
+    );
+    assert.equal(logged(cluster, /users\/alice does not hold JSON/).length, 2);
   });
 
   const brief = { 'connections.max.reauth.ms': '2000', 'sasl.server.max.receive.size': '1000' };

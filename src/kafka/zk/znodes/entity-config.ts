@@ -1,5 +1,7 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
 import { propertiesOrder } from '../hash-order.ts';
 import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { holdsSecrets } from '../node-acls.ts';
 
 export const configPath = '/config';
 
@@ -42,7 +44,13 @@ export function encodeEntityConfig(config: ReadonlyMap<string, string>): Buffer 
 /** A node without data, or without `config`, is an empty configuration. */
 export function decodeEntityConfig(path: string, data: Buffer | null): Map<string, string> {
   if (data === null) return new Map();
-  return ZnodeObject.parse(path, data).optionalObject('config')?.textMembers() ?? new Map();
+  try {
+    return ZnodeObject.parse(path, data).optionalObject('config')?.textMembers() ?? new Map();
+  } catch (error) {
+    if (!(error instanceof MalformedError) || !holdsSecrets(path)) throw error;
+    // Without the error's words, which quote the node.
+    throw new MalformedError(`znode ${path} does not hold JSON of the form {"config":{"key":"text"}}`);
+  }
 }
 
 /**
