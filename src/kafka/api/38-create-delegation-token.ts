@@ -3,9 +3,16 @@ import {
   CreateDelegationTokenRequest,
   CreateDelegationTokenResponse,
 } from '../../wire/kafka/messages/38-create-delegation-token.ts';
-import { may } from '../authorizer/access.ts';
+import { type Asker, may } from '../authorizer/access.ts';
 import { type Handler, handler } from './handler.ts';
-import { ANONYMOUS, mayAskForTokens, ownerFields, principalOf, type Tokens } from './token-request.ts';
+import {
+  ANONYMOUS,
+  mayAskForTokens,
+  ownerFields,
+  principalFields,
+  principalOf,
+  type Tokens,
+} from './token-request.ts';
 
 const NO_TOKEN = {
   issueTimestampMs: -1,
@@ -33,7 +40,7 @@ export function createDelegationTokenHandler(tokens: Tokens): Handler {
       if (ownerPrincipalName && ownerPrincipalType === null)
         return answer(ErrorCode.UNKNOWN_SERVER_ERROR, ownerFields(ANONYMOUS, ANONYMOUS, context.apiVersion));
       if (!mayAskForTokens(context.connection)) return answer(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
-      if (owner !== requester && !may(context, 'CREATE_TOKENS', 'USER', owner))
+      if (owner !== requester && !mayActAs(context, owner))
         return answer(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
       if (renewers.some(({ principalType }) => principalType !== 'User'))
         return answer(ErrorCode.INVALID_PRINCIPAL_TYPE);
@@ -56,4 +63,10 @@ export function createDelegationTokenHandler(tokens: Tokens): Handler {
       };
     },
   });
+}
+
+/** A token logs in as the user of its owner's name, whatever the type. `KafkaApis` (3.9) asks for the owner as it is written alone. */
+function mayActAs(asker: Asker, owner: string): boolean {
+  const user = `User:${principalFields(owner).principalName}`;
+  return [...new Set([owner, user])].every((name) => may(asker, 'CREATE_TOKENS', 'USER', name));
 }

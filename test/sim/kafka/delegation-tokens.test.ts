@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import { createDelegationTokenHandler } from '../../../src/kafka/api/38-create-delegation-token.ts';
 import { mayAskForTokens } from '../../../src/kafka/api/token-request.ts';
+import type { Authorizer } from '../../../src/kafka/authorizer/access.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { TokenManager } from '../../../src/kafka/tokens/token-manager.ts';
@@ -150,6 +151,26 @@ describe('delegation tokens', () => {
       assert.deepEqual(codes, [ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED, ErrorCode.INVALID_REQUEST]);
     }),
   );
+
+  it('are not made for a user who is closed to the asker, under another type of principal', async () => {
+    const authorizer: Authorizer = {
+      revision: 0,
+      allows: (_asker, _operation, _type, name) => name !== 'User:admin',
+      allowsSome: () => false,
+    };
+    const context = requestContext({ authorizer }, { securityProtocol: 'SASL_SSL', principal: ALICE });
+    const wish = {
+      ownerPrincipalType: 'Group',
+      ownerPrincipalName: 'admin',
+      renewers: [],
+      maxLifetimeMs: -1,
+    };
+    const answer = await createDelegationTokenHandler(undefined).handle(wish, context);
+    assert.equal(
+      (answer as { errorCode: number }).errorCode,
+      ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
+    );
+  });
 
   it('are for those who have logged in, or shown a certificate', () => {
     const may = (securityProtocol: string, principal: string) =>
