@@ -14,6 +14,7 @@ export class DynamicConfig {
   private readonly log: Log;
   private readonly reactions: ConfigReaction[] = [];
   private config: BrokerConfig;
+  private isStarting = true;
 
   constructor(config: BrokerConfig, log: Log) {
     this.config = config;
@@ -29,16 +30,23 @@ export class DynamicConfig {
     this.reactions.push(reaction);
   }
 
-  /** Takes over what stands in ZooKeeper for all brokers, and for this one. */
+  /** Takes over what stands in ZooKeeper for all brokers, and for this one. The first call may reject with a ConfigError. */
   async apply(forAll: ReadonlyMap<string, string>, forThis: ReadonlyMap<string, string>): Promise<void> {
-    const before = this.config;
+    const { config: before, isStarting } = this;
+    this.isStarting = false;
+    let isAboutGuards = false;
     try {
       const { config, warnings } = withDynamicConfig(before, forAll, forThis);
+      isAboutGuards = true;
       refuseUnsupportedGuards(config);
       for (const warning of warnings) this.log.warn(warning);
       this.config = config;
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
+      // To start without would also drop what else keeps somebody out, such as a dynamic ssl.client.auth.
+      if (isStarting && isAboutGuards) {
+        throw new ConfigError(`in ZooKeeper below /config/brokers: ${error.message}`, error.key);
+      }
       this.log.error('dynamic configuration cannot be used; what was before holds', {
         reason: error.message,
       });

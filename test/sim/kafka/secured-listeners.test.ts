@@ -390,5 +390,11 @@ describe('brokers', () => {
     ] as const) {
       await assert.rejects(cluster.startBroker(1, wrong), { name: 'ConfigError', message });
     }
+    const stored = JSON.stringify({ version: 1, config: { 'principal.builder.class': 'our.Builder' } });
+    await (await cluster.zookeeper()).create('/config/brokers/1', Buffer.from(stored));
+    await assert.rejects(
+      cluster.startBroker(1),
+      /config\/brokers: principal.builder.class names our.Builder/,
+    );
   });
 });
