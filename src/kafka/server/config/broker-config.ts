@@ -284,7 +284,9 @@ function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string
     }
     secretKey = definition?.type === 'PASSWORD' ? key : undefined;
     if (isQuoted(value)) warnings.push(`${where}: the quotes belong to the value of ${key}: leave them out`);
-    if (authorizerKeys.includes(key)) {
+    if (/^listener\.name\.[^.]*[A-Z][^.]*\.(?:.*\.)?(?:ssl|sasl|reauth)\./.test(key)) {
+      warnings.push(`${where}: ${key} has no effect: write the listener's name in small letters`);
+    } else if (authorizerKeys.includes(key)) {
       const warning = authorizerWarning(key, layers.static);
       if (warning !== undefined) warnings.push(`${where}: ${warning}`);
     } else if (definition === undefined) {
