@@ -1,4 +1,5 @@
 import { MalformedError } from '../../base/malformed-error.ts';
+import { shortened } from '../../base/shortened.ts';
 
 /** A JSON value to write. Objects are maps or entry lists, so that keys keep the order they are given in. */
 export type JsonValue = string | number | null | readonly JsonValue[] | JsonMembers;
@@ -129,7 +130,7 @@ export class ZnodeObject {
   #as<T>(key: string, kind: string, check: (value: unknown) => boolean): T {
     const value = Object.hasOwn(this.#members, key) ? this.#members[key] : undefined;
     if (!check(value)) {
-      throw new MalformedError(`znode ${this.path}: "${key}" must be ${kind}, not ${JSON.stringify(value)}`);
+      throw new MalformedError(`znode ${this.path}: "${key}" must be ${kind}, not ${shown(value)}`);
     }
     return value as T;
   }
@@ -141,6 +142,16 @@ function isObject(value: unknown): value is Record<string, unknown> {
 
 function isInteger(value: unknown): boolean {
   return Number.isSafeInteger(value);
+}
+
+/** JSON can be read at any depth, and not be written again. */
+function shown(value: unknown): string {
+  try {
+    return shortened(String(JSON.stringify(value)));
+  } catch (error) {
+    if (error instanceof RangeError) return 'something that is nested too deep';
+    throw error;
+  }
 }
 
 function excerpt(data: Buffer | null): string {

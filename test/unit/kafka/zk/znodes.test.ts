@@ -101,6 +101,10 @@ test('damaged znodes are refused with their path', () => {
     [() => decodeController(Buffer.from('[]')), /\/controller holds no JSON object/],
     [() => decodeController(Buffer.from('{"brokerid":"1"}')), /"brokerid" must be an integer, not "1"/],
     [() => decodeController(Buffer.from('{}')), /"brokerid" must be an integer, not undefined/],
+    [
+      () => decodeController(Buffer.from(`{"brokerid":${'['.repeat(1e5)}${']'.repeat(1e5)}}`)),
+      /must be an integer/,
+    ],
     [() => decodeConsumerOffset('/c', Buffer.from('12x')), /\/c must hold a decimal number/],
     [
       () =>
