@@ -1,3 +1,4 @@
+import { shownArgument } from '../security/secret-settings.ts';
 import { illegalArgument, type JavaError } from './java-error.ts';
 import { OptionError } from './jopt/option-error.ts';
 import type { ConfigEntities } from './kafka/config-resources.ts';
@@ -142,15 +143,10 @@ const MISTAKES = [
   'org.apache.kafka.common.errors.InvalidConfigurationException',
 ];
 
-/** Apache's tool repeats passwords with the rest of its command line. */
-const FROM_A_SECRET_ON = /((?:password|secret|jaas\.config|keystore\.key)\s*=).*/s;
-
 function failureText(error: JavaError): string {
   if (error instanceof OptionError || MISTAKES.includes(error.javaClass)) return messageOnly(error);
-  const args = process.argv
-    .slice(2)
-    .map((arg) => arg.replace(FROM_A_SECRET_ON, '$1[hidden]'))
-    .join(' ');
+  // Apache's tool repeats passwords with the rest of its command line.
+  const args = process.argv.slice(2).map(shownArgument).join(' ');
   return `Error while executing config command with args '${args}'\n${error.toTrace()}`;
 }
 

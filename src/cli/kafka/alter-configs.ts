@@ -3,6 +3,7 @@ import type { ConfigChange } from '../../clients/kafka/admin/configs.ts';
 import type { QuotaEntity } from '../../clients/kafka/admin/quotas.ts';
 import type { ScramAlteration, ScramMechanism } from '../../clients/kafka/admin/scram-credentials.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { HIDDEN } from '../../security/secret-settings.ts';
 import { loadProperties } from '../client-settings.ts';
 import { illegalArgument, JavaError } from '../java-error.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
@@ -225,7 +226,12 @@ export function addedCredentials({
     if (!isScram(mechanism)) return [];
     const [, iterationsText, password] = /^(?:iterations=(-?[0-9]*),)?password=(.*)$/s.exec(text) ?? [];
     const name = mechanism.replaceAll('-', '_');
-    if (password === undefined) throw illegalArgument(`Invalid credential property ${name}=${text}`);
+    if (password === undefined) {
+      // Departs from ConfigCommand of 3.9, which repeats the text, and with it the password.
+      throw illegalArgument(
+        `Invalid credential property ${name}=${HIDDEN}: write ${mechanism}=[iterations=N,password=PASSWORD], without blanks`,
+      );
+    }
     const isUnsaid = iterationsText === undefined || iterationsText === '-1';
     const iterations = isUnsaid ? MIN_ITERATIONS : Number(iterationsText);
     if (iterations < MIN_ITERATIONS) {

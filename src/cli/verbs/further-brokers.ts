@@ -1,4 +1,5 @@
 import { type Companion, startCompanion } from '../../env/node/companions.ts';
+import { shownArgument } from '../../security/secret-settings.ts';
 import { portOfFurther, settingsOfFurther } from './broker-settings.ts';
 import { commandLine } from './command-line.ts';
 
@@ -39,7 +40,11 @@ export class FurtherBrokers {
       const port = bootstrapServers.slice(bootstrapServers.lastIndexOf(':') + 1);
       void companion.ended.then((how) => {
         if (!this.isClosing)
-          options.onEnd(index, how, commandLine(['streamkeeper', ...argumentsOf(index, port, options)]));
+          options.onEnd(
+            index,
+            how,
+            commandLine(['streamkeeper', ...argumentsOf(index, port, options).map(shownArgument)]),
+          );
       });
     }
   }

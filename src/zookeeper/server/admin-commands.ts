@@ -1,3 +1,4 @@
+import { shownValue, withoutSecrets } from '../../security/secret-settings.ts';
 import type { PeerSpec } from '../election/peer-spec.ts';
 import type { AdminRecord } from './admin-json.ts';
 import { JavaDouble } from './admin-json.ts';
@@ -5,7 +6,6 @@ import type { ClientConnection } from './client-connection.ts';
 import type { HttpResponse } from './http-server.ts';
 import { dumpMetrics, isDouble, type Monitored, metricsOf } from './monitor.ts';
 import type { ObserverView } from './peer-term.ts';
-import { shownValue, withoutSecrets } from './security/secrets.ts';
 import type { ServerRole } from './server-role.ts';
 import { SERVER_VERSION } from './version.ts';
 
@@ -320,6 +320,7 @@ export const ADMIN_COMMANDS: readonly AdminCommand[] = [
     digests: core.digestLog.map(({ zxid, digest }) => ({ zxid, digest, digest_version: DIGEST_VERSION })),
   })),
   command(['initial_configuration', 'icfg'], ({ core }) => ({
+    // Departs from Commands of 3.9.5, which tells anybody the passwords.
     initial_configuration: withoutSecrets(core.config.initialConfig),
   })),
   command(['is_read_only', 'isro'], ({ core }) => ({ read_only: core.role?.mode === 'read-only' })),

@@ -3,6 +3,7 @@ import { closestWord } from '../../base/closest-word.ts';
 import { isQuoted } from '../../base/is-quoted.ts';
 import { shortened } from '../../base/shortened.ts';
 import type { Disk } from '../../env/disk.ts';
+import { shownValue } from '../../security/secret-settings.ts';
 import {
   encodingWarnings,
   PropertiesError,
@@ -27,7 +28,6 @@ import {
 import type { Warn } from './config-values.ts';
 import { nextConfigPath, versionInName } from './dynamic-config-files.ts';
 import { type EnsembleConfig, roleOf } from './ensemble-config.ts';
-import { shownValue } from './security/secrets.ts';
 import { SecurityLines, SSL_WORDS } from './security/security-lines.ts';
 
 /** What zoo.cfg and the system properties say. */

@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
 import { removeAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
+import { withoutSecrets } from '../../security/secret-settings.ts';
 import { parsePropertiesFile, propertyLine } from '../../storage/properties.ts';
 import { replaceFileAsync } from '../../storage/replace-file.ts';
 import type { QuorumVerifier } from '../election/quorum-verifier.ts';
-import { withoutSecrets } from './security/secrets.ts';
 
 /** What a key of zoo.cfg begins with that lives in the dynamic file once there is one. */
 const MOVED_KEYS = ['server.', 'group', 'weight', 'dynamicConfigFile', 'peerType'];

@@ -51,7 +51,6 @@ export const configCases: readonly ToolCase[] = [
   configs('--alter --client {me} --add-config SCRAM-SHA-256=[password=a]'),
   configs('--alter --user {me} --add-config SCRAM-SHA-256=[iterations=8192,password=secret]'),
   configs('--alter --user {me} --add-config SCRAM-SHA-512=[iterations=5,password=secret]'),
-  configs('--alter --user {me} --add-config SCRAM-SHA-512=secret'),
   configs('--alter --user-defaults --add-config SCRAM-SHA-512=[password=secret]'),
   configs('--describe --user {me}'),
   configs('--alter --user {me} --delete-config SCRAM-SHA-256'),

@@ -61,6 +61,18 @@ describe('commands about topics, groups and configurations', () => {
     assert.equal(quotas, "Quota configs for user-principal 'ann' are producer_byte_rate=1024.0\n");
   });
 
+  it('repeats no password when a change of configurations fails', async () => {
+    for (const change of [
+      '--user ann --add-config SCRAM-SHA-256=[pasword=a-secret]',
+      '--topic absent --add-config delegation.token.secret.key=a-secret',
+    ]) {
+      const { code, stdout, stderr } = await run('kafka-configs', `--alter ${change}`);
+      assert.equal(code, 1);
+      assert.match(stderr, /=\[hidden\]/);
+      assert.doesNotMatch(stdout + stderr, /a-secret/);
+    }
+  });
+
   it('moves the offsets of a group that nobody is in', async () => {
     await shown('kafka-topics', '--create --topic read --partitions 2');
     const reset = '--reset-offsets --group readers --topic read --to-earliest --execute';

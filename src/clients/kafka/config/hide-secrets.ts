@@ -1,12 +1,12 @@
 import { camelCase } from '../../../base/config-keys/config-def.ts';
-import { isSecretKey } from './security-properties.ts';
+import { isSecretKey, shownValue } from '../../../security/secret-settings.ts';
 
 const INSPECT = Symbol.for('nodejs.util.inspect.custom');
 
 /** Settings that are printed without their secrets. */
 export function discreetMap(entries: Iterable<readonly [string, string]>): ReadonlyMap<string, string> {
   const map = new Map(entries);
-  const shown = () => new Map([...map].map(([key, value]) => [key, isSecretKey(key) ? '[hidden]' : value]));
+  const shown = () => new Map([...map].map(([key, value]) => [key, shownValue(key, value)]));
   return Object.defineProperty(map, INSPECT, { value: shown });
 }
 

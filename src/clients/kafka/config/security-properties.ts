@@ -53,11 +53,6 @@ const REFUSED: Readonly<Record<string, string>> = {
   'sasl.oauthbearer.extensions': `extension_NAME in ${JAAS}`,
 };
 
-/** Whether the value of a key, known or not, is to be kept from sight. */
-export function isSecretKey(key: string): boolean {
-  return /password|secret|jaas|\.key(\.pem)?$/i.test(key);
-}
-
 function protocolOf(given: Properties) {
   const protocol = given.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT';
   const [hasTls, hasSasl] = [protocol.endsWith('SSL'), protocol.startsWith('SASL')];
