@@ -24,6 +24,8 @@ export interface KafkaTlsOptions {
 
 type Settings = (name: string) => Setting;
 
+const TRUST_KEYS = ['ssl.truststore.location', 'ssl.truststore.certificates'];
+
 /** Code of Java cannot be plugged in; these are the names of what is built in. */
 const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'ssl.engine.factory.class': ['org.apache.kafka.common.security.ssl.DefaultSslEngineFactory'],
@@ -54,7 +56,11 @@ export async function kafkaTlsSettings(
   const manager: KeyManager = isPkix ? { name: 'PKIX', nowMs: env.clock.nowMs(), side } : { name: 'SunX509' };
   const hasPassword = typeof source('ssl.keystore.password') === 'string';
   const identity = await identityOf(env, get, manager, hasPassword);
-  return { identity, trusted: await trustedOf(env, get), versions, ciphers };
+  const trusted = await trustedOf(env, get);
+  // A variable of a template that was not set. Taken for no store, it would let in whom the system believes.
+  const empty = side === 'server' && trusted === undefined && TRUST_KEYS.find((name) => source(name) === '');
+  if (empty) throw settingError(get(empty), 'is empty: set it, or remove it to believe whom the system does');
+  return { identity, trusted, versions, ciphers };
 }
 
 function storeOf(get: Settings, store: 'keystore' | 'truststore'): StoreSettings {

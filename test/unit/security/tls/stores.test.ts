@@ -147,6 +147,8 @@ describe("Kafka's settings", () => {
     [{ ...inline(key, chain), 'ssl.keystore.type': 'JKS' }, 'keystore.key', /set ssl.keystore.type to PEM/],
     [{ ...inline(key, chain), 'ssl.keystore.location': pem }, 'keystore.key', /both set/],
     [trustStore(pem), 'truststore.type', /is PEM/],
+    [trustStore(''), 'truststore.location', /is empty/],
+    [{ 'ssl.truststore.certificates': '' }, 'truststore.certificates', /is empty/],
     [trustStore(golden('keytool8-trust.p12')), 'truststore.password', /no password is given/],
     [trustStore(pki.write('/altered', altered), STORE_PASSWORD), 'truststore.password', /or is damaged/],
     [trustStore(pki.writeTrustStore('/nobody.p12', [])), 'truststore.location', /no trusted certificate/],
