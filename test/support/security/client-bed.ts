@@ -24,7 +24,6 @@ export function securedBrokerSettings(
   host: string,
   ports: readonly number[],
 ): Record<string, string> {
-  const { key, chain } = pki.server([host]);
   const logins = {
     plain: `${PLAIN_LOGIN} user_alice="${PASSWORD}" user_bob="${BOB.password}";`,
     'scram-sha-256': `${SCRAM_LOGIN};`,
@@ -39,8 +38,7 @@ export function securedBrokerSettings(
   );
   return {
     listeners: PROTOCOLS.map((protocol, index) => `${protocol}://${host}:${ports[index]}`).join(','),
-    // Of certificates in one line Apache's broker reads the last alone.
-    ...pki.inlineProperties({ key, chain: chain.slice(0, 1) }),
+    ...pki.inlineProperties(pki.server([host])),
     'listener.name.ssl.ssl.client.auth': 'required',
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
     'listener.name.sasl_plaintext.sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-512,OAUTHBEARER',

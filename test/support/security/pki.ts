@@ -90,7 +90,10 @@ export class Pki {
     return this.properties(stem, identity, type, `${prefix}keyStore`, `${prefix}trustStore`);
   }
 
-  /** Kafka's `ssl.*` without files. The values have no line breaks. */
+  /**
+   * Kafka's `ssl.*` without files. The values have no line breaks, and so the chain is the own certificate alone: of
+   * several in one line Apache's broker reads the last.
+   */
   inlineProperties(identity?: TlsIdentity): Record<string, string> {
     const line = (pems: readonly string[]): string => pems.join('').replaceAll('\n', ' ').trim();
     return {
@@ -99,7 +102,7 @@ export class Pki {
       ...(identity && {
         'ssl.keystore.type': 'PEM',
         'ssl.keystore.key': line([identity.key]),
-        'ssl.keystore.certificate.chain': line(identity.chain),
+        'ssl.keystore.certificate.chain': line(identity.chain.slice(0, 1)),
       }),
     };
   }

@@ -219,7 +219,10 @@ describe('certificates of our own', () => {
     for (const settings of [
       await kafka(pki.kafkaProperties('/own', server)),
       await kafka(pki.kafkaProperties('/own', server, 'PEM')),
-      await kafka(pki.inlineProperties(server)),
+      await kafka({
+        ...pki.inlineProperties(server),
+        'ssl.keystore.certificate.chain': server.chain.join('').replaceAll('\n', ' '),
+      }),
       await zooKeeper(pki.zooKeeperProperties('/own', server)),
     ]) {
       assert.deepEqual([settings.identity, settings.trusted], [server, pki.trusted]);
