@@ -24,7 +24,10 @@ class NodeTlsContext implements TlsContext {
 
   constructor(settings: TlsSettings) {
     this.settings = checkSettings(settings);
-    this.nodeOptions = settings.nodeOptions;
+    // Node lets an option that is undefined replace its default, and throws at some.
+    this.nodeOptions =
+      settings.nodeOptions &&
+      Object.fromEntries(Object.entries(settings.nodeOptions).filter(([, value]) => value !== undefined));
     const options = { ...contextOptions(settings, this.settings), ...this.nodeOptions };
     try {
       this.secureContext = this.nodeOptions?.secureContext ?? this.tls.createSecureContext(options);

@@ -145,7 +145,7 @@ describe('TLS of the real environment', () => {
 
   it("takes a PKCS12 store and a check of the server's name among Node's options", () =>
     inWorld(async (world) => {
-      const store = { pfx: tlsFile('client.p12'), passphrase: 'secret' };
+      const store = { pfx: tlsFile('client.p12'), passphrase: 'secret', checkServerIdentity: undefined };
       const [server] = await world.securePair({ ...NEEDING, client: { nodeOptions: store } });
       assert.ok(server.tls?.certificates.length);
       const checkServerIdentity = (host: string): Error => new Error(`not ${host}`);
