@@ -107,5 +107,6 @@ export function keeperSecurity(
     saslUsers: { [ADMIN]: secrets.zookeeperPassword, [BROKER]: secrets.brokerPassword },
     saslSuperUsers: [ADMIN, BROKER],
     sessionRequireClientSaslAuth: true,
+    sessionSecret: secrets.brokerPassword,
   };
 }

@@ -24,7 +24,6 @@ import {
   type Request,
   type RequestClient,
 } from '../pipeline/request.ts';
-import { sessionPassword } from '../session/session-password.ts';
 import type { WatchEvent } from '../watch/watches.ts';
 import { FrameAssembler } from './frame-assembler.ts';
 import { operationLabel } from './operation-label.ts';
@@ -57,6 +56,7 @@ export interface ConnectionHost {
   hasOutput(connection: ClientConnection): void;
   /** A first frame. The host answers by `establish`, `refuse` or `destroy`, now or later. */
   connect(connection: ClientConnection, request: ConnectRequest): void;
+  passwordOf(sessionId: bigint): Buffer;
   /** Whether a request of so many bytes may be read now; the connection ends where it may not. */
   admitsRequest(bytes: number): boolean;
   submit(request: Request): void;
@@ -381,7 +381,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     if (this.state === 'closing' || this.state === 'closed') return;
     this.sessionId = sessionId;
     this.sessionTimeoutMs = timeoutMs;
-    this.sendConnectResponse({ timeOut: timeoutMs, sessionId, passwd: sessionPassword(sessionId) });
+    this.sendConnectResponse({ timeOut: timeoutMs, sessionId, passwd: this.host.passwordOf(sessionId) });
     this.state = 'open';
     this.goOn();
   }

@@ -4,6 +4,7 @@ import type { LogFields } from '../../env/log.ts';
 import type { Listener } from '../../env/net.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
 import type { Timer } from '../../env/timers.ts';
+import { isSameSecret } from '../../security/is-same-secret.ts';
 import type { Id } from '../../wire/zookeeper/data.ts';
 import { Perms } from '../../wire/zookeeper/op-codes.ts';
 import type { ConnectRequest } from '../../wire/zookeeper/protocol.ts';
@@ -378,6 +379,10 @@ export class ServerCore implements ConnectionHost {
     }
   }
 
+  passwordOf(sessionId: bigint): Buffer {
+    return sessionPassword(sessionId, this.config.sessionSecret);
+  }
+
   /**
    * The client comes back, perhaps before this server has noticed that its old connection is gone. Departs from
    * 3.9 in looking at the password before it closes the old connection.
@@ -389,7 +394,7 @@ export class ServerCore implements ConnectionHost {
     timeoutMs: number,
   ): void {
     const { sessionId, passwd } = request;
-    if (passwd?.equals(sessionPassword(sessionId)) !== true) {
+    if (passwd === null || !isSameSecret(passwd, this.passwordOf(sessionId))) {
       connection.refuse();
       return;
     }

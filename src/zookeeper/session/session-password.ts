@@ -1,3 +1,5 @@
+import { createHmac } from 'node:crypto';
+
 /** Mixed into session ids (ZooKeeperServer.superSecret): not a secret at all, and the same everywhere. */
 const SALT = 0xb3415c00n;
 
@@ -11,9 +13,11 @@ const STATE_BITS = 48;
 /**
  * The password of a session. Every Apache server computes the same from the session id alone
  * (`new java.util.Random(id ^ superSecret).nextBytes(16)`), which is how a client can go on with its session
- * on another server; so must we. It protects against mistakes, not against attackers.
+ * on another server; so must we. It protects against mistakes, not against attackers, unless the servers share a `secret`.
  */
-export function sessionPassword(sessionId: bigint): Buffer {
+export function sessionPassword(sessionId: bigint, secret?: string): Buffer {
+  if (secret !== undefined)
+    return createHmac('sha256', secret).update(`session ${sessionId}`).digest().subarray(0, PASSWORD_BYTES);
   const password = Buffer.allocUnsafe(PASSWORD_BYTES);
   let state = BigInt.asUintN(STATE_BITS, sessionId ^ SALT ^ MULTIPLIER);
   for (let at = 0; at < PASSWORD_BYTES; at += 4) {

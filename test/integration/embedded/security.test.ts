@@ -15,6 +15,7 @@ import {
 import { planOf } from '../../../src/embedded/security/plan.ts';
 import { certificateOf, secretsFor } from '../../../src/embedded/security/secrets.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { sessionPassword } from '../../../src/zookeeper/session/session-password.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 
 const anywhere = { zookeeper: { port: 0 }, kafka: { port: 0 }, logLevel: 'silent' } as const;
@@ -79,6 +80,10 @@ describe('secured servers in the process', { timeout: 120_000 }, () => {
     await assert.rejects(read({ sasl: { username: 'app', password: app.password } }), {
       name: 'ZooKeeperError',
     });
+    await using keeper = await connectZooKeeper(security.zookeeper());
+    const id = (await keeper.exists('/controller'))?.ephemeralOwner ?? 0n;
+    const session = { id, password: sessionPassword(id) };
+    await assert.rejects(read({ session }), { code: 'SESSIONEXPIRED' });
     assert.throws(() => security.user('nobody'), /only admin, app/);
     assert.throws(() => security.user('app', 'OAUTHBEARER'), /name it in security.mechanisms/);
   });

@@ -7,6 +7,7 @@ import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import type { GetACLResponse } from '../../../src/wire/zookeeper/protocol.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/index.ts';
 import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
+import { sessionPassword } from '../../../src/zookeeper/session/session-password.ts';
 import { RawZkClient } from '../../support/raw-zk-client.ts';
 import { Pki, STORE_PASSWORD } from '../../support/security/pki.ts';
 import { jaasSection, logIn, openByTls, providerOf, whoAmI } from '../../support/security/zk-logins.ts';
@@ -263,6 +264,16 @@ describe('SASL for the clients of a ZooKeeper server', () => {
     assert.equal(await addAuth(other, 'digest', 'a:b'), ErrorCode.OK);
     assert.equal(await read(other, '/'), ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH);
     await other.closed();
+  });
+
+  story('gives a session with a sessionSecret to its owner alone', async (zk) => {
+    await zk.start({ sessionSecret: 'a-secret' });
+    const owner = await zk.open();
+    const { sessionId, passwd } = await owner.connect();
+    const stranger = await zk.open();
+    assert.equal((await stranger.connect({ sessionId, passwd: sessionPassword(sessionId) })).timeOut, 0);
+    assert.equal(await read(owner, '/'), ErrorCode.OK);
+    assert.equal((await (await zk.open()).connect({ sessionId, passwd })).sessionId, sessionId);
   });
 
   story('holds no large frame, no many identities and no silent client before a login', async (zk) => {

@@ -38,6 +38,11 @@ export interface SecurityConfig extends Omit<SchemeOptions, 'superDigest' | 'dig
   readonly sessionRequireClientSaslAuth?: boolean | undefined;
   readonly enforceAuthEnabled?: boolean | undefined;
   readonly enforceAuthSchemes?: readonly string[] | undefined;
+  /**
+   * A long random text from which the passwords of sessions are made, the same on all servers and at each start. Without it they
+   * are Apache's, which anybody can compute: a session is taken over before any login, and its owner cut off.
+   */
+  readonly sessionSecret?: string | undefined;
 
   /** Whether other servers are spoken to by TLS, and have to speak it. */
   readonly sslQuorum?: boolean | undefined;
