@@ -142,6 +142,17 @@ describe('TLS for the clients of a ZooKeeper server', () => {
     await zk.session(zk.pki.server([zk.clientHost.address]));
   });
 
+  story('takes the name of an address only where it leads back to it', async (zk) => {
+    await zk.boot({ ...TLS, 'ssl.clientHostnameVerification': 'true', 'ssl.allowReverseDnsLookup': 'true' });
+    const named = (name: string) => {
+      zk.serverHost.env.net.reverse = async () => name;
+      return zk.session(zk.pki.server([name]));
+    };
+    await named('client');
+    await assert.rejects(named('server'), /closed the connection/);
+    await assert.rejects(named('nowhere'), /closed the connection/);
+  });
+
   story('serves both kinds at one port, and tells of the connections of each port', async (zk) => {
     await zk.boot({
       ...TLS,

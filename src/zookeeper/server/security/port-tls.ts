@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { shortened } from '../../../base/shortened.ts';
 import type { Env } from '../../../env/env.ts';
+import { nameOf } from '../../../env/handshake/certificates.ts';
 import { faultOfHost } from '../../../env/handshake/host-check.ts';
 import type { Connection } from '../../../env/net.ts';
 import { type TlsAcceptOptions, TlsError } from '../../../env/tls.ts';
@@ -59,17 +60,27 @@ export class PortTls {
     if (own === undefined) return;
     const certificate = new X509Certificate(own);
     const address = connection.remoteHost;
-    const isCommonName =
-      certificate.subjectAltName === undefined && certificate.subject.split('\n').includes(`CN=${address}`);
+    // Node has nothing at all for an empty subject.
+    const { subject = '', subjectAltName } = certificate;
+    const isCommonName = subjectAltName === undefined && subject.split('\n').includes(`CN=${address}`);
     if (isCommonName || faultOfHost(certificate, address) === undefined) return;
-    const name = dialled ?? (this.checks.looksUpNames ? await this.env.net.reverse?.(address) : undefined);
+    const name = dialled ?? (this.checks.looksUpNames ? await this.nameOfAddress(address) : undefined);
     if (name !== undefined && faultOfHost(certificate, name) === undefined) return;
     connection.destroy();
     throw new TlsError(
       'certificate',
-      `the certificate of ${JSON.stringify(shortened(certificate.subject))} does not name ` +
+      `the certificate of ${nameOf(certificate)} does not name ` +
         `${name === undefined ? address : `${address} or ${name}`}: have one made that does, or set ${this.prefix}${key}=false`,
     );
+  }
+
+  /** Who has an address chooses its name, which counts only where it leads back there, as in Java's `InetAddress`. */
+  private async nameOfAddress(address: string): Promise<string | undefined> {
+    const { net } = this.env;
+    const name = await net.reverse?.(address);
+    if (name === undefined) return undefined;
+    const addresses = await net.resolve(name).catch((): string[] => []);
+    return addresses.includes(address) ? name : undefined;
   }
 }
 
