@@ -322,7 +322,7 @@ export const WITHOUT_EFFECT_PREFIXES: readonly string[] = [
   'observer.',
   'observerMaster.',
   'pathStats.',
-  'quorum.auth.',
+  'quorum.auth.kerberos.',
   'request_',
   'security.',
 ];

@@ -409,6 +409,15 @@ describe('the start of a ZooKeeper server', () => {
     ],
     [{}, /JAAS file \/none cannot be read/, { 'java.security.auth.login.config': '/none' }],
   ];
+  story('names the key that a mistyped one of quorum.auth may mean', async (zk) => {
+    const path = zk.pki.write(
+      '/zoo.cfg',
+      'dataDir=/data\nclientPort=2181\nquorum.auth.serverRequireSASL=true\n',
+    );
+    const { warnings } = loadServerConfig(zk.serverHost.env.disk, path, new Map());
+    assert.match(warnings.join(), /is unknown and ignored.*perhaps quorum.auth.serverRequireSasl/);
+  });
+
   story('is stopped by what would leave a door open, or cannot work', async (zk) => {
     for (const [settings, message, properties] of refusals) {
       await assert.rejects(async () => zk.boot(settings, properties), {

@@ -55,14 +55,24 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
   const jaas = readJaasFile(env.disk, config.systemProperties);
   const sasl = clientSasl(env, config, jaas);
   const logins = quorumSasl(env, config, jaas);
-  const forPeers = ensemble !== undefined && (sslQuorum || quorumPortUnification);
-  const forAdmin = config.adminEnabled && (adminForceHttps || config.adminPortUnification === true);
   const properties = config.sslProperties ?? new Map<string, string>();
+  const hasKey =
+    config.quorumTls?.identity !== undefined || Boolean(properties.get('ssl.quorum.keyStore.location'));
+  const forPeers = ensemble !== undefined && (sslQuorum || (quorumPortUnification && hasKey));
+  // It shuts nobody out, and Apache's server starts with it too.
+  if (ensemble !== undefined && quorumPortUnification && !forPeers)
+    env.log.warn('portUnification takes no TLS without a key: add ssl.quorum.keyStore.location');
+  const forAdmin = config.adminEnabled && (adminForceHttps || config.adminPortUnification === true);
   const askedBy = forPeers ? (sslQuorum ? 'sslQuorum' : 'portUnification') : 'HTTPS of the AdminServer';
   const quorumTls =
     forPeers || forAdmin
       ? await PortTls.load(env, { prefix: 'ssl.quorum.', properties, given: config.quorumTls, askedBy })
       : undefined;
+  const asksPeers = forPeers && quorumTls?.checks.clientAuth !== 'none';
+  const asksAdmins = forAdmin && config.adminNeedClientAuth === true;
+  if ((asksPeers || asksAdmins) && quorumTls?.stores.trusted === undefined) {
+    env.log.warn('a certificate of any public authority is believed: add ssl.quorum.trustStore.location');
+  }
   const judgesAdmins = forAdmin && config.authSchemes?.includes('x509') === true;
   const clientTls =
     hasClientTls(config) || judgesAdmins ? await loadClientTls(env, config, properties) : undefined;

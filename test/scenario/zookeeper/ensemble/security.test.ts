@@ -171,6 +171,18 @@ describe('a secured ensemble', () => {
     });
   });
 
+  it('serves with portUnification before it has its stores, and says what is missing', async () => {
+    const zk = new Secured();
+    await zk.sim.run(async () => {
+      zk.tell(1, { quorumPortUnification: true, quorumTls: undefined });
+      zk.tell(2, { quorumPortUnification: true, quorumTls: { identity: zk.identity(2) } });
+      await zk.start(1, 2);
+      await zk.serving(1, 2);
+      assert.match(zk.logged, /add ssl.quorum.keyStore.location/);
+      assert.match(zk.logged, /any public authority is believed: add ssl.quorum.trustStore.location/);
+    });
+  });
+
   it('takes learners and votes while strangers stall at its ports, and closes those', async () => {
     const zk = new Secured();
     await zk.sim.run(async () => {
