@@ -12,10 +12,20 @@ export interface Figure {
   readonly better: 'more' | 'less';
 }
 
+/** A listener of SSL, and what its clients need. */
+interface TlsListener {
+  readonly bootstrap: string;
+  /** The authority's certificate as PEM. */
+  readonly ca: string;
+  /** The file of settings for Java's tools. */
+  readonly clientFile: string;
+}
+
 /** What a load runs on. */
 export interface Bed {
   readonly toolbox: Toolbox;
-  readonly target: Pick<Target, 'bootstrap' | 'zookeeper' | 'pids'>;
+  /** With `tls`, records are produced and consumed there; topics are made at `bootstrap` all the same. */
+  readonly target: Pick<Target, 'bootstrap' | 'zookeeper' | 'pids'> & { readonly tls?: TlsListener };
   readonly quick: boolean;
 }
 

@@ -62,6 +62,11 @@ async function tool({ toolbox }: Bed, mainClass: string, args: string[]): Promis
   return stdout;
 }
 
+/** The address for one of those tools, and its arguments for TLS. */
+function wayOf({ target: { bootstrap, tls } }: Bed, flag: string): [address: string, args: string[]] {
+  return tls === undefined ? [bootstrap, []] : [tls.bootstrap, [flag, tls.clientFile]];
+}
+
 function captured(text: string, pattern: RegExp): number[] {
   const match = text.match(pattern);
   assert.ok(match !== null, `no result in: ${text}`);
@@ -81,7 +86,8 @@ async function producerPerf(
   { records, size, props = [] }: Produce,
 ): Promise<{ mbPerSecond: number; p99Ms: number }> {
   const sizes = ['--num-records', `${records}`, '--record-size', `${size}`, '--throughput', '-1'];
-  const producer = ['--producer-props', `bootstrap.servers=${bed.target.bootstrap}`, 'acks=all', ...props];
+  const [address, secured] = wayOf(bed, '--producer.config');
+  const producer = [...secured, '--producer-props', `bootstrap.servers=${address}`, 'acks=all', ...props];
   const text = await tool(bed, 'ProducerPerformance', ['--topic', topic, ...sizes, ...producer]);
   const last = text.trim().split('\n').at(-1) ?? '';
   const [mbPerSecond = Number.NaN, p99Ms = Number.NaN] = captured(
@@ -158,17 +164,18 @@ export function produceWarm(name: string, partitions: number, full: Produce): Lo
   };
 }
 
-export function consume(name: string): LoadApart {
+export function consume(name: string, full = 500_000): LoadApart {
   return {
     figures: [{ name, unit: 'MB/s', better: 'more' }],
     async prepare(bed) {
       const { target, quick } = bed;
       const topic = await createTopic(target, 6);
-      const records = quick ? 20_000 : 500_000;
+      const records = quick ? 20_000 : full;
+      const [address, secured] = wayOf(bed, '--consumer.config');
       await producerPerf(bed, topic, { records, size: 1000 });
       const measure = async () => {
-        const what = ['--bootstrap-server', target.bootstrap, '--topic', topic, '--messages', `${records}`];
-        const how = ['--hide-header', '--timeout', '60000'];
+        const what = ['--bootstrap-server', address, '--topic', topic, '--messages', `${records}`];
+        const how = ['--hide-header', '--timeout', '60000', ...secured];
         const text = await tool(bed, 'ConsumerPerformance', [...what, ...how]);
         // start, end, MB, MB/s, records, records/s, rebalance ms, fetch ms, fetch MB/s, fetch records/s
         const fields = (text.trim().split('\n').at(-1) ?? '').split(',').map(Number);

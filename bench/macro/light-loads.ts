@@ -14,11 +14,12 @@ export function kilobytes(records: number): ProduceLoad {
 
 /** A load by the light tool, and what it did to the servers meanwhile. */
 async function light<T>(bed: Bed, kind: string, topic: string, load: object): Promise<T & Watched> {
-  const { bootstrap, pids } = bed.target;
+  const { bootstrap, pids, tls } = bed.target;
   const script = join(bed.toolbox.root, 'dist/bench/macro/light/main.js');
   const watch = await ServerWatch.begin(bootstrap, pids);
   try {
-    const { stdout } = await run(process.execPath, [script, kind, bootstrap, topic, JSON.stringify(load)]);
+    const args = [kind, tls?.bootstrap ?? bootstrap, topic, JSON.stringify({ ca: tls?.ca, ...load })];
+    const { stdout } = await run(process.execPath, [script, ...args]);
     return { ...(JSON.parse(stdout) as T), ...watch.end() };
   } finally {
     watch.end();

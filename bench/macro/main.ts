@@ -15,6 +15,7 @@ import { measureShareGroups, shareFigures } from './share-groups.ts';
 import type { Bench } from './sides.ts';
 import { measureStalls, trials } from './stalls/measure-stalls.ts';
 import { format, putTable, type Samples, table } from './table.ts';
+import { measureTls, tlsFigures } from './tls.ts';
 
 const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--quick] [--only TEXT[,TEXT...]] [--write]
   --curves   how both makes grow with partitions, connections, groups, nodes, watches and the size of records
@@ -22,7 +23,8 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --rounds   how often each measure runs on each server, alternating (5)
   --quick    small loads, one round: shows that the benchmark works, not how fast anything is
   --only     the measures whose names contain one of these texts; whole tables: clients, servers, or of those
-             servers:single, servers:processes, servers:ensembles, servers:clusters, servers:restart, servers:shares
+             servers:single, servers:processes, servers:ensembles, servers:clusters, servers:restart, servers:tls,
+             servers:shares
   --write    puts each table that is measured whole into docs/BENCHMARKS.md, and the plots beside it; not with --quick`;
 
 const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
@@ -34,6 +36,7 @@ const parts = [
   { marker: 'ensembles', figures: ensembleFigures, measure: measureEnsembles },
   { marker: 'clusters', figures: clusterFigures, measure: measureClusters },
   { marker: 'restart', figures: [restartFigure], measure: measureRestarts, rounds: 1 },
+  { marker: 'tls', figures: tlsFigures, measure: measureTls },
   {
     marker: 'shares',
     figures: shareFigures,

@@ -2,9 +2,9 @@ import { ByteReader } from '../../../src/base/byte-reader.ts';
 import { ResponseHeader } from '../../../src/wire/kafka/headers.ts';
 import { FetchRequest, FetchResponse } from '../../../src/wire/kafka/messages/01-fetch.ts';
 import { openFrames, requestFrame } from './frames.ts';
-import { type Leader, leadersOf } from './target.ts';
+import { type Leader, leadersOf, type Trust } from './target.ts';
 
-export interface ConsumeLoad {
+export interface ConsumeLoad extends Trust {
   /** How often the topic is read from its beginning to its end. */
   readonly times: number;
 }
@@ -21,8 +21,8 @@ const MAX_PARTITION_BYTES = 1024 * 1024;
 const CONNECTIONS = 2;
 
 /** Reads all of a topic and looks at nothing but where each batch ends. */
-export async function consume(bootstrap: string, topic: string, { times }: ConsumeLoad): Promise<Consumed> {
-  const leaders = await leadersOf(bootstrap, topic);
+export async function consume(bootstrap: string, topic: string, load: ConsumeLoad): Promise<Consumed> {
+  const leaders = await leadersOf(bootstrap, topic, load);
   const parts = leaders.flatMap((leader) =>
     Array.from({ length: Math.min(CONNECTIONS, leader.partitions.length) }, (_, part) => ({
       ...leader,
@@ -30,7 +30,7 @@ export async function consume(bootstrap: string, topic: string, { times }: Consu
     })),
   );
   const from = performance.now();
-  const read = await Promise.all(parts.map((part) => readWhole(part, topic, times)));
+  const read = await Promise.all(parts.map((part) => readWhole(part, topic, load.times)));
   const bytes = read.reduce((sum, each) => sum + each, 0);
   return { mbPerSecond: (bytes * 1000) / (performance.now() - from) / 2 ** 20 };
 }

@@ -1,9 +1,11 @@
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { ByteWriter } from '../../../src/base/byte-writer.ts';
 import { apis } from '../../../src/wire/kafka/apis.ts';
 import { frame } from '../../../src/wire/kafka/frame.ts';
 import { RequestHeader } from '../../../src/wire/kafka/headers.ts';
 import type { Draft, Message } from '../../../src/wire/kafka/schema/index.ts';
+import type { Trust } from './target.ts';
 
 const LENGTH_BYTES = 4;
 /** Little, for there may be thousands of connections. */
@@ -30,7 +32,7 @@ export function requestFrame<Q extends Message>(
  * large answer costs no copy and no new memory: each is good until the connection reads again.
  */
 export function openFrames(
-  { host, port }: { readonly host: string; readonly port: number },
+  { host, port, ca }: Trust & { readonly host: string; readonly port: number },
   take: (answer: Buffer) => void,
 ): Promise<Socket> {
   let bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
@@ -57,7 +59,9 @@ export function openFrames(
   };
   return new Promise((resolve, reject) => {
     const onread = { buffer: () => (end === 0 ? bytes : bytes.subarray(end)), callback };
-    const socket = connect({ port, host, noDelay: true, onread }, () => resolve(socket));
+    const options = { port, host, ca, onread };
+    const opened = (): void => resolve(socket.setNoDelay());
+    const socket: Socket = ca === undefined ? connect(options, opened) : connectTls(options, opened);
     socket.on('error', reject);
   });
 }

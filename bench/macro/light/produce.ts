@@ -4,9 +4,9 @@ import { ProduceRequest } from '../../../src/wire/kafka/messages/00-produce.ts';
 import type { CompressionName } from '../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { openFrames, requestFrame } from './frames.ts';
-import { type Leader, leadersOf } from './target.ts';
+import { type Leader, leadersOf, type Trust } from './target.ts';
 
-export interface ProduceLoad {
+export interface ProduceLoad extends Trust {
   readonly recordBytes: number;
   /** What Java's producer puts into a batch at most (`batch.size`), before compression. */
   readonly batchBytes: number;
@@ -33,7 +33,7 @@ const ANSWER_BYTES = 4 + 2 + 8 + 8 + 8 + 4 + 2;
  * broker takes them. One batch for each partition that the broker leads makes a request, as with Java's producer.
  */
 export async function produce(bootstrap: string, topic: string, load: ProduceLoad): Promise<Produced> {
-  const leaders = await leadersOf(bootstrap, topic);
+  const leaders = await leadersOf(bootstrap, topic, load);
   const perBatch = Math.max(1, Math.floor(load.batchBytes / (load.recordBytes + RECORD_OVERHEAD)));
   let left = Math.ceil(load.records / perBatch);
   const latencies: number[] = [];

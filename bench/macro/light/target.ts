@@ -1,7 +1,12 @@
 import { Cluster } from '../../../src/clients/kafka/cluster/cluster.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 
-export interface Leader {
+export interface Trust {
+  /** For a listener of TLS: the authority's certificate as PEM. */
+  readonly ca?: string | undefined;
+}
+
+export interface Leader extends Trust {
   readonly host: string;
   readonly port: number;
   /** The partitions that it leads. */
@@ -9,8 +14,13 @@ export interface Leader {
 }
 
 /** Who leads the partitions of a topic. */
-export async function leadersOf(bootstrapServers: string, topic: string): Promise<Leader[]> {
-  const cluster = new Cluster(createNodeEnv({ logLevel: 'silent' }), { bootstrapServers });
+export async function leadersOf(
+  bootstrapServers: string,
+  topic: string,
+  { ca }: Trust = {},
+): Promise<Leader[]> {
+  const ssl = ca === undefined ? false : { ca };
+  const cluster = new Cluster(createNodeEnv({ logLevel: 'silent' }), { bootstrapServers, ssl });
   try {
     const metadata = await cluster.askMetadata([topic], false);
     const led = new Map<number, number[]>();
@@ -22,7 +32,7 @@ export async function leadersOf(bootstrapServers: string, topic: string): Promis
     return Array.from(led, ([id, partitions]) => {
       const broker = metadata.brokers.get(id);
       if (broker === undefined) throw new Error(`nobody leads partition ${partitions[0]} of ${topic}`);
-      return { host: broker.host, port: broker.port, partitions };
+      return { host: broker.host, port: broker.port, ca, partitions };
     });
   } finally {
     cluster.close();
