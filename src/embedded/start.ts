@@ -96,6 +96,9 @@ export function start(
 ): Promise<SecuredServers>;
 export function start(options?: StartOptions): Promise<Servers>;
 export async function start(options: StartOptions = {}): Promise<Servers> {
+  // The flag is --secure. Ignored, an option of that name would leave servers open that are thought closed.
+  if ('secure' in options && options.secure)
+    throw new StartError('there is no option secure: write security');
   const inMemory = options.storage === 'memory';
   const directory =
     options.storage === 'memory' ? '/streamkeeper' : resolve(options.storage?.directory ?? 'data');

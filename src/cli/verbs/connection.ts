@@ -63,10 +63,14 @@ export function clientEnv({ env, output }: Pick<VerbContext<unknown>, 'env' | 'o
 }
 
 /** Options of a client that tells of ports that seem to speak another security protocol. A refusal ends the verb. */
-export function tellingTrouble(output: Output): Pick<ClusterOptions, 'onConnectionTrouble'> {
+export function tellingTrouble(
+  output: Pick<Output, 'warn'>,
+  { commandConfig }: Pick<ConnectionFlags, 'commandConfig'>,
+): Pick<ClusterOptions, 'onConnectionTrouble'> {
+  const remedy = commandConfig === undefined ? ': name a file with these settings by --command-config' : '';
   return {
     onConnectionTrouble: (error) =>
-      error.retriable ? output.warn(`${error.message}. Trying on`) : undefined,
+      error.retriable ? output.warn(`${error.message}${remedy}. Trying on`) : undefined,
   };
 }
 
@@ -80,7 +84,7 @@ export function connectAdmin<Flags extends ConnectionFlags>(
   if (!isSecond) tellNotes(output, notes);
   return new Admin(clientEnv(context), {
     ...options,
-    ...tellingTrouble(output),
+    ...tellingTrouble(output, flags),
     ...(flags.timeout === undefined ? {} : { apiTimeoutMs: flags.timeout }),
   });
 }

@@ -50,7 +50,7 @@ export async function consume(given: Context): Promise<number> {
   const print = printer(context);
   const consumer = new Consumer(clientEnv(context), {
     ...consumerOptions(context, begin),
-    ...tellingTrouble(context.output),
+    ...tellingTrouble(context.output, flags),
   });
   try {
     const ends = flags.group === undefined ? await assign(context, consumer, begin) : undefined;

@@ -37,7 +37,7 @@ export async function produce(context: Context): Promise<number> {
   const recordOf = recordMaker(topic, flags);
   const producer = new Producer<Sendable, Sendable>(clientEnv(context), {
     ...producerOptions(context),
-    ...tellingTrouble(context.output),
+    ...tellingTrouble(context.output, flags),
   });
   const progress = new Progress(output, env.clock, 'records');
   const counts = { sent: 0, failed: 0 };

@@ -68,7 +68,7 @@ export class BrokerError extends KafkaError {
    */
   constructor(errorCode: number, what: string, text?: string | null, reason?: string) {
     const error = errorOf(errorCode);
-    const why = reason ?? text ?? error.text;
+    const why = reason ?? (text || error.text);
     super(error.name, `${what}: ${why} (${error.name})`, { retriable: error.retriable });
     this.errorCode = error.code;
     this.subject = what;

@@ -1,6 +1,7 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { isTlsAlert } from '../../base/tls-alert.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection } from '../../env/net.ts';
 import type { Timer } from '../../env/timers.ts';
@@ -82,6 +83,7 @@ export class SessionConnection {
   private backlog: Buffer[] = [];
   /** Whether the backlog waits for a turn of its own. */
   private isDeferred = false;
+  private hasHeard = false;
   private isOver = false;
   private limits: SilenceLimits | undefined;
   private timer: Timer;
@@ -218,6 +220,13 @@ export class SessionConnection {
   private receive(bytes: Buffer): void {
     if (this.isOver) return;
     this.lastReceivedMs = this.env.clock.monotonicMs();
+    const isFirst = !this.hasHeard;
+    this.hasHeard = true;
+    if (isFirst && this.security.shakeHands === undefined && isTlsAlert(bytes)) {
+      const text = `${this.name} wants TLS (ssl, zookeeper.client.secure, zookeeper.ssl.client.enable)`;
+      this.lose(text, { text, isLasting: true });
+      return;
+    }
     try {
       this.backlog.push(...this.frames.push(bytes));
       if (!this.isDeferred) this.takeFrames();

@@ -325,7 +325,11 @@ export class ControllerTerm {
 
   async #leaderAndIsrDone(brokerId: number, result: CommandResult): Promise<void> {
     if (result.errorCode !== ErrorCode.NONE) {
-      this.#parts.log.error('a broker refused LeaderAndIsr', {
+      const remedy =
+        result.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+          ? ": add the brokers' principal to super.users on all of them, or allow it ClusterAction on the cluster"
+          : '';
+      this.#parts.log.error(`a broker refused LeaderAndIsr${remedy}`, {
         broker: brokerId,
         errorCode: result.errorCode,
       });

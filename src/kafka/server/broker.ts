@@ -493,10 +493,11 @@ class BrokerServer implements Broker {
   private metadataReady(): Promise<void> {
     if (this.metadata.image.broker(this.brokerId) !== undefined) return Promise.resolve();
     const { brokerId, bootstrapServers } = this;
+    const rights = this.authorization === undefined ? '' : " Is the brokers' principal in super.users?";
     return new Promise((resolve) => {
       const timer = this.env.timers.every(METADATA_PATIENCE_MS, () => {
         this.env.log.warn(
-          'no controller has reached this broker so far: is there one, and are the advertised listeners right?',
+          `no controller has reached this broker so far: is there one, and are the advertised listeners right?${rights}`,
           { brokerId, bootstrapServers },
         );
       });

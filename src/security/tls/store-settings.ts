@@ -47,12 +47,17 @@ export function isPem(type: Setting): boolean {
   );
 }
 
+/** What is left of `C:\kafka` in a file of properties, where a backslash escapes. */
+const LOST_SLASH = /^[a-z]:[^/\\]/i;
+const SLASHES = ', and write / or \\\\ for each \\ in a file of properties';
+
 export async function readNamedFile(disk: Disk, location: Setting): Promise<Buffer> {
   const path = location.value ?? '';
   const refusal = (problem: string): ConfigError => settingError(location, `names ${path}, which ${problem}`);
   try {
     const stat = await statAsync(disk, path);
-    if (stat === undefined) throw refusal('does not exist: correct the path');
+    if (stat === undefined)
+      throw refusal(`does not exist: correct the path${LOST_SLASH.test(path) ? SLASHES : ''}`);
     if (stat.kind !== 'file') throw refusal('is not a file: correct the path');
     if (stat.size > MAX_FILE_BYTES)
       throw refusal(`has more than ${MAX_FILE_BYTES} bytes: is it the right file?`);

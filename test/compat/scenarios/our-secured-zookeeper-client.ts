@@ -45,7 +45,7 @@ async function ofClient(zk: SecuredApacheZooKeeper): Promise<void> {
     [{ ssl: sslOf(pki, pki.foreign()) }, /accepted a session: no TLS with .*certificate/],
     [{ ssl: sslOf(pki, pki.expired()) }, /accepted a session: no TLS with .*certificate/],
     [{ ssl, connectString: zk.plain, connectTimeoutMs }, /no TLS with /],
-    [{ connectTimeoutMs }, /want TLS/],
+    [{ connectTimeoutMs }, /wants? TLS/],
   ];
   for (const [options, message] of wrong) await assert.rejects(connect(zk, options), message);
 }
@@ -65,7 +65,7 @@ async function ofCommands(zk: SecuredApacheZooKeeper): Promise<void> {
     /no login by SASL.*= AuthFailed/s,
   );
   await shows(shell([], '-Dzookeeper.client.secure=true'), 1, /no TLS with .*= ConnectionLoss/s);
-  await shows(shell([], ''), 1, /want TLS/);
+  await shows(shell([], ''), 1, /wants? TLS/);
   const ofKafka = [zk.secure, 'whoami', '-zk-tls-config-file', zk.tlsFile()];
   await shows(
     zk.ours('zookeeper-shell.sh', ofKafka, { KAFKA_OPTS: zk.loginFlag() }),

@@ -159,6 +159,17 @@ describe('ACLs in a cluster', () => {
       await bed.until('it is back', async () => (await inSync()) === 2);
     }));
 
+  it('have the logs name super.users when brokers have no rights at each other', () =>
+    Bed.run(1, async (bed) => {
+      await bed.createTopic('orders', [[1]]);
+      await bed.create(1, allow('admin', 'ALL', CLUSTER_NAME, 'CLUSTER'));
+      void bed.startBroker(2);
+      const isTold = (line: RegExp) => async () => bed.sim.logLines.some(({ text }) => line.test(text));
+      await bed.until('the newcomer tells', isTold(/^no controller has reached.*super\.users/));
+      await bed.createTopic('more', [[1, 2]]);
+      await bed.until('the controller tells', isTold(/^a broker refused LeaderAndIsr.*super\.users/));
+    }));
+
   it('change the topics of a regular expression with the next heartbeat', () =>
     Bed.run(1, async (bed) => {
       for (const topic of ['orders', 'other']) await bed.createTopic(topic, [[1]]);

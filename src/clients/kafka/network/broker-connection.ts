@@ -2,6 +2,7 @@ import { assert } from '../../../base/assert.ts';
 import { ByteReader } from '../../../base/byte-reader.ts';
 import { ByteWriter } from '../../../base/byte-writer.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
+import { isTlsAlert } from '../../../base/tls-alert.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Connection } from '../../../env/net.ts';
 import type { Timer } from '../../../env/timers.ts';
@@ -28,8 +29,6 @@ const TRUSTED_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
 /** Brokers keep these for long, and read what was sent behind them only then: when the session may have ended. */
 const KEPT_BY_BROKERS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup']);
-/** How an alert of TLS begins. */
-const TLS_ALERT = 0x1503;
 
 export interface BrokerConnectionOptions {
   readonly host: string;
@@ -411,7 +410,7 @@ export class BrokerConnection {
   private receive(bytes: Buffer): void {
     if (this.reason !== undefined) return;
     if (this.heard === 'nothing') {
-      this.heard = bytes.length >= 2 && bytes.readUInt16BE(0) === TLS_ALERT ? 'alert' : 'bytes';
+      this.heard = isTlsAlert(bytes) ? 'alert' : 'bytes';
     }
     try {
       for (const answer of this.splitter.push(bytes)) {

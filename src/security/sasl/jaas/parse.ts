@@ -14,6 +14,7 @@ export type JaasSections = ReadonlyMap<string, readonly JaasEntry[]>;
 
 const FLAGS = ['required', 'requisite', 'sufficient', 'optional'];
 const FORM = 'write LOGIN_MODULE required name="value" ...;';
+const ENDING = 'end it with ;, and in a file each of its lines but the last with \\';
 const QUOTES = 'write name="value", with double quotes around the value and \\ before a " or \\ in it';
 
 /** Where Apache's errors quote what they have found, which may be part of a password, these tell the place alone. */
@@ -43,7 +44,7 @@ export function parseJaasConfig(source: string, key = 'sasl.jaas.config'): JaasE
   const flag = flagOf(second, second.text, refuse);
   const options = new Map<string, string>();
   for (let name = next(); name.kind !== ';'; name = next()) {
-    if (name.kind === 'end') refuse(name, 'JAAS config entry not terminated by semi-colon', 'end it with ;');
+    if (name.kind === 'end') refuse(name, 'JAAS config entry not terminated by semi-colon', ENDING);
     const value = next().kind === '=' ? next().text : undefined;
     if (value === undefined) refuse(name, 'Value not specified for an option in JAAS config', QUOTES);
     if (name.text !== undefined) options.set(name.text, value);

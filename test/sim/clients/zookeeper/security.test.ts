@@ -102,8 +102,10 @@ describe('a client of ZooKeeper with TLS', () => {
     }
   });
 
-  story('names the other kind of port when its time is up', async (zk) => {
-    await assert.rejects(zk.connect({ connectString: SECURE, connectTimeoutMs: 2000 }), /want TLS/);
+  story('names the other kind of port', async (zk) => {
+    const beganMs = zk.sim.nowMs;
+    await assert.rejects(zk.connect({ connectString: SECURE }), /zk:2281 wants TLS/);
+    assert.ok(zk.sim.nowMs - beganMs < 1000);
     await assert.rejects(zk.connect({ ssl: true, connectTimeoutMs: 2000 }), /no TLS with zk:2181/);
   });
 

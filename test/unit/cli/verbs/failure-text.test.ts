@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { tellingTrouble } from '../../../../src/cli/verbs/connection.ts';
 import { failureText } from '../../../../src/cli/verbs/verb.ts';
 import { BrokerError } from '../../../../src/clients/kafka/kafka-error.ts';
+import { NetworkError } from '../../../../src/clients/kafka/network/network-error.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 
 it('offsets of a group that has members are refused with what to do', () => {
@@ -10,4 +12,20 @@ it('offsets of a group that has members are refused with what to do', () => {
     failureText(error),
     'offset of group readers for orders-0: the group has members: stop its consumers first (UNKNOWN_MEMBER_ID)',
   );
+});
+
+it('an error that comes with an empty message has the usual one', () => {
+  const error = new BrokerError(ErrorCode.GROUP_AUTHORIZATION_FAILED, 'group readers', '');
+  assert.match(failureText(error), /^group readers: \w.* \(GROUP_AUTHORIZATION_FAILED\)$/);
+});
+
+it('at a secured port --command-config is named to who has left it out', () => {
+  const told: string[] = [];
+  const trouble = new NetworkError('disconnected', 'this port speaks TLS');
+  for (const flags of [{}, { commandConfig: 'client.properties' }])
+    tellingTrouble({ warn: (text) => told.push(text) }, flags).onConnectionTrouble?.(trouble);
+  assert.deepEqual(told, [
+    'this port speaks TLS: name a file with these settings by --command-config. Trying on',
+    'this port speaks TLS. Trying on',
+  ]);
 });

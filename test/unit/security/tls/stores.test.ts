@@ -124,6 +124,7 @@ describe("Kafka's settings", () => {
     ],
     [keyStore(p12), 'keystore.location', /set ssl.keystore.password too/],
     [keyStore('', 'a-secret'), 'keystore.password', /ssl.keystore.location is not/],
+    [keyStore('C:kafkakey.p12', 'x'), 'keystore.location', /write \/ or \\\\ for each \\ /],
     [keyStore('/none', 'x'), 'keystore.location', /\/none, which does not exist/],
     [keyStore('/', 'x'), 'keystore.location', /is not a file/],
     [keyStore(pki.write('/empty', ''), 'x'), 'keystore.location', /neither JKS nor PKCS12/],
