@@ -1,4 +1,5 @@
 import { MalformedError } from '../../base/malformed-error.ts';
+import { RefusalLog } from '../../base/refusal-log.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection, ConnectionHandler, Listener } from '../../env/net.ts';
 import { decodeInitialMessage, type InitialMessage } from '../../wire/zookeeper/election.ts';
@@ -21,7 +22,7 @@ export interface IdentifiedConnection {
 }
 
 export interface ElectionListenerOptions {
-  readonly env: Pick<Env, 'net' | 'timers' | 'log'>;
+  readonly env: Pick<Env, 'clock' | 'net' | 'timers' | 'log'>;
   readonly security?: PeerSecurity | undefined;
   readonly addresses: readonly BindAddress[];
   /** electionPortBindRetry: attempts for each address; 0 for any number. */
@@ -52,6 +53,7 @@ export class ElectionPortError extends Error {
 /** Listens on the election port and finds out who connects (QuorumCnxManager.Listener). */
 export class ElectionListener {
   private readonly options: ElectionListenerOptions;
+  private readonly refusals: RefusalLog;
   private readonly listeners: Listener[] = [];
   /** Oldest first. */
   private readonly unidentified = new Set<Connection>();
@@ -59,6 +61,7 @@ export class ElectionListener {
 
   constructor(options: ElectionListenerOptions) {
     this.options = options;
+    this.refusals = new RefusalLog(options.env);
   }
 
   /** The ports in fact bound, in the order of the addresses. */
@@ -188,7 +191,7 @@ export class ElectionListener {
 
   private refuse(connection: Connection, reason: string): void {
     const { remoteHost, remotePort } = connection;
-    this.options.env.log.warn('an election connection is refused', { remoteHost, remotePort, reason });
+    this.refusals.warn('an election connection is refused', { remoteHost, remotePort, reason });
     this.unidentified.delete(connection);
     connection.destroy();
   }

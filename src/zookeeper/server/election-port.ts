@@ -21,7 +21,7 @@ export interface HostAndPort {
 }
 
 export interface ElectionPortOptions {
-  readonly env: Pick<Env, 'net' | 'timers' | 'log'>;
+  readonly env: Pick<Env, 'clock' | 'net' | 'timers' | 'log'>;
   readonly security?: PeerSecurity;
   readonly serverId: number;
   readonly listenOn: readonly BindAddress[];

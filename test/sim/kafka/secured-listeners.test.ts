@@ -188,6 +188,12 @@ describe('a listener of SASL', () => {
     assert.equal(logged(cluster, /users\/alice does not hold JSON/).length, 2);
   });
 
+  const unlimited = { 'sasl.server.max.receive.size': '-1' };
+  story('takes -1 for no limit of the frames of a login', ['SASL_PLAINTEXT', unlimited], async (cluster) => {
+    const principalOf = await watched(cluster);
+    assert.equal(await principalOf(loginOf('alice')), 'User:alice');
+  });
+
   const brief = { 'connections.max.reauth.ms': '2000', 'sasl.server.max.receive.size': '1000' };
   story(
     'serves in order what is sent behind a login or a renewal, until the session ends',

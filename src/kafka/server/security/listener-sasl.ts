@@ -56,7 +56,10 @@ export function listenerSasl(env: Env, source: ListenerSource, parts: SaslParts)
       maxSessionMs: Number(setting(`${mechanism.toLowerCase()}.${MAX_REAUTH}`) ?? setting(MAX_REAUTH)),
     },
   ]);
-  return { mechanisms: new Map(enabled), maxFrameBytes: Number(setting('sasl.server.max.receive.size')) };
+  const limit = Number(setting('sasl.server.max.receive.size'));
+  // As in Apache's NetworkReceive; the bytes of all logins together stay bounded.
+  const maxFrameBytes = limit === -1 ? 0x7fff_ffff : limit;
+  return { mechanisms: new Map(enabled), maxFrameBytes };
 }
 
 /** How this broker logs in at the same listener of others. Throws ConfigError. */
