@@ -47,6 +47,7 @@ export function kafkaLogins(): FuzzTarget {
       metadata,
     ],
     [handshake('PLAIN'), token(Buffer.from('\0alice\0his secret')), metadata],
+    [handshake('PLAIN'), requestFrame(MetadataRequest, 12, { topics: [{ name: 't' }, { name: null }] })],
   ];
   return {
     name: 'what a broker is sent before a login',

@@ -9,8 +9,6 @@ const file = new URL('../../../../test/golden/security/logins.json', import.meta
 /** Our notes, where they are others on purpose, from Apache's. */
 const DEPARTURES: Readonly<Record<string, (notes: string[]) => string[]>> = {
   'SCRAM with a wrong password in a bare token': (notes) => notes.with(2, 'a bare token after the delay: closed'),
-  // Nothing but the requests of a login is read before one.
-  'a request after the handshake': (notes) => notes.with(1, 'Metadata after the delay: closed'),
 };
 
 test('logins end as at Apache 3.9.2', async (t) => {

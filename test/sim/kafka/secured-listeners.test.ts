@@ -9,6 +9,7 @@ import { plainLogin } from '../../../src/security/sasl/plain.ts';
 import { scramLogin } from '../../../src/security/sasl/scram.ts';
 import { SCRAM, saltPassword } from '../../../src/security/sasl/scram-credential.ts';
 import { ApiKey } from '../../../src/wire/kafka/apis.ts';
+import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { answerIn, LoginPeer, requestFrame } from '../../support/kafka/login-peer.ts';
 import * as pairs from '../../support/kafka/pairs.ts';
@@ -136,6 +137,27 @@ describe('a listener of SSL', () => {
 });
 
 describe('a listener of SASL', () => {
+  story('refuses a short Metadata within a login topic by topic', ['SASL_PLAINTEXT'], async (cluster) => {
+    await cluster.start(1);
+    const answerTo = async (name: string, version: number) => {
+      const peer = await stranger(cluster);
+      peer.send(handshake, requestFrame(Metadata.request, version, { topics: [{ name }] }));
+      await peer.next();
+      const answer = await peer.next();
+      assert.equal(await peer.next(), undefined);
+      return answer && answerIn(answer, Metadata.response, version);
+    };
+    for (const version of [0, 6, 12]) {
+      const answer = await answerTo('t', version);
+      assert.deepEqual(answer?.brokers, []);
+      assert.deepEqual(
+        answer.topics.map(({ name, errorCode }) => [name, errorCode]),
+        [['t', ErrorCode.ILLEGAL_SASL_STATE]],
+      );
+    }
+    assert.equal(await answerTo('t'.repeat(600), 6), undefined);
+  });
+
   story(
     'asks for certificates by its own setting alone',
     ['SASL_SSL', { 'ssl.client.auth': 'required' }],

@@ -13,6 +13,7 @@ import { type Api, ApiKey } from '../../../wire/kafka/apis.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { frame } from '../../../wire/kafka/frame.ts';
 import { ResponseHeader, readRequestHeader } from '../../../wire/kafka/headers.ts';
+import { MetadataRequest, MetadataResponse } from '../../../wire/kafka/messages/03-metadata.ts';
 import {
   SaslHandshakeRequest,
   SaslHandshakeResponse,
@@ -31,6 +32,8 @@ import type { ListenerSasl } from './listener-sasl.ts';
 const LEAST_RENEWAL_GAP_MS = 1000;
 /** Of one login; the longest has five. Apache answers a wrong ApiVersions as often as it comes. */
 const MOST_FRAMES = 16;
+/** Of a Metadata request that is refused topic by topic; its answer, which is longer, is kept for the time of the delay. */
+const MOST_REFUSED_BYTES = 512;
 
 export interface LoginFailure {
   readonly kind: 'failed';
@@ -272,12 +275,25 @@ function answerTo<R extends Message>(request: Request, message: R, draft: Draft<
   return frame(writer.chunks());
 }
 
-/** Apache reads any request here, to refuse each of its parts. Of strangers only those of a login are read. */
+/**
+ * Apache reads any request here, to refuse each of its parts. Of strangers only those of a login are read, and a short Metadata:
+ * kafkajs takes the refusal of its OAUTHBEARER token for a yes, and learns better from this answer alone.
+ */
 function outOfTurn(request: Request): Buffer[] | undefined {
   const errorCode = ErrorCode.ILLEGAL_SASL_STATE;
   if (request.api.key === ApiKey.SaslHandshake) {
     bodyOf(request, SaslHandshakeRequest);
     return answerTo(request, SaslHandshakeResponse, { errorCode, mechanisms: [] });
+  }
+  if (request.api.key === ApiKey.Metadata && request.reader.remaining <= MOST_REFUSED_BYTES) {
+    const asked = bodyOf(request, MetadataRequest).topics ?? [];
+    const topics = asked.map(({ name, topicId }) => ({
+      errorCode,
+      name: name ?? '',
+      topicId,
+      partitions: [],
+    }));
+    return answerTo(request, MetadataResponse, { brokers: [], topics });
   }
   if (request.api.key !== ApiKey.ApiVersions || !servesApiVersions(request.version)) return undefined;
   return answerTo(request, ApiVersionsResponse, { errorCode, apiKeys: [] });
