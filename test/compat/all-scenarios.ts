@@ -17,9 +17,11 @@ import { kafkaConfigsScenarios } from './scenarios/kafka-configs.ts';
 import { kafkaKillsScenarios } from './scenarios/kafka-kills.ts';
 import { kafkaLastReplicaScenarios } from './scenarios/kafka-last-replica.ts';
 import { kafkaListenersScenarios } from './scenarios/kafka-listeners.ts';
+import { kafkaLoginsScenario } from './scenarios/kafka-logins.ts';
 import { kafkaMixedScenarios } from './scenarios/kafka-mixed.ts';
 import { kafkaQuotasScenario } from './scenarios/kafka-quotas.ts';
 import { kafkaRollingScenarios } from './scenarios/kafka-rolling.ts';
+import { kafkaSecuringScenario } from './scenarios/kafka-securing.ts';
 import { znodeAclsScenario } from './scenarios/kafka-znode-acls.ts';
 import { kafkajsFacadeScenarios } from './scenarios/kafkajs-facade.ts';
 import { kcatScenario } from './scenarios/kcat.ts';
@@ -82,9 +84,11 @@ export const allScenarios: readonly Scenario[] = [
   zookeeperHalfOpenScenario,
   ...kafkaMixedScenarios,
   ...kafkaListenersScenarios,
+  kafkaLoginsScenario,
   ...kafkaKillsScenarios,
   ...kafkaLastReplicaScenarios,
   ...kafkaRollingScenarios,
+  kafkaSecuringScenario,
   ...kafkaClusterToolsScenarios,
   kafkaQuotasScenario,
   ...exactlyOnceKillsScenarios,

@@ -12,7 +12,15 @@ const sources = ['test/compat/java/ClusterLoad.java', 'test/compat/java/ClusterC
 /** How long a cluster may go without acknowledging anything, elections, restarts and a busy machine included. */
 const PATIENCE_MS = 180_000;
 
+/** Listeners other than the plain ones. */
+export interface SecuredAccess {
+  readonly bootstrap: string;
+  /** Has the settings of their clients. */
+  readonly file: string;
+}
+
 interface LoadOptions {
+  readonly access?: SecuredAccess;
   readonly topic: string;
   /** Records per second, of all producers together. */
   readonly perSecond: number;
@@ -35,6 +43,7 @@ export class ClusterLoad {
   private readonly cluster: KafkaCluster;
   private readonly classPath: string;
   private readonly topic: string;
+  private readonly access: SecuredAccess | undefined;
   private readonly directory: string;
   private readonly logFile: string;
   private readonly daemon: Daemon;
@@ -50,10 +59,11 @@ export class ClusterLoad {
     this.cluster = cluster;
     this.classPath = classPath;
     this.topic = options.topic;
+    this.access = options.access;
     this.directory = cluster.workspace.dir(`load-${options.topic}`);
     this.logFile = join(cluster.workspace.path, `load-${options.topic}.log`);
     this.daemon = context.toolbox.javaDaemon(classPath, 'ClusterLoad', {
-      args: [cluster.bootstrap, options.topic, this.directory, `${options.perSecond}`],
+      args: this.argsFor(this.access, `${options.perSecond}`),
       logFile: this.logFile,
     });
   }
@@ -70,6 +80,11 @@ export class ClusterLoad {
       await load.abort();
       throw error;
     }
+  }
+
+  private argsFor(access: SecuredAccess | undefined, ...more: string[]): string[] {
+    const args = [access?.bootstrap ?? this.cluster.bootstrap, this.topic, this.directory, ...more];
+    return access === undefined ? args : [...args, access.file];
   }
 
   get counts(): Counts {
@@ -113,17 +128,18 @@ export class ClusterLoad {
    * as it was acknowledged; a line that says what was seen.
    */
   async finish(): Promise<string> {
-    const { cluster, context, topic, directory, daemon } = this;
+    const { cluster, topic, daemon } = this;
     cluster.workspace.file(`load-${topic}/stop`, '');
     await daemon.shows(/^done: /m, 180_000);
-    const { acknowledged, commits, rebalances } = this.counts;
     await this.abort();
     await cluster.inSync();
-    const { stdout } = await context.toolbox.java(this.classPath, 'ClusterCheck', [
-      cluster.bootstrap,
-      topic,
-      directory,
-    ]);
+    return this.check(this.access);
+  }
+
+  /** Reads all that a finished load has written, and judges it as {@link finish} does. */
+  async check(access: SecuredAccess | undefined): Promise<string> {
+    const { acknowledged, commits, rebalances } = this.counts;
+    const { stdout } = await this.context.toolbox.java(this.classPath, 'ClusterCheck', this.argsFor(access));
     const [, checked, open, failed] = /^checked: (\d+) (\d+) (\d+) \d+$/m.exec(stdout) ?? [];
     assert.equal(Number(checked), acknowledged, stdout);
     const others = Number(failed) === 0 ? '' : ` (${open} of ${failed} unacknowledged ones are there, once)`;

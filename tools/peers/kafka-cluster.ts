@@ -15,6 +15,8 @@ export interface Broker {
   readonly id: number;
   /** What its next start runs. */
   kind: Kind;
+  /** Settings for its next start, before all others. */
+  config?: Readonly<Record<string, string>>;
   readonly port: number;
   /** Its log directories. */
   readonly logDirs: readonly string[];
@@ -201,6 +203,7 @@ export class KafkaCluster {
         ...settingsOf(this.brokers.length),
         ...(this.options.secured && this.security.broker(this.portsOf(broker), this.options.secured)),
         ...this.options.config,
+        ...broker.config,
       },
     };
     if (broker.kind === 'ours') broker.daemon = await startOurBroker(this.toolbox, options);

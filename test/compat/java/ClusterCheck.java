@@ -10,7 +10,7 @@ import org.apache.kafka.common.serialization.*;
 /**
  * Reads all of a topic and compares it with what ClusterLoad wrote down: every acknowledged record once and at the
  * offset that was acknowledged, keys in order, nothing doubled, no offset missing, and nothing gone that the group
- * had read. usage: ClusterCheck BOOTSTRAP TOPIC DIRECTORY
+ * had read. usage: ClusterCheck BOOTSTRAP TOPIC DIRECTORY [CLIENT_PROPERTIES]
  */
 public final class ClusterCheck {
   static void check(boolean holds, String what) {
@@ -21,7 +21,7 @@ public final class ClusterCheck {
   static List<String> read(String bootstrap, TopicPartition p, String isolation) {
     Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "isolation.level", isolation, "auto.offset.reset", "none");
     List<String> found = new ArrayList<>();
-    try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+    try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(ClusterLoad.secured(config), new StringDeserializer(), new StringDeserializer())) {
       consumer.assign(List.of(p));
       consumer.seek(p, 0);
       long end = consumer.endOffsets(List.of(p)).get(p);
@@ -54,8 +54,9 @@ public final class ClusterCheck {
   public static void main(String[] args) throws Exception {
     String bootstrap = args[0], topic = args[1];
     Path directory = Path.of(args[2]);
+    if (args.length > 3) ClusterLoad.readSecurity(args[3]);
     Map<Integer, List<String>> log = new HashMap<>();
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+    try (Admin admin = Admin.create(ClusterLoad.secured(Map.of("bootstrap.servers", bootstrap)))) {
       for (TopicPartitionInfo info : admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions()) {
         TopicPartition p = new TopicPartition(topic, info.partition());
         List<String> records = read(bootstrap, p, "read_uncommitted");

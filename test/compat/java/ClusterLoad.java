@@ -10,12 +10,13 @@ import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.*;
 import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.serialization.*;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Idempotent producers and a consumer group that go on whatever happens to the brokers, until a file named `stop`
  * appears. What was acknowledged goes to the file `acknowledged`, as KEY COUNTER PARTITION OFFSET, what failed to
  * `failed` (KEY COUNTER why), what the group has read to `consumed` (KEY COUNTER PARTITION OFFSET). ClusterCheck
- * judges them. usage: ClusterLoad BOOTSTRAP TOPIC DIRECTORY RECORDS_PER_SECOND
+ * judges them. usage: ClusterLoad BOOTSTRAP TOPIC DIRECTORY RECORDS_PER_SECOND [CLIENT_PROPERTIES]
  */
 public final class ClusterLoad {
   private static final int KEYS = 20;
@@ -27,6 +28,7 @@ public final class ClusterLoad {
   private static volatile Throwable failure;
   private static String bootstrap, topic;
   private static Path directory;
+  private static Map<String, Object> security = Map.of();
 
   /** What a record holds; the same for everybody who knows its key and counter. */
   static String valueOf(String key, long counter) {
@@ -49,8 +51,18 @@ public final class ClusterLoad {
     @Override public synchronized void close() throws IOException { out.close(); }
   }
 
+  static void readSecurity(String file) throws IOException {
+    security = Utils.propsToMap(Utils.loadProps(file));
+  }
+
+  static Map<String, Object> secured(Map<String, Object> config) {
+    Map<String, Object> all = new HashMap<>(security);
+    all.putAll(config);
+    return all;
+  }
+
   static Map<String, Object> common() {
-    return new HashMap<>(Map.of("bootstrap.servers", bootstrap, "reconnect.backoff.ms", 20, "reconnect.backoff.max.ms", 200,
+    return secured(Map.of("bootstrap.servers", bootstrap, "reconnect.backoff.ms", 20, "reconnect.backoff.max.ms", 200,
         "retry.backoff.ms", 20, "retry.backoff.max.ms", 200, "metadata.max.age.ms", 2000, "request.timeout.ms", 10_000));
   }
 
@@ -179,6 +191,7 @@ public final class ClusterLoad {
     topic = args[1];
     directory = Path.of(args[2]);
     int perSecond = Integer.parseInt(args[3]);
+    if (args.length > 4) readSecurity(args[4]);
     List<Thread> producers = new ArrayList<>(), consumers = new ArrayList<>();
     try (Journal acked = new Journal("acknowledged"); Journal broken = new Journal("failed"); Journal seen = new Journal("consumed")) {
       for (int i = 0; i < CODECS.length; i++) {
