@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, sep } from 'node:path';
 
@@ -43,12 +43,14 @@ export function useZstd<T>(action: (library: Library) => T): T {
 function start(): { library: Library; loader: Loader } {
   // All of the package anew, as each of its modules refers to the program that it was loaded for.
   const load = createRequire(import.meta.url);
-  const folder = dirname(load.resolve(PACKAGE));
+  // Node 20 leaves links unresolved when the last file that it looked at was a pipe, and would load the modules twice.
+  const main = realpathSync.native(load.resolve(PACKAGE));
+  const folder = dirname(main);
   for (const path of Object.keys(load.cache)) if (path.startsWith(folder + sep)) delete load.cache[path];
   const { Module: loader } = load(join(folder, 'module.js')) as { Module: Loader };
   program ??= new WebAssembly.Module(readFileSync(join(folder, 'zstd.wasm')));
   const compiled = program;
   loader.instantiateWasm = (imports, receive) => receive(new WebAssembly.Instance(compiled, imports));
   loader.init();
-  return { library: load(PACKAGE) as Library, loader };
+  return { library: load(main) as Library, loader };
 }

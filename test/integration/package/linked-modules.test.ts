@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { runScript } from '../../support/command.ts';
+
+const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
+
+const PROGRAM = `
+import { fstatSync } from 'node:fs';
+import { useZstd } from './zstd-program.mjs';
+fstatSync(1);
+console.log(Buffer.from(useZstd((zstd) => zstd.decompress(zstd.compress(Buffer.from('hello'))))).toString());
+`;
+
+it('zstd works where node_modules is a link and the output a pipe', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'streamkeeper-linked-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
+  copyFileSync(join(ROOT, 'dist/src/wire/kafka/records/zstd-program.js'), join(folder, 'zstd-program.mjs'));
+  writeFileSync(join(folder, 'main.mjs'), PROGRAM);
+  assert.deepEqual(await runScript(join(folder, 'main.mjs'), []), { code: 0, stdout: 'hello\n', stderr: '' });
+});
