@@ -10,6 +10,7 @@ import type { Handler } from './handler.ts';
  * things that it needs.
  */
 export class HandlerTable {
+  /** @internal No part of the published declarations, for it drags in the schemas of messages. */
   readonly apiVersions: VersionsAnswer;
   private readonly byKey = new Map<number, Handler>();
 

@@ -39,7 +39,7 @@ const CASES: readonly { what: string; text: string; complaint: RegExp }[] = [
   {
     what: 'a program with a wrong type',
     text: page("'''ts", "import { start } from 'streamkeeper';", 'await start({ storage: 1 });', "'''"),
-    complaint: /PAGE:3: error TS2322/,
+    complaint: /PAGE:3: error TS\d+: .*Type 'number' is not assignable/s,
   },
   {
     what: 'a program that imports what the package does not have',

@@ -27,6 +27,7 @@ const READY = /^Ready in/;
 /** What the clients of Kafka add to that in `./clients`. */
 const KAFKA_CLIENTS = [
   'Admin',
+  'AuthenticationError',
   'BrokerError',
   'ConfigError',
   'Consumer',
@@ -97,6 +98,7 @@ const ZOOKEEPER_CLIENT = [
   'setQuota',
   'visitSubtree',
   'withRetries',
+  'zooKeeperSecurity',
 ];
 
 interface Manifest {

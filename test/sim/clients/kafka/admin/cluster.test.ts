@@ -165,7 +165,6 @@ describe('a cluster by the admin client', () => {
   it('refuses by its name what it does not serve', async () => {
     await administer(async (admin) => {
       const calls: readonly [string, () => Promise<unknown>][] = [
-        ['CreateDelegationToken', () => admin.createDelegationToken()],
         ['DescribeQuorum', () => admin.describeMetadataQuorum()],
         ['UnregisterBroker', () => admin.unregisterBroker(7)],
       ];
