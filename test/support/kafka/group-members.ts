@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Cluster } from '../../../src/clients/kafka/cluster/cluster.ts';
-import { throwIfError } from '../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError, throwIfError } from '../../../src/clients/kafka/kafka-error.ts';
 import { JoinGroupRequest, JoinGroupResponse } from '../../../src/wire/kafka/messages/11-join-group.ts';
 import { SyncGroupRequest, SyncGroupResponse } from '../../../src/wire/kafka/messages/14-sync-group.ts';
 import {
@@ -93,7 +93,17 @@ export async function joinShareGroup(
       { groupId, memberId, memberEpoch, subscribedTopicNames: [topic] },
     );
     throwIfError(answer.errorCode, `share group ${groupId}`, answer.errorMessage);
+    return answer;
   };
-  await cluster.retry(() => beat(0));
-  return () => beat(-1);
+  let epoch = 0;
+  // A partition is given once its state is made. Until then Apache 4.3 may refuse an alteration of offsets as fenced.
+  await cluster.retry(async () => {
+    const { memberEpoch, assignment } = await beat(epoch);
+    epoch = memberEpoch;
+    if (!assignment?.topicPartitions.length)
+      throw new KafkaError('TIMED_OUT', `share group ${groupId} gives no partition`, { retriable: true });
+  });
+  return async () => {
+    await beat(-1);
+  };
 }
