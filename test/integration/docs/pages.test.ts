@@ -10,6 +10,7 @@ const NOT_RUN = [
   'docs/OPERATIONS.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
   'docs/OPERATIONS.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
   'docs/OPERATIONS.md: writes to /tmp/zookeeper and /tmp/kafka-logs, as the samples say',
+  'docs/kafka-listeners.md: needs a ZooKeeper',
   'docs/kafka-listeners.md: needs a broker with that listener',
   'docs/quick-start.md: makes the package and installs it on the machine',
   'docs/quick-start.md: the package is there already',
