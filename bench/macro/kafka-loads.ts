@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { devNull } from 'node:os';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
-import type { Bed, LoadApart, LoadTogether } from './figures.ts';
+import type { Bed, LoadApart, LoadTogether, Sample } from './figures.ts';
 import { writeToLeaders } from './light/produce.ts';
 import { PARTITIONS_PER_TOPIC, PATIENCE_MS, untilKnown } from './probes.ts';
 import { median } from './table.ts';
@@ -134,34 +135,71 @@ export function produce(name: string, partitions: number, full: Produce): LoadAp
 const WARM_UP_TURNS = 3;
 const MEASURED_TURNS = 5;
 
-/** The same load, from one JVM that goes to and fro between the servers; the median turn counts. */
+/** Runs a class that goes to and fro between the servers within one JVM; the median turn of each counts. */
+async function inTurns(
+  name: string,
+  mainClass: string,
+  beds: readonly Bed[],
+  args: readonly (string | number)[],
+): Promise<Sample[][]> {
+  const { toolbox, quick } = beds[0] ?? assert.fail();
+  const sources = [`bench/macro/${mainClass}.java`];
+  const classPath = await toolbox.compileJava(mainClass, await toolbox.apache(), sources);
+  const all = [WARM_UP_TURNS, quick ? 1 : MEASURED_TURNS, ...args].map(String);
+  const { stdout } = await toolbox.javaLoad(classPath, mainClass, all);
+  const lines = stdout
+    .trim()
+    .split('\n')
+    .map((line) => line.split(' ').map(Number));
+  return beds.map((_, server) => {
+    const values = lines.filter(([index]) => index === server).map(([, value = Number.NaN]) => value);
+    return [{ name, value: median(values) }];
+  });
+}
+
+/** The load of {@link produce}, from a JVM that has compiled the tool. */
 export function produceWarm(name: string, partitions: number, full: Produce): LoadTogether {
   return {
     figures: [{ name, unit: 'MB/s', better: 'more' }],
     hasOwnRounds: true,
-    async measureAll(beds) {
-      const [first] = beds;
-      assert.ok(first !== undefined);
-      const { toolbox, quick } = first;
-      const sources = ['bench/macro/ProducerTurns.java'];
-      const classPath = await toolbox.compileJava('producer-turns', await toolbox.apache(), sources);
-      const records = quick ? full.records / 20 : full.records;
-      const counts = [WARM_UP_TURNS, quick ? 1 : MEASURED_TURNS, records, full.size, partitions];
-      const servers = beds.map(({ target }) => target.bootstrap);
-      const { stdout } = await toolbox.javaLoad(classPath, 'ProducerTurns', [
-        ...counts.map(String),
-        ...servers,
+    measureAll(beds) {
+      const records = beds[0]?.quick ? full.records / 20 : full.records;
+      const servers = beds.flatMap(({ target }) => [
+        target.tls?.bootstrap ?? target.bootstrap,
+        settingsOf(target),
       ]);
-      const lines = stdout
-        .trim()
-        .split('\n')
-        .map((line) => line.split(' ').map(Number));
-      return beds.map((_, server) => {
-        const values = lines.filter(([index]) => index === server).map(([, value = Number.NaN]) => value);
-        return [{ name, value: median(values) }];
-      });
+      return inTurns(name, 'ProducerTurns', beds, [records, full.size, partitions, ...servers]);
     },
   };
+}
+
+/** The load of {@link consume}, from a JVM that has compiled the consumer. */
+export function consumeWarm(name: string, full: number): LoadTogether {
+  return {
+    figures: [{ name, unit: 'MB/s', better: 'more' }],
+    hasOwnRounds: true,
+    async measureAll(beds) {
+      const records = beds[0]?.quick ? full / 4 : full;
+      const filled: { target: Server; topic: string }[] = [];
+      for (const bed of beds) {
+        const topic = await createTopic(bed.target, 6);
+        await producerPerf(bed, topic, { records, size: 1000 });
+        filled.push({ target: bed.target, topic });
+      }
+      const servers = filled.flatMap(({ target, topic }) => [
+        target.tls?.bootstrap ?? target.bootstrap,
+        topic,
+        settingsOf(target),
+      ]);
+      const samples = await inTurns(name, 'ConsumerTurns', beds, [records, ...servers]);
+      for (const { target, topic } of filled) await deleteTopic(target, topic);
+      return samples;
+    },
+  };
+}
+
+function settingsOf({ tls }: Server): string {
+  return tls?.clientFile ?? devNull;
 }
 
 export function consume(name: string, full = 500_000): LoadApart {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:tls';
 import { KafkaCluster } from '../../tools/peers/kafka-cluster.ts';
 import type { Bed, Figure, Load } from './figures.ts';
-import { consume, produce } from './kafka-loads.ts';
+import { consume, consumeWarm, produce, produceWarm } from './kafka-loads.ts';
 import { consumeLightly, kilobytes, produceLightly } from './light-loads.ts';
 import { type Bench, both, brokerConfig, kinds, runLoads } from './sides.ts';
 import type { Who } from './table.ts';
@@ -23,7 +23,9 @@ const loads: readonly Load[] = [
   produceLightly('TLS light: produce 1 KB, 1 partition', 1, kilobytes(200_000)),
   consumeLightly('TLS light: consume 1 KB', { records: 200_000, times: 4 }),
   produce('TLS produce 1 KB, 1 partition', 1, { records: 100_000, size: 1000 }),
+  produceWarm('TLS produce 1 KB, 1 partition, load tool warm', 1, { records: 50_000, size: 1000 }),
   consume('TLS consume 1 KB', 150_000),
+  consumeWarm('TLS consume 1 KB, load tool warm', 150_000),
 ];
 
 export const tlsFigures: readonly Figure[] = loads.flatMap(({ figures }) => figures);
