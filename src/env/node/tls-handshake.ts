@@ -35,7 +35,9 @@ export function shakeHands(connection: Connection, side: Side): Promise<Connecti
       if (isSettled) return;
       isSettled = true;
       const isJudged = cause !== undefined && isOfSignature(cause) && socket.getProtocol() !== null;
-      const fault = isJudged ? judge(side, socket).fault : undefined;
+      const judged = isJudged ? judge(side, socket) : undefined;
+      // Such errors also come of a bad key in a ClientHello, when no certificate can be missed yet.
+      const fault = judged !== undefined && judged.certificates.length > 0 ? judged.fault : undefined;
       const alert = fault && refusal?.record(alertOnCertificate(true));
       if (alert !== undefined && !carrier.stream.destroyed) carrier.endWith(alert);
       refusal?.forget();

@@ -39,8 +39,10 @@ export class Refusal {
   /** Undefined where it cannot be made. */
   record(alert: number): Buffer | undefined {
     if (this.socket.getProtocol() !== 'TLSv1.3') return plainAlert(alert);
+    // Before there are secrets Node may know no cipher, whatever its types say.
+    if (this.secret === undefined) return undefined;
     const suite = SUITES.get(this.socket.getCipher().standardName);
-    if (suite === undefined || this.secret === undefined) return undefined;
+    if (suite === undefined) return undefined;
     // RFC 8446, 5.2 and 7.3.
     const content = Buffer.of(FATAL, alert, RECORD.alert);
     const head = Buffer.of(RECORD.data, 3, 3, 0, content.length + TAG_BYTES);

@@ -65,6 +65,25 @@ for (const [name, inWorld] of Object.entries(REAL_WORLDS)) {
         }));
     }
 
+    it('turns down a ClientHello whose key is not on its curve, and does not miss a certificate yet', () =>
+      inWorld(async (world) => {
+        const [listening, speaking] = await world.plainPair();
+        const client = { nodeOptions: { ecdhCurve: 'prime256v1' } };
+        const given = assert.rejects(world.connect(speaking, { client }), { name: 'TlsError' });
+        const heard = new Heard(listening);
+        await heard.until(() => heard.count > 0);
+        listening.destroy();
+        await given;
+        const hello = Buffer.concat(heard.chunks);
+        // The share of P-256: its group, its length, its form, and the point.
+        const at = hello.indexOf('0017004104', 0, 'hex') + 5;
+        const [server, plain] = await world.plainPair();
+        const answer = new Heard(plain);
+        plain.write([hello.fill(0, at, at + 32)]);
+        await assert.rejects(world.accept(server, NEEDING), { kind: 'mismatch' });
+        await answer.closed();
+      }));
+
     it('closes on a record that has been changed', () =>
       inWorld(async (world) => {
         const [server, plain] = await world.plainPair();
