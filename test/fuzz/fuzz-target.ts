@@ -33,8 +33,8 @@ export interface FuzzTarget {
   readonly name: string;
   /** How many attempts `npm test` makes, where each is slow. */
   readonly smokeAttempts?: number;
-  /** One attempt; throws when the code under test misbehaves. */
-  attempt(numbers: SeededNumbers): void;
+  /** One attempt; throws or rejects when the code under test misbehaves. */
+  attempt(numbers: SeededNumbers): void | Promise<void>;
 }
 
 /** Lengths and counts that codecs trip over. */

@@ -7,10 +7,10 @@ const ATTEMPTS = 3000;
 describe('fuzz smoke', () => {
   for (const makeTarget of fuzzTargets) {
     const target = makeTarget();
-    test(target.name, () => {
+    test(target.name, async () => {
       for (let seed = 0; seed < (target.smokeAttempts ?? ATTEMPTS); seed++) {
         try {
-          target.attempt(new SeededNumbers(seed));
+          await target.attempt(new SeededNumbers(seed));
         } catch (error) {
           throw new Error(`seed ${seed}: ${String(error)}`, { cause: error });
         }

@@ -3,8 +3,10 @@ import type { FuzzTarget } from './fuzz-target.ts';
 import { kafkaLogins } from './kafka-logins.ts';
 import { kafkaMessages } from './kafka-messages.ts';
 import { saslMessages } from './sasl.ts';
+import { tlsHandshakes } from './tls-handshakes.ts';
 import { certificateNames, tlsStores } from './tls-stores.ts';
 import { zooKeeperLogins } from './zookeeper-logins.ts';
+import { zooKeeperPorts } from './zookeeper-ports.ts';
 
 /** Every fuzz target; loading its seeds may take a moment. */
 export const fuzzTargets: readonly (() => FuzzTarget)[] = [
@@ -12,7 +14,9 @@ export const fuzzTargets: readonly (() => FuzzTarget)[] = [
   kafkaLogins,
   electionMessages,
   zooKeeperLogins,
+  zooKeeperPorts,
   saslMessages,
+  tlsHandshakes,
   tlsStores,
   certificateNames,
 ];
