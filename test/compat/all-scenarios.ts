@@ -20,6 +20,7 @@ import { kafkaListenersScenarios } from './scenarios/kafka-listeners.ts';
 import { kafkaLoginsScenario } from './scenarios/kafka-logins.ts';
 import { kafkaMixedScenarios } from './scenarios/kafka-mixed.ts';
 import { kafkaQuotasScenario } from './scenarios/kafka-quotas.ts';
+import { kafkaRequestTimeScenario } from './scenarios/kafka-request-time.ts';
 import { kafkaRollingScenarios } from './scenarios/kafka-rolling.ts';
 import { kafkaSecuringScenario } from './scenarios/kafka-securing.ts';
 import { znodeAclsScenario } from './scenarios/kafka-znode-acls.ts';
@@ -91,6 +92,7 @@ export const allScenarios: readonly Scenario[] = [
   kafkaSecuringScenario,
   ...kafkaClusterToolsScenarios,
   kafkaQuotasScenario,
+  kafkaRequestTimeScenario,
   ...exactlyOnceKillsScenarios,
   ...exactlyOnceProgramsScenarios,
   exactlyOnceMixedScenario,

@@ -75,7 +75,7 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
     versions: [0, gate.servesProtocol2 ? PROTOCOL_2_VERSION : ABORTABLE_VERSION],
     handle(request, context) {
       const { acks, timeoutMs } = request;
-      const { apiVersion, connection } = context;
+      const { apiVersion, connection, meter } = context;
       const { listenerName } = connection;
       const entries: Entry[] = [];
       const accepted: Accepted[] = [];
@@ -92,7 +92,7 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
           const entry: Entry = { topic, index, result };
           entries.push(entry);
           if (entry.result !== undefined || records === null) continue;
-          accepted.push({ entry, append: { topicPartition: { topic, partition: index }, records } });
+          accepted.push({ entry, append: { topicPartition: { topic, partition: index }, records, meter } });
         }
       }
       const append = (admitted: readonly Accepted[]) => {

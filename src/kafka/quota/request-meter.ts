@@ -96,6 +96,18 @@ export class RequestMeter {
     this.#throttle(0, this.#nowMs());
   }
 
+  /** Counts work that was put off to a later turn, and has the request judged anew when it is answered. */
+  during<T>(work: () => T): T {
+    if (this.#busySinceMs !== undefined || this.#quotas.request.isEmpty) return work();
+    this.#isTimeJudged = false;
+    this.#busySinceMs = this.#clock.monotonicMs();
+    try {
+      return work();
+    } finally {
+      this.pause();
+    }
+  }
+
   /** Counts the time spent so far, and throttles for it by no more than one window. */
   judgeTime(): void {
     if (this.#isTimeJudged) return;

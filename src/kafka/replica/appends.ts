@@ -6,7 +6,7 @@ import { batchAt } from '../../wire/kafka/records/batch.ts';
 import { LogError } from '../log/log-error.ts';
 import type { TopicPartition } from '../log/topic-partition.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
-import type { PartitionAppend, PartitionAppended, PartitionSource } from './delayed-produce.ts';
+import type { PartitionAppend, PartitionAppended, PartitionSource, WorkMeter } from './delayed-produce.ts';
 import { failedAppend, failureOf } from './failed-append.ts';
 import type { ReplicationGuards } from './guards.ts';
 import { isRefused, type Partition } from './partition.ts';
@@ -38,6 +38,8 @@ interface WriteParams {
   readonly verification: symbol | undefined;
 }
 
+const UNMETERED: WorkMeter = { during: (work) => work() };
+
 type Appended = PartitionAppended | Promise<PartitionAppended>;
 
 /**
@@ -58,15 +60,16 @@ export class Appends {
   }
 
   /** As a client wants it. */
-  append(acks: number, { topicPartition, records, verification }: PartitionAppend): Appended {
+  append(
+    acks: number,
+    { topicPartition, records, verification, meter = UNMETERED }: PartitionAppend,
+  ): Appended {
     const partition = this.options.partitions.lookup(topicPartition);
     if (isRefused(partition)) return failedAppend(partition.error);
     const before = this.waiting.get(partition);
     const params: WriteParams = { acks, origin: 'client', verification };
-    const append = () =>
-      this.turns.mustWait(records)
-        ? this.turns.later(() => this.validate(partition, records, params))
-        : this.validate(partition, records, params);
+    const validate = () => meter.during(() => this.validate(partition, records, params, meter));
+    const append = () => (this.turns.mustWait(records) ? this.turns.later(validate) : validate());
     const appended = before === undefined ? append() : before.then(append, append);
     if (!(appended instanceof Promise)) return this.unlessRepeated(partition, records, appended);
     this.holdBack(partition, appended);
@@ -122,7 +125,7 @@ export class Appends {
     appended.then(done, done);
   }
 
-  private validate(partition: Partition, records: Buffer, params: WriteParams): Appended {
+  private validate(partition: Partition, records: Buffer, params: WriteParams, meter: WorkMeter): Appended {
     const log = partition.logFor(-1, true);
     if (isRefused(log)) return failedAppend(log.error);
     if (this.closed) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -137,14 +140,14 @@ export class Appends {
       this.turns.count(records, step.value);
       this.options.pace.spend(step.value);
       return this.options.pace
-        .run(steps, () => partition.isLeader && !this.closed)
+        .run({ next: () => meter.during(() => steps.next()) }, () => partition.isLeader && !this.closed)
         .then(
           (validated) => {
             // Messages of an old format have their offsets inside. Clients have waited, but another leader may have written.
             const isMisplaced = how.magic < 2 && partition.localLog?.logEndOffset !== how.nextOffset;
             if (validated === undefined || isMisplaced) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
             this.turns.count(records, validated.tookUs);
-            return this.write(partition, validated, params);
+            return meter.during(() => this.write(partition, validated, params));
           },
           (error: unknown) => this.refuse(records, error, log),
         );

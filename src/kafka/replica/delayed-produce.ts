@@ -5,7 +5,13 @@ import { isRefused, type Partition, type Refused } from './partition.ts';
 import type { DelayedOperation } from './purgatory.ts';
 import type { RecordErrorDetail } from './validate-records.ts';
 
+/** Counts the time of work against a client's quota. */
+export interface WorkMeter {
+  during<T>(work: () => T): T;
+}
+
 export interface PartitionAppend {
+  readonly meter?: WorkMeter | undefined;
   readonly topicPartition: TopicPartition;
   readonly records: Buffer;
   /** For the first records of a transaction; see {@link ReplicaManager.beginVerification}. */

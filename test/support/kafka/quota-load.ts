@@ -112,6 +112,53 @@ export class QuotaLoad {
     });
   }
 
+  /**
+   * Percent of the time that a broker spends on a client, by the client's clock: the round trips of small requests that are
+   * much work, less those of requests that are none. `mutedShare` is how much of a throttle time its connection is not read.
+   */
+  async requestTime(
+    clientId: string,
+    topic: string,
+    partitions: number,
+    percent: number,
+  ): Promise<Measured & { mutedShare: number }> {
+    const { clock, timers } = this.env;
+    const records = buildBatch([{ timestamp: -1, key: null, value: Buffer.alloc(UNPACKED_BYTES) }], {
+      compression: 'gzip',
+    });
+    const partitionData = Array.from({ length: partitions }, (_, index) => ({ index, records }));
+    const request = { acks: 1, timeoutMs: 30_000, topicData: [{ name: topic, partitionData }] };
+    const timed = async <T>(call: () => Promise<T>): Promise<[T, number]> => {
+      const sinceMs = clock.monotonicMs();
+      return [await call(), clock.monotonicMs() - sinceMs];
+    };
+    // In turns, so that the end of a mute is never part of a round trip.
+    let [client, other] = [await this.connect(clientId), await this.connect(clientId)];
+    const unlimited = await this.connect('unlimited');
+    const pacedUntilMs = clock.monotonicMs() + WARM_UP_MS;
+    try {
+      const measured = await this.measure(1, async () => {
+        [client, other] = [other, client];
+        const [, idleMs] = await timed(() => unlimited.call(ApiVersions, 0, {}));
+        const [{ responses, throttleTimeMs }, tripMs] = await timed(() => client.call(Produce, 9, request));
+        assert.ok(responses[0]?.partitionResponses.every(({ errorCode }) => errorCode === ErrorCode.NONE));
+        // What a quiet client may use at once would come again as a burst whenever its window has run out.
+        const paceMs = clock.monotonicMs() < pacedUntilMs ? tripMs * (100 / percent - 1) : 0;
+        await pause(timers, Math.max(throttleTimeMs, Math.min(paceMs, 1000)));
+        return { amount: (tripMs - idleMs) / 10, throttleTimeMs };
+      });
+      for (let tries = 0; tries < 100; tries++) {
+        const { throttleTimeMs } = await client.call(Produce, 9, request);
+        if (throttleTimeMs < 100) continue;
+        const [, heldMs] = await timed(() => client.call(ApiVersions, 0, {}));
+        return { ...measured, mutedShare: heldMs / throttleTimeMs };
+      }
+      throw new Error('no quota holds this client');
+    } finally {
+      for (const each of [client, other, unlimited]) each.destroy();
+    }
+  }
+
   /** Partitions that are added, `step` at a time, to a topic that has one. The broker is the controller. */
   mutations(clientId: string, topic: string, brokerId: number, step: number): Promise<Measured> {
     let partitions = 1;
@@ -190,6 +237,7 @@ export class QuotaLoad {
   }
 }
 
+const UNPACKED_BYTES = 1_900_000;
 const MAX_STEPS = 30_000;
 
 interface Step {

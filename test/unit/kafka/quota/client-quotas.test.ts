@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type ConnectionInfo, type HandlerResult, noResponse } from '../../../../src/kafka/api/handler.ts';
 import { ClientQuotas } from '../../../../src/kafka/quota/client-quotas.ts';
+import type { RequestMeter } from '../../../../src/kafka/quota/request-meter.ts';
 import { Sensors } from '../../../../src/kafka/quota/sensors.ts';
 import { RequestThrottle } from '../../../../src/kafka/server/request-throttle.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
@@ -48,6 +49,8 @@ class Bench {
     clientSoftware: { name: 'test', version: '1' },
     closeListeners: new Set(),
   };
+  /** Of the last request. */
+  meter: RequestMeter | undefined;
   private readonly throttle: RequestThrottle;
 
   constructor() {
@@ -61,6 +64,7 @@ class Bench {
     const { connection, nowMs: receivedMs } = this;
     const meter = this.throttle.meterFor(connection, null, receivedMs);
     assert.ok(meter !== undefined);
+    this.meter = meter;
     const context = {
       apiKey,
       apiVersion: 0,
@@ -93,6 +97,16 @@ describe('request_percentage', () => {
     const answer = bench.serve(ApiKey.JoinGroup, {}, 1, Promise.resolve({}));
     bench.nowMs += 5000;
     assert.deepEqual(await answer, {});
+  });
+
+  it('throttles for work that was put off to a later turn', async () => {
+    const bench = new Bench();
+    const answer = bench.serve(ApiKey.Produce, { acks: 1 }, 0, Promise.resolve({}));
+    bench.meter?.during(() => {
+      bench.nowMs += 300;
+    });
+    assert.deepEqual(await answer, { throttleTimeMs: 1000 });
+    assert.equal(bench.connection.mutedUntilMs, 1300);
   });
 
   const denied = { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED };

@@ -39,10 +39,18 @@ async function leader(magic: Magic = 2, settings: Partial<TopicSettings> = {}) {
   due = [];
   const answers: { turn: number; error: number; baseOffset: number }[] = [];
   let turn = 0;
+  const meteredTurns = new Set<number>();
+  const meter = {
+    during<T>(work: () => T): T {
+      meteredTurns.add(turn);
+      return work();
+    },
+  };
   return {
     replicas,
+    meteredTurns,
     async send(partition: number, records: Buffer) {
-      const requests = [{ topicPartition: { topic: 't', partition }, records }];
+      const requests = [{ topicPartition: { topic: 't', partition }, records, meter }];
       for (const result of await replicas.append({ acks: 1, timeoutMs: 1000 }, requests))
         answers.push({ turn, ...result });
     },
@@ -74,6 +82,14 @@ for (const [what, batch, settings, error] of [
     }
   });
 }
+
+it("counts the work of every turn against its client's quota", async () => {
+  const { send, answers, meteredTurns } = await leader();
+  for (const [partition, bytes] of [1e6, 1e6, 9e6].entries()) void send(partition, packed(bytes));
+  const lastTurn = (await answers()).at(-1)?.turn ?? 0;
+  assert.ok(lastTurn > 2);
+  assert.equal(meteredTurns.size, lastTurn + 1);
+});
 
 it('takes plain batches in a turn that is spent, and all quick compressed ones in the next', async () => {
   const { send, answers } = await leader();
