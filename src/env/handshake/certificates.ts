@@ -68,7 +68,7 @@ export function faultOfChain(
 }
 
 /** From something trusted down to the first of `chain`, each signed by the one before it. */
-function pathToTrust(
+export function pathToTrust(
   [own, ...shown]: readonly [X509Certificate, ...X509Certificate[]],
   trusted: readonly X509Certificate[],
   nowMs: number,

@@ -1,4 +1,4 @@
-/** The names in a certificate, as Java prints them. To be imported late, as it loads the library for ASN.1. */
+/** The names in a certificate, as Java prints them, and its constraints. To be imported late, as it loads the library for ASN.1. */
 import { Der, TAG } from './der.ts';
 
 /** The keywords of RFC 2253. Java prints all other types as numbers, and their values as bytes. */
@@ -57,24 +57,31 @@ function escaped(text: string): string {
   return letters.map((letter, at) => (at < first || at > last ? `\\${letter}` : letter)).join('');
 }
 
-/** Those that are text in `getSubjectAlternativeNames()`, in their order. Throws `MalformedError`. */
-export function alternativeNamesOf(certificate: Buffer): AlternativeName[] {
+/** Throws `MalformedError`. */
+function extensionsOf(certificate: Buffer): { id: string; isCritical: boolean; value: Buffer }[] {
   const extensions = Der.parse(certificate)
     .at(0)
     .items.find((item) => item.tag === TAG.explicit + 3);
-  const extension = extensions?.at(0).items.find((item) => item.at(0).oid === ALTERNATIVE_NAMES);
+  return (extensions?.at(0).items ?? []).map((extension) => ({
+    id: extension.at(0).oid,
+    isCritical: extension.at(1).tag === TAG.boolean && extension.at(1).content[0] !== 0,
+    value: extension.at(extension.items.length - 1).octets,
+  }));
+}
+
+/** Those that are text in `getSubjectAlternativeNames()`, in their order. Throws `MalformedError`. */
+export function alternativeNamesOf(certificate: Buffer): AlternativeName[] {
+  const extension = extensionsOf(certificate).find(({ id }) => id === ALTERNATIVE_NAMES);
   if (extension === undefined) return [];
-  return Der.parse(extension.at(extension.items.length - 1).octets).items.flatMap(
-    (name): AlternativeName[] => {
-      const { tag, content } = name;
-      if (tag === TAG.implicit + 1) return [{ kind: 'email', value: content.toString('latin1') }];
-      if (tag === TAG.implicit + 2) return [{ kind: 'dns', value: content.toString('latin1') }];
-      if (tag === TAG.explicit + 4) return [{ kind: 'directory', value: nameText(name.at(0)) }];
-      if (tag === TAG.implicit + 6) return [{ kind: 'uri', value: content.toString('latin1') }];
-      const isAddress = tag === TAG.implicit + 7 && (content.length === 4 || content.length === 16);
-      return isAddress ? [{ kind: 'ip', value: addressText(content) }] : [];
-    },
-  );
+  return Der.parse(extension.value).items.flatMap((name): AlternativeName[] => {
+    const { tag, content } = name;
+    if (tag === TAG.implicit + 1) return [{ kind: 'email', value: content.toString('latin1') }];
+    if (tag === TAG.implicit + 2) return [{ kind: 'dns', value: content.toString('latin1') }];
+    if (tag === TAG.explicit + 4) return [{ kind: 'directory', value: nameText(name.at(0)) }];
+    if (tag === TAG.implicit + 6) return [{ kind: 'uri', value: content.toString('latin1') }];
+    const isAddress = tag === TAG.implicit + 7 && (content.length === 4 || content.length === 16);
+    return isAddress ? [{ kind: 'ip', value: addressText(content) }] : [];
+  });
 }
 
 /** `InetAddress.getHostAddress()`. */
@@ -83,4 +90,37 @@ function addressText(bytes: Buffer): string {
     return bytes.subarray(-4).join('.');
   }
   return Array.from({ length: 8 }, (_, i) => bytes.readUInt16BE(2 * i).toString(16)).join(':');
+}
+
+const BASIC_CONSTRAINTS = '2.5.29.19';
+const NAME_CONSTRAINTS = '2.5.29.30';
+const POLICY_CONSTRAINTS = '2.5.29.36';
+/** With key usage, alternative names, policies and extended key usage. */
+const UNDERSTOOD: readonly string[] = [
+  BASIC_CONSTRAINTS,
+  '2.5.29.15',
+  ALTERNATIVE_NAMES,
+  '2.5.29.32',
+  '2.5.29.37',
+];
+
+/**
+ * For a path that OpenSSL has not judged, from what is trusted downwards, in DER: what speaks against it. Lengths are honoured;
+ * other constraints are not followed, and so nothing below them is believed. Throws `MalformedError`.
+ */
+export function faultOfConstraints(path: readonly Buffer[]): string | undefined {
+  for (const [at, certificate] of path.entries()) {
+    const authoritiesBelow = path.length - at - 2;
+    for (const { id, isCritical, value } of extensionsOf(certificate)) {
+      if (id === NAME_CONSTRAINTS || id === POLICY_CONSTRAINTS || (isCritical && !UNDERSTOOD.includes(id))) {
+        const what = id === NAME_CONSTRAINTS ? 'name constraints' : `the extension ${id}`;
+        return `its chain has ${what}, which cannot be checked here`;
+      }
+      if (id !== BASIC_CONSTRAINTS) continue;
+      const most = Der.parse(value).items.find(({ tag }) => tag === TAG.integer)?.count;
+      if (most !== undefined && authoritiesBelow > most)
+        return 'its chain is longer than an authority allows';
+    }
+  }
+  return undefined;
 }

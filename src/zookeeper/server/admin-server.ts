@@ -112,7 +112,8 @@ export class AdminServer {
     const info = headers.get('authorization');
     if (info === undefined) return refusal(name, 'Auth info is missing for the command', 401);
     const [scheme = '', auth, ...more] = info.split(' ');
-    const client = { remoteHost, subject: security.believedSubject(tls?.certificates ?? []) };
+    const subject = scheme === 'x509' ? security.believedSubject(tls?.certificates ?? []) : undefined;
+    const client = { remoteHost, subject };
     const isClaim = more.length === 0 && HTTP_SCHEMES.includes(scheme);
     const identities =
       (isClaim ? access.authenticate(scheme, Buffer.from(auth ?? ''), client) : undefined) ?? [];

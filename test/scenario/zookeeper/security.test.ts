@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { TlsIdentity, TlsSettings } from '../../../src/env/tls.ts';
+import { element, integer, sequence, TAG } from '../../../src/security/tls/der.ts';
+import { makeAuthority, makeCertificate } from '../../../src/security/tls/make-certificates.ts';
 import '../../../src/security/tls/read-stores.ts';
 import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
@@ -361,6 +363,29 @@ describe('the AdminServer', () => {
       assert.match(await snapshot(ann), /^HTTP\/1.1 200.*Strict-Transport-Security/s);
     },
   );
+
+  story('takes for x509 no chain beyond what its authorities allow', async (zk) => {
+    await zk.boot({
+      ...TLS,
+      ...zk.pki.zooKeeperProperties('/conf/quorum', zk.own, 'PEM', 'ssl.quorum.'),
+      'admin.forceHttps': 'true',
+      'admin.needClientAuth': 'true',
+      'admin.snapshot.intervalInMS': '0',
+    });
+    const { env } = zk.serverHost;
+    const statusBelow = async (authority: TlsIdentity) => {
+      const ann = makeCertificate(env, { subject: 'CN=ann' }, authority);
+      const request = get('snapshot?streaming=false', 'Authorization: x509\r\n');
+      return (await said(zk.byTls(ann, ADMIN), request)).split(' ')[1];
+    };
+    const last = zk.pki.constrained('2.5.29.19', sequence(Buffer.of(TAG.boolean, 1, 0xff), integer(0)));
+    assert.equal(await statusBelow(last), '200');
+    assert.equal(await statusBelow(makeAuthority(env, { subject: 'CN=One more' }, last)), '401');
+    assert.match(zk.logged, /longer than an authority allows/);
+    const permitted = element(TAG.explicit, sequence(element(TAG.implicit + 2, Buffer.from('shop.test'))));
+    assert.equal(await statusBelow(zk.pki.constrained('2.5.29.30', sequence(permitted))), '401');
+    assert.match(zk.logged, /has name constraints/);
+  });
 
   story('speaks both at one port, and tells no password', async (zk) => {
     await zk.boot(

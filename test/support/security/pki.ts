@@ -1,7 +1,8 @@
-import { X509Certificate } from 'node:crypto';
+import { sign, X509Certificate } from 'node:crypto';
 import { dirname } from 'node:path';
 import type { Env } from '../../../src/env/env.ts';
 import type { TlsIdentity } from '../../../src/env/tls.ts';
+import { Der, element, octets, oid, sequence, TAG } from '../../../src/security/tls/der.ts';
 import {
   type CertificateOptions,
   makeAuthority,
@@ -57,6 +58,20 @@ export class Pki {
 
   selfSigned(subject = 'CN=self-signed'): TlsIdentity {
     return makeCertificate(this.env, { subject, hosts: LOOPBACK, ...ALWAYS });
+  }
+
+  /** An authority below this one that has `value` as its critical extension `id`. */
+  constrained(id: string, value: Buffer): TlsIdentity {
+    const free = makeAuthority(this.env, { subject: 'CN=Constrained CA', ...ALWAYS }, this.authority);
+    const certificate = Der.parse(derOf(free));
+    const fields = certificate.at(0).items;
+    const others = (fields.pop()?.at(0).items ?? []).filter((extension) => extension.at(0).oid !== id);
+    const added = sequence(oid(id), Buffer.of(TAG.boolean, 1, 0xff), octets(value));
+    const extensions = element(TAG.explicit + 3, sequence(...others.map(({ bytes }) => bytes), added));
+    const signed = sequence(...fields.map(({ bytes }) => bytes), extensions);
+    const signature = element(TAG.bits, Buffer.of(0), sign('sha256', signed, this.authority.key));
+    const pem = new X509Certificate(sequence(signed, certificate.at(1).bytes, signature)).toString();
+    return { key: free.key, chain: free.chain.with(0, pem) };
   }
 
   wrongHost(): TlsIdentity {

@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
-import { faultOfChain } from '../../../env/handshake/certificates.ts';
+import { faultOfChain, nameOf, pathToTrust } from '../../../env/handshake/certificates.ts';
 import type { Net } from '../../../env/net.ts';
 import {
   digestLogin,
@@ -24,6 +25,8 @@ export interface ClientTls {
   readonly port: PortTls;
   /** As Java prints it. Throws MalformedError. */
   subjectOf(certificate: Buffer): string;
+  /** Of a path from what is trusted downwards. Throws MalformedError. */
+  faultOfConstraints(path: readonly Buffer[]): string | undefined;
 }
 
 /** What a server has read of stores and JAAS, ready for use. */
@@ -82,6 +85,7 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
   // NettyServerCnxnFactory reads the stores for each connection, also without `client.certReload`.
   clientTls?.port.stores.watch();
   if (config.sslQuorumReloadCertFiles === true) quorumTls?.stores.watch();
+  const refusals = new RefusalLog(env);
   return {
     clientTls,
     sasl,
@@ -97,8 +101,17 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
       const [own, ...signers] = certificates.map((certificate) => new X509Certificate(certificate));
       if (own === undefined || clientTls === undefined) return undefined;
       const trusted = (clientTls.port.stores.trusted ?? []).map((pem) => new X509Certificate(pem));
-      const fault = faultOfChain('client', [own, ...signers], trusted, env.clock.nowMs());
-      return fault === undefined ? clientTls.subjectOf(own.raw) : undefined;
+      const nowMs = env.clock.nowMs();
+      const path = pathToTrust([own, ...signers], trusted, nowMs) ?? [];
+      const reason =
+        faultOfChain('client', [own, ...signers], trusted, nowMs)?.message ??
+        clientTls.faultOfConstraints(path.map(({ raw }) => raw));
+      if (reason === undefined) return clientTls.subjectOf(own.raw);
+      refusals.warn('a certificate shown to the AdminServer is no identity of x509', {
+        subject: nameOf(own),
+        reason,
+      });
+      return undefined;
     },
     close() {
       clientTls?.port.stores.close();
@@ -120,8 +133,8 @@ async function loadClientTls(
       'no certificate of a client is believed: add ssl.trustStore.location, or ssl.clientAuth=none',
     );
   }
-  const { subjectOf } = await import('../../../security/tls/certificate-names.ts');
-  return { port, subjectOf };
+  const { subjectOf, faultOfConstraints } = await import('../../../security/tls/certificate-names.ts');
+  return { port, subjectOf, faultOfConstraints };
 }
 
 function adminListen(env: Env, config: ZooKeeperServerConfig, tls: PortTls | undefined): Net['listen'] {
