@@ -13,10 +13,12 @@ import { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { ReplicationGuards } from '../replica/guards.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ShareGuards } from '../share/guards.ts';
+import { ChangeFollower } from '../zk/change-follower.ts';
 import { ConfigStore } from '../zk/config-store.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { createZkStores, type ZkStores } from '../zk/stores.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
+import type { ConfigChange } from '../zk/znodes/config-change.ts';
 import { type Authorization, startAuthorization } from './authorization.ts';
 import { BrokerCommands } from './broker-commands.ts';
 import { type BrokerIdentity, claimDirectories, establishIdentity } from './broker-identity.ts';
@@ -28,7 +30,6 @@ import type { BrokerConfig } from './config/broker-config.ts';
 import { cleanerConfig } from './config/cleaner-config.ts';
 import { connectionLimits } from './config/connection-limits.ts';
 import { hasGroupConfigs } from './config/group-rules.ts';
-import { ConfigWatcher } from './config-watcher.ts';
 import { ControllerClient } from './controller-client.ts';
 import { controllerSettings } from './controller-settings.ts';
 import { type Coordination, createCoordination } from './coordination.ts';
@@ -36,6 +37,7 @@ import { type DelegationTokens, startDelegationTokens } from './delegation-token
 import { DynamicConfig } from './dynamic-config.ts';
 import { EntityConfigs } from './entity-configs.ts';
 import { FeatureWatcher } from './feature-watcher.ts';
+import { FollowedConfigs } from './followed-configs.ts';
 import { forgetGoneTopics } from './gone-topics.ts';
 import { GroupConfigs } from './group-configs.ts';
 import { createHandlers } from './handlers.ts';
@@ -158,7 +160,8 @@ class BrokerServer implements Broker {
   private sockets: SocketServer | undefined;
   private authorization: Authorization | undefined;
   private tokens: DelegationTokens | undefined;
-  private configWatcher: ConfigWatcher | undefined;
+  private followedConfigs: FollowedConfigs | undefined;
+  private configFollower: ChangeFollower<ConfigChange> | undefined;
   private featureWatcher: FeatureWatcher | undefined;
   private stopForgetting: (() => void) | undefined;
   private closing: Promise<void> | undefined;
@@ -270,8 +273,8 @@ class BrokerServer implements Broker {
     },
     presence: BrokerPresence,
   ): Promise<void> {
-    const { env, metadata, topicConfigs, groupConfigs, configWatcher } = this;
-    assert(configWatcher !== undefined, 'the configuration is read before the broker serves');
+    const { env, metadata, topicConfigs, groupConfigs, followedConfigs } = this;
+    assert(followedConfigs !== undefined, 'the configuration is read before the broker serves');
     const { stores, zk, replicas } = parts;
     const config = () => this.config;
     const coordination = await createCoordination({
@@ -296,7 +299,7 @@ class BrokerServer implements Broker {
       registered: this.registered,
       brokerEpoch: () => this.brokerEpoch,
       async loadTopic(topic) {
-        await configWatcher.loadTopic(topic);
+        await followedConfigs.loadTopic(topic);
         await coordination.loadTopic(topic);
       },
     });
@@ -390,7 +393,7 @@ class BrokerServer implements Broker {
   }
 
   private async followConfig(stores: ZkStores, zk: ZkConnection, logs: LogManager): Promise<void> {
-    this.configWatcher = new ConfigWatcher(this.env, stores.configs, this.brokerId, {
+    this.followedConfigs = new FollowedConfigs(this.env.log, stores.configs, this.brokerId, {
       entities: this.entities,
       topicChanged: (topic, overrides) => {
         this.topicConfigs.set(topic, overrides);
@@ -425,7 +428,8 @@ class BrokerServer implements Broker {
         this.throttles.setTopic(name, NO_OVERRIDES, this.brokerId);
       }
     });
-    await this.configWatcher.start(zk);
+    this.configFollower = new ChangeFollower(this.env, zk, this.followedConfigs);
+    await this.configFollower.start();
   }
 
   private async askController(command: AlterPartitionCommand): Promise<AlterPartitionResult> {
@@ -522,7 +526,7 @@ class BrokerServer implements Broker {
   private async shutDown(): Promise<void> {
     if (this.serving) await this.leaveCluster();
     this.controllerClient?.close();
-    this.configWatcher?.stop();
+    this.configFollower?.stop();
     this.authorization?.stop();
     this.tokens?.stop();
     this.featureWatcher?.stop();

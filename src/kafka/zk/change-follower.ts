@@ -20,7 +20,8 @@ export interface Followed<Key> {
   /** The parents of the notifications, and what their names begin with. */
   readonly queues: readonly string[];
   readonly prefix: string;
-  ensurePaths(): Promise<void>;
+  /** Absent where they are among those that every broker makes at its start. */
+  ensurePaths?(): Promise<void>;
   /** What a notification is about; undefined, or a `MalformedError`, when nobody can tell. */
   about(queue: string, path: string, data: Buffer | null): Key | undefined;
   /** With those that are known, which may have lost their nodes. */
@@ -92,7 +93,7 @@ export class ChangeFollower<Key> {
 
   async #catchUp(readsAll: boolean): Promise<void> {
     const followed = this.#followed;
-    if (readsAll) await followed.ensurePaths();
+    if (readsAll) await followed.ensurePaths?.();
     // The watches are set before the reading, so that nothing falls in between.
     const news = await this.#news();
     const named = readsAll ? [] : await mapInLanes(news, LANES, (path) => this.#about(path));

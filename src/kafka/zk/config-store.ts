@@ -1,14 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { checkedWrites, controllerCheck } from './guarded.ts';
 import { ensurePath } from './paths.ts';
-import { isZooKeeperError, type Watch, type Znode, type ZooKeeperOp } from './port.ts';
+import { isZooKeeperError, type Znode, type ZooKeeperOp } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 import {
   type ConfigChange,
   configChangePath,
-  configChangePrefix,
   configChangesPath,
-  decodeConfigChange,
   encodeConfigChange,
 } from './znodes/config-change.ts';
 import {
@@ -146,31 +144,6 @@ export class ConfigStore {
     await this.#zk.run((session) =>
       session.create(configChangePath(), encodeConfigChange(change), 'persistentSequential'),
     );
-  }
-
-  /** Notifications that stand, by name of their node, in order. The watch waits for more. */
-  async changeNodes(watch?: Watch): Promise<{ node: string; sequence: number }[]> {
-    const names = await this.#zk.run((session) => session.getChildren(configChangesPath, watch));
-    return names
-      .map((node) => ({ node, sequence: Number(node.slice(configChangePrefix.length)) }))
-      .filter(({ node, sequence }) => node.startsWith(configChangePrefix) && Number.isSafeInteger(sequence))
-      .sort((left, right) => left.sequence - right.sequence);
-  }
-
-  /** Null when the notification has been cleaned up. */
-  async change(node: string): Promise<{ change: ConfigChange; createdMs: number } | null> {
-    const path = configChangePath(node);
-    try {
-      const { data, stat } = await this.#zk.run((session) => session.getData(path));
-      return { change: decodeConfigChange(path, data), createdMs: stat.ctimeMs };
-    } catch (error) {
-      if (isZooKeeperError(error, 'NONODE')) return null;
-      throw error;
-    }
-  }
-
-  async removeChange(node: string): Promise<void> {
-    await this.#remove(configChangePath(node));
   }
 
   /** Null when there is none. */

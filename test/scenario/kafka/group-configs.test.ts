@@ -108,10 +108,10 @@ test('with the classic protocol alone groups are no resources, as in 3.9', () =>
     assert.ok(!apiKeys.some(({ apiKey }) => apiKey === ApiKey.ListConfigResources));
   }));
 
-test('notifications of changes are removed at the first change after a quarter of an hour', () =>
+test('notifications of changes are removed after a quarter of an hour', () =>
   inCluster({ 'zookeeper.session.timeout.ms': '10000' }, 1, async (cluster) => {
     await alter(cluster, 'old', 'earliest');
-    await cluster.sim.advance(16 * 60_000);
+    await cluster.sim.advance(17 * 60_000);
     await alter(cluster, 'new', 'earliest');
     await cluster.sim.advance(1000);
     const client = await ZooKeeperClient.connect(cluster.sim.host('client').env, {

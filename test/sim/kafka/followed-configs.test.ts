@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { ConfigWatcher } from '../../../src/kafka/server/config-watcher.ts';
 import { EntityConfigs } from '../../../src/kafka/server/entity-configs.ts';
+import { FollowedConfigs } from '../../../src/kafka/server/followed-configs.ts';
+import { ChangeFollower } from '../../../src/kafka/zk/change-follower.ts';
 import { ConfigStore } from '../../../src/kafka/zk/config-store.ts';
 import { createZkStores } from '../../../src/kafka/zk/stores.ts';
 import { ZkConnection } from '../../../src/kafka/zk/zk-connection.ts';
@@ -19,7 +20,7 @@ it('users are followed also when the session has ended while they were first rea
     const alice = { type: 'users', entity: 'alice' } as const;
     await configs.set(alice.type, alice.entity, new Map([['SCRAM-SHA-256', 'a credential']]));
     const entities = new EntityConfigs();
-    const watcher = new ConfigWatcher(env, configs, 1, {
+    const followed = new FollowedConfigs(env.log, configs, 1, {
       entities,
       groups: undefined,
       topicChanged: () => {},
@@ -30,7 +31,7 @@ it('users are followed also when the session has ended while they were first rea
         await sim.advance(10);
       },
     });
-    await watcher.start(zk);
+    await new ChangeFollower(env, zk, followed).start();
     assert.deepEqual([...entities.entities('users')], ['alice']);
     await configs.setOrRemove(alice.type, alice.entity, new Map());
     await configs.notify(alice);
