@@ -106,7 +106,9 @@ export class AlterPartitionQueue implements IsrChanges {
   private answered(asked: readonly Pending[], { errorCode, partitions }: AlterPartitionResult): void {
     if (errorCode !== ErrorCode.NONE) {
       const error = errorOf(errorCode).name;
-      this.env.log.info('the controller does not take changes of ISRs now, they are sent again', { error });
+      this.env.log.info('the controller does not take changes of ISRs now, they are sent again', {
+        error: String(error),
+      });
       this.goOn(RETRY_MS);
       return;
     }

@@ -121,7 +121,9 @@ export class ControllerClient {
       const answer = await this.link.request(messages, version, encodeAlterPartition(command, version));
       return decodeAlterPartitionResult(answer, command);
     } catch (error) {
-      this.env.log.info('the controller did not answer AlterPartition; trying again', { error });
+      this.env.log.info('the controller did not answer AlterPartition; trying again', {
+        error: String(error),
+      });
       return null;
     }
   }
@@ -143,7 +145,7 @@ export class ControllerClient {
       });
       return { errorCode, remaining: remainingPartitions.length };
     } catch (error) {
-      this.env.log.warn('the controller did not answer the controlled shutdown', { error });
+      this.env.log.warn('the controller did not answer the controlled shutdown', { error: String(error) });
       return { errorCode: ErrorCode.NETWORK_EXCEPTION, remaining: 0 };
     }
   }

@@ -73,6 +73,9 @@ async function endsAt(
       }
     }
   } catch (error) {
-    log.info('the lag of a share group is not known: a leader does not answer', { broker: brokerId, error });
+    log.info('the lag of a share group is not known: a leader does not answer', {
+      broker: brokerId,
+      error: String(error),
+    });
   }
 }

@@ -164,7 +164,10 @@ export class MarkerSender implements TransactionMarkers {
       const answer = await link.request(messages, version, { markers });
       return new Map(answer.markers.map((each) => [each.producerId, each]));
     } catch (error) {
-      this.env.log.info('a broker could not be told of the end of transactions', { broker: leader, error });
+      this.env.log.info('a broker could not be told of the end of transactions', {
+        broker: leader,
+        error: String(error),
+      });
       return new Map();
     }
   }

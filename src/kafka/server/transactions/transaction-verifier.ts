@@ -121,7 +121,10 @@ export class TransactionVerifier {
       if (answer.errorCode !== ErrorCode.NONE) return toAll(() => answer.errorCode);
       return new Map(answer.resultsByTransaction.map((each) => [each.transactionalId, errorsIn(each)]));
     } catch (error) {
-      this.env.log.info('the coordinator of a transaction does not answer', { broker: brokerId, error });
+      this.env.log.info('the coordinator of a transaction does not answer', {
+        broker: brokerId,
+        error: String(error),
+      });
       return new Map();
     }
   }
