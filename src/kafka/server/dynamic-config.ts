@@ -1,7 +1,7 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Log } from '../../env/log.ts';
 import { type BrokerConfig, withDynamicConfig } from './config/broker-config.ts';
-import { refuseUnsupportedGuards } from './unsupported-guards.ts';
+import { refuseUndecodedGuards, refuseUnsupportedGuards } from './unsupported-guards.ts';
 
 /** Does what a change of the broker's configuration asks for. */
 export type ConfigReaction = (config: BrokerConfig, before: BrokerConfig) => void | Promise<void>;
@@ -39,6 +39,7 @@ export class DynamicConfig {
       const { config, warnings } = withDynamicConfig(before, forAll, forThis);
       isAboutGuards = true;
       refuseUnsupportedGuards(config);
+      refuseUndecodedGuards(config, forThis);
       for (const warning of warnings) this.log.warn(warning);
       this.config = config;
     } catch (error) {

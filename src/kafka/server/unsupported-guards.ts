@@ -29,6 +29,25 @@ export function refuseUnsupportedGuards(config: BrokerConfig): void {
   }
 }
 
+/**
+ * Refuses to go without a dynamic setting that says who may come in. Apache's `DynamicBrokerConfig` (3.9) logs that it cannot
+ * decode it and goes by the file, whose users and authorities it may have been set to shut out.
+ */
+export function refuseUndecodedGuards(config: BrokerConfig, stored: ReadonlyMap<string, string>): void {
+  const prefixes = config.resolvedListeners.endpoints
+    .filter(({ securityProtocol }) => securityProtocol !== 'PLAINTEXT')
+    .map(({ listenerName }) => listenerPrefix(listenerName));
+  for (const key of stored.keys()) {
+    const isGuard = /\.(?:sasl\.jaas\.config|ssl\.truststore\.certificates)$/.test(key);
+    if (!isGuard || config.layers.dynamicBroker.has(key)) continue;
+    if (!prefixes.some((prefix) => key.startsWith(prefix))) continue;
+    throw new ConfigError(
+      `${key} cannot be decoded: start the broker with the password.encoder.secret that it was set with, or take the key out of the broker's znode`,
+      key,
+    );
+  }
+}
+
 function refuseForeignClasses(config: BrokerConfig, listenerName: string): void {
   const own = listenerSettings(config.layers, listenerName);
   for (const key of ['principal.builder.class', 'security.providers'] as const) {

@@ -204,10 +204,7 @@ describe('a listener of SASL', () => {
       await cluster.sim.advance(100);
       await assert.rejects(logIn(entity), { code: 'SASL_AUTHENTICATION_FAILED' });
     }
-    await assert.rejects(
-      cluster.ask(1, pairs.DescribeUserScramCredentials, 0, { users: [{ name: 'alice' }] }),
-    );
-    assert.equal(logged(cluster, /users\/alice does not hold JSON/).length, 2);
+    assert.equal(logged(cluster, /users\/alice does not hold JSON/).length, 1);
   });
 
   const unlimited = { 'sasl.server.max.receive.size': '-1' };
@@ -304,10 +301,65 @@ describe('a listener of SASL', () => {
       });
       await restart({ 'password.encoder.secret': 'secret-of-new' });
       assert.equal(await userOf(loginOf('bob'), 9094), 'User:bob');
-      await assert.rejects(restart({ 'password.encoder.secret': 'secret-of-old' }), { name: 'ConfigError' });
-      assert.ok(
-        logged(cluster, /cannot be decoded: start the broker with the password.encoder.secret/).length > 0,
-      );
+      await assert.rejects(restart({ 'password.encoder.secret': 'secret-of-old' }), {
+        name: 'ConfigError',
+        message: /cannot be decoded: start the broker with the password.encoder.secret/,
+      });
+    },
+  );
+
+  story(
+    'does not fall back to the users of the file when its dynamic entry cannot be decoded',
+    ['SASL_PLAINTEXT', { 'password.encoder.secret': 'secret-of-old' }],
+    async (cluster) => {
+      await cluster.start(1);
+      const key = `${OWN}.plain.sasl.jaas.config`;
+      const entry = `${PLAIN_MODULE} required username="bob" password="${PASSWORDS.bob}" user_bob="${PASSWORDS.bob}";`;
+      assert.equal(await alter(cluster, { [key]: entry }), null);
+      await cluster.stop(1);
+      await assert.rejects(cluster.startBroker(1, { 'password.encoder.secret': 'secret-of-new' }), {
+        name: 'ConfigError',
+        key,
+      });
+    },
+  );
+});
+
+describe('a broker that cannot reach another', () => {
+  story('says so without a stack trace', ['SASL_PLAINTEXT'], async (cluster) => {
+    await cluster.start(2);
+    const controller = await cluster.controllerId();
+    cluster.kill(controller);
+    await cluster.stop(3 - controller);
+    const lines = logged(cluster, /did not answer the controlled shutdown/);
+    assert.ok(lines.length > 0);
+    for (const { fields } of lines) assert.equal(typeof fields.error, 'string');
+  });
+});
+
+describe('what ZooKeeper has of a user', () => {
+  story(
+    'is damaged for that user alone, and mended by a new credential',
+    ['SASL_PLAINTEXT'],
+    async (cluster) => {
+      await cluster.startZooKeeper();
+      await cluster.storeUsers('alice', 'bob');
+      await cluster.startBroker(1);
+      await cluster.controllerId();
+      await (await cluster.zookeeper()).setData('/config/users/alice', Buffer.from('{"config'));
+      const described = async () => {
+        const { results } = await cluster.ask(1, pairs.DescribeUserScramCredentials, 0, { users: null });
+        return ['alice', 'bob'].map((name) => results.find(({ user }) => user === name)?.errorCode);
+      };
+      assert.deepEqual(await described(), [-1, 0]);
+      const [salt, saltedPassword] = [Buffer.from('salt'), Buffer.alloc(32, 1)];
+      const upsertions = [{ name: 'alice', mechanism: 1, iterations: 4096, salt, saltedPassword }];
+      const { results } = await cluster.ask(1, pairs.AlterUserScramCredentials, 0, {
+        deletions: [],
+        upsertions,
+      });
+      assert.equal(results[0]?.errorCode, 0);
+      assert.deepEqual(await described(), [0, 0]);
     },
   );
 });

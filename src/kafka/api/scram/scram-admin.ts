@@ -1,3 +1,4 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Log } from '../../../env/log.ts';
 import {
   credentialText,
@@ -66,20 +67,25 @@ export class ScramAdmin {
     return Promise.all(described);
   }
 
+  /** Undefined where the user's node is damaged. */
+  async #stored(user: string): Promise<Map<string, string> | undefined> {
+    try {
+      return await this.#parts.configs.get('users', sanitize(user));
+    } catch (error) {
+      if (error instanceof MalformedError) return undefined;
+      throw error;
+    }
+  }
+
   async #credentials(user: string): Promise<UserCredentials | undefined> {
-    const config = await this.#parts.configs.get('users', sanitize(user));
+    const config = await this.#stored(user);
+    if (config === undefined) return damaged(user, 'configuration of the user');
     const credentialInfos: { mechanism: number; iterations: number }[] = [];
     for (const { name, type: mechanism } of scramMechanisms) {
       const text = config.get(name);
       if (text === undefined) continue;
       const iterations = parseCredential(text)?.iterations;
-      if (iterations === undefined) {
-        const error = apiError(
-          ErrorCode.UNKNOWN_SERVER_ERROR,
-          `The ${name} credential in ZooKeeper is damaged.`,
-        );
-        return { user, ...error, credentialInfos: [] };
-      }
+      if (iterations === undefined) return damaged(user, `${name} credential`);
       credentialInfos.push({ mechanism, iterations });
     }
     return credentialInfos.length === 0 ? undefined : { user, ...done, credentialInfos };
@@ -108,11 +114,12 @@ export class ScramAdmin {
     if (refused !== undefined) return refused;
     const { configs, log } = this.#parts;
     const change = { type: 'users', entity: sanitize(user) } as const;
-    const before = await configs.get(change.type, change.entity);
+    // Nothing holds of a damaged node, so nothing is lost when it is replaced.
+    const before = await this.#stored(user);
     const config = new Map(before);
     for (const { mechanism } of deletions) {
       const name = scramMechanism(mechanism)?.name ?? '';
-      if (!config.delete(name)) {
+      if (!config.delete(name) && before !== undefined) {
         return apiError(ErrorCode.RESOURCE_NOT_FOUND, `User ${user} has no ${name} credential to delete.`);
       }
     }
@@ -127,6 +134,8 @@ export class ScramAdmin {
       throw error;
     }
     await configs.notify(change);
+    if (before === undefined)
+      log.warn('replaced the damaged configuration of a user: set its quotas anew', { user });
     log.info('changed SCRAM credentials', { user });
     return done;
   }
@@ -134,6 +143,11 @@ export class ScramAdmin {
 
 /** No error, as answers about credentials carry it. */
 const done: ApiError = { errorCode: ErrorCode.NONE, errorMessage: '' };
+
+function damaged(user: string, what: string): UserCredentials {
+  const text = `The ${what} in ZooKeeper is damaged: set the credential anew.`;
+  return { user, ...apiError(ErrorCode.UNKNOWN_SERVER_ERROR, text), credentialInfos: [] };
+}
 
 const EMPTY_NAME = 'The name of a user must not be empty.';
 
