@@ -1,6 +1,6 @@
 /**
- * `half-open.js COUNT SASL_PORT TLS_PORT`: opens connections to ports of 127.0.0.1 that never log in, and keeps them. In turn
- * they say nothing, send the beginning of a large frame, say nothing to TLS, and stop after their ClientHello.
+ * `half-open.js COUNT PLAIN_PORT TLS_PORT FRAME_BYTES`: opens connections to ports of 127.0.0.1 that never log in, and keeps them.
+ * In turn they say nothing, send the beginning of a frame, say nothing to TLS or half a ClientHello, and stop after a whole one.
  */
 import { connect } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -9,28 +9,41 @@ import { connect as connectTls } from 'node:tls';
 /** Connections that are being made at a time. */
 const LANES = 40;
 
-const [count = 0, saslPort = 0, tlsPort = 0] = process.argv.slice(2).map(Number);
+const [count = 0, plainPort = 0, tlsPort = 0, frameBytes = 0] = process.argv.slice(2).map(Number);
 
 /** Another address than that of good clients, where loopback has several. */
 const localAddress = process.platform === 'linux' ? '127.0.0.2' : '127.0.0.1';
 
 const hello = await new Promise<Buffer>((resolve) => {
-  connectTls({ socket: new Duplex({ read() {}, write: (bytes: Buffer) => resolve(Buffer.from(bytes)) }) });
+  const socket = new Duplex({ read() {}, write: (bytes: Buffer) => resolve(Buffer.from(bytes)) });
+  // Twenty times the work of P-256 for the server, and a stranger has the choice.
+  connectTls({ socket, ecdhCurve: 'secp384r1' });
 });
-const beginning = Buffer.alloc(30_000);
-beginning.writeInt32BE(524_288);
+const beginning = Buffer.alloc(Math.min(frameBytes, 30_000));
+beginning.writeInt32BE(frameBytes);
+const openings = [
+  undefined,
+  beginning,
+  undefined,
+  hello,
+  undefined,
+  beginning,
+  hello.subarray(0, 100),
+  hello,
+];
 
 let [begun, opened] = [0, 0];
 async function lane(): Promise<void> {
   while (begun < count) {
-    const kind = begun++ % 4;
+    const opening = openings[begun % openings.length];
+    const port = begun++ % 4 < 2 ? plainPort : tlsPort;
     await new Promise<void>((resolve) => {
-      const socket = connect({ localAddress, host: '127.0.0.1', port: kind < 2 ? saslPort : tlsPort }, () => {
+      const socket = connect({ localAddress, host: '127.0.0.1', port }, () => {
         opened += 1;
-        if (kind % 2 === 1) socket.write(kind === 1 ? beginning : hello);
+        if (opening !== undefined) socket.write(opening);
         resolve();
       });
-      // The broker closes most of them.
+      // The server closes most of them.
       socket.on('error', () => resolve()).resume();
     });
   }

@@ -4,7 +4,7 @@ import type { Connection, Listener } from '../../env/net.ts';
 import type { ZooKeeperServerConfig } from './config.ts';
 import { isMereClose } from './security/guarded-listen.ts';
 import type { ClientTls } from './security/load-security.ts';
-import { Lobby } from './security/lobby.ts';
+import { PortLobby } from './security/port-lobby.ts';
 import type { ServerStats } from './server-stats.ts';
 
 /** A client that is through with its handshake, if there was one. */
@@ -36,7 +36,7 @@ const MAX_HANDSHAKES = 1024;
  */
 export class ClientPort {
   private readonly options: ClientPortOptions;
-  private readonly lobby: Lobby;
+  private readonly lobby: PortLobby;
   private readonly countsByAddress = new Map<string, number>();
   private count = 0;
   private listener: Listener | undefined;
@@ -46,7 +46,7 @@ export class ClientPort {
 
   constructor(options: ClientPortOptions) {
     this.options = options;
-    this.lobby = new Lobby(Math.max(MAX_HANDSHAKES, options.config.handshakeLimit ?? 0));
+    this.lobby = new PortLobby(options.env, Math.max(MAX_HANDSHAKES, options.config.handshakeLimit ?? 0));
   }
 
   /** -1 where it is not bound, as Apache tells it. */
@@ -154,11 +154,9 @@ export class ClientPort {
 
   private async shakeHands(plain: Connection, tls: ClientTls): Promise<Arrival> {
     const { config, isSecure } = this.options;
-    const handshake = tls.port.accept(plain, {
-      allowsPlain: !isSecure,
-      timeoutMs: config.sessionlessTimeoutMs,
-    });
-    const socket = await this.lobby.hold(plain, handshake);
+    const socket = await this.lobby.hold(plain, (held, turn) =>
+      tls.port.accept(held, { allowsPlain: !isSecure, timeoutMs: config.sessionlessTimeoutMs, turn }),
+    );
     const certificate = socket.tls?.certificates[0];
     try {
       return { socket, subject: certificate && tls.subjectOf(certificate), isOfSecurePort: isSecure };

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { createAdmin } from '../../../src/clients/kafka/index.ts';
 import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
 import type { BrokerSecurity } from '../../../src/clients/kafka/network/broker-security.ts';
@@ -9,16 +8,13 @@ import { tlsContext } from '../../../src/env/tls.ts';
 import { PLAIN_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { plainLogin } from '../../../src/security/sasl/plain.ts';
 import { type Broker, KafkaCluster } from '../../../tools/peers/kafka-cluster.ts';
-import { Daemon, run } from '../../../tools/peers/process.ts';
 import type { Way } from '../../../tools/peers/secured-listeners.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { until } from '../../../tools/until.ts';
 import { IncrementalAlterConfigs, Metadata } from '../../support/kafka/pairs.ts';
 import { PASSWORDS } from '../../support/security/listener-users.ts';
 import type { Context, Scenario } from '../scenario.ts';
-
-const HALF_OPEN = 10_000;
-const MOST_GROWTH_MIB = 300;
+import { HALF_OPEN, underFlood } from '../under-flood.ts';
 
 const env = createNodeEnv({ logLevel: 'silent' });
 const ALICE = { login: plainLogin({ username: 'alice', password: PASSWORDS.alice }) };
@@ -34,31 +30,6 @@ function dial(port: number, security?: BrokerSecurity): Promise<BrokerConnection
   });
 }
 
-async function residentMib({ daemon }: Broker): Promise<number> {
-  return Math.round(Number((await run('ps', ['-o', 'rss=', '-p', `${daemon?.pid}`])).stdout) / 1024);
-}
-
-/** How long each call took, in rising order, with a pause between them. */
-async function timed(
-  goesOn: () => boolean,
-  pauseMs: number,
-  call: () => Promise<unknown>,
-): Promise<number[]> {
-  const times: number[] = [];
-  while (goesOn()) {
-    const startMs = performance.now();
-    await call();
-    times.push(performance.now() - startMs);
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
-  }
-  return times.sort((left, right) => left - right);
-}
-
-const at = (times: readonly number[], part: number): number =>
-  times[Math.floor(part * (times.length - 1))] ?? 0;
-const summary = (times: readonly number[]): string =>
-  `${at(times, 0.5).toFixed(1)}/${at(times, 0.99).toFixed(0)}`;
-
 const halfOpen: Scenario = {
   name: 'half-open connections',
   shows: `${HALF_OPEN} connections that never log in: memory of the broker, times of a client that has and of new ones`,
@@ -72,7 +43,6 @@ const halfOpen: Scenario = {
       // With the default of 50 it is the system that slows the flood.
       config: { 'socket.listen.backlog.size': '1024' },
     });
-    let flood: Daemon | undefined;
     try {
       const broker = cluster.broker(0);
       const { SASL_PLAINTEXT, SASL_SSL } = cluster.portsOf(broker);
@@ -81,52 +51,21 @@ const halfOpen: Scenario = {
         verifies: 'host',
       } as const;
       const member = await dial(SASL_SSL, { tls, ...ALICE });
-      const ask = () => member.request(Metadata, 1, { topics: [] });
-      let calls = 0;
-      const calm = await timed(() => calls++ < 300, 5, ask);
-      const before = await residentMib(broker);
-      const args = [
-        join(context.toolbox.root, 'dist/test/compat/half-open.js'),
-        HALF_OPEN,
-        SASL_PLAINTEXT,
-        SASL_SSL,
-      ];
-      flood = new Daemon(process.execPath, args.map(String), {
-        logFile: join(cluster.workspace.path, 'flood.log'),
+      const result = await underFlood(context, {
+        directory: cluster.workspace.path,
+        pid: broker.daemon?.pid,
+        plainPort: SASL_PLAINTEXT,
+        tlsPort: SASL_SSL,
+        frameBytes: 524_288,
+        mostGrowthMib: 300,
+        request: () => member.request(Metadata, 1, { topics: [] }),
+        logIn: async () => (await dial(SASL_SSL, { tls, ...ALICE })).close(),
       });
-      let [isFlooding, peak] = [true, before];
-      const [[, opened], requests, logins] = await Promise.all([
-        flood.shows(/^opened (\d+)/m, 300_000).finally(() => {
-          isFlooding = false;
-        }),
-        timed(() => isFlooding, 5, ask),
-        timed(
-          () => isFlooding,
-          200,
-          async () => (await dial(SASL_SSL, { tls, ...ALICE })).close(),
-        ),
-        timed(
-          () => isFlooding,
-          500,
-          async () => {
-            peak = Math.max(peak, await residentMib(broker));
-          },
-        ),
-      ]);
-      peak = Math.max(peak, await residentMib(broker));
-      assert.equal(Number(opened), HALF_OPEN);
-      const result = `RSS ${before} -> ${peak} MiB; median/99 % in ms: requests ${summary(calm)} -> ${summary(requests)}, ${logins.length} logins ${summary(logins)}`;
-      assert.ok(peak - before < MOST_GROWTH_MIB && at(requests, 0.5) < 10 * at(calm, 0.5) + 20, result);
-      await until('the broker has closed them all', async () => flood?.child.exitCode === 0, {
-        withinMs: 90_000,
-      });
-      await ask();
       member.close();
       const lines = readFileSync(cluster.logFile(broker, 'ours'), 'utf8').split('\n').length;
       assert.ok(lines < 200, `${lines} lines in the log`);
       return result;
     } finally {
-      await flood?.stop('SIGKILL');
       await cluster.stop();
     }
   },

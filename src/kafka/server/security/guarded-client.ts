@@ -3,13 +3,13 @@ import type { LogFields } from '../../../env/log.ts';
 import type { Connection } from '../../../env/net.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { TlsError } from '../../../env/tls.ts';
+import type { Guest, Lobby } from '../../../security/lobby/lobby.ts';
 import type { VersionsAnswer } from '../../api/18-api-versions.ts';
 import { type ConnectionInfo, closeConnection } from '../../api/handler.ts';
 import { type Client, ClientConnection, type ClientConnectionOptions } from '../client-connection.ts';
 import { FrameByFrame } from './frame-by-frame.ts';
 import type { ListenerGuard } from './listener-guard.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
-import type { Guest, Lobby } from './lobby.ts';
 import { type LoginFailure, oversized, SaslSession } from './sasl-session.ts';
 
 /** For a client that is refused to take its answer and go. */
@@ -83,7 +83,7 @@ export class GuardedClient implements Client, Guest {
       this.secured(this.connection);
       return;
     }
-    const turn = () => new Promise<void>((resolve) => lobby.inTurn(this, 'handshake', resolve));
+    const turn = () => lobby.turnForHandshake(this);
     guard.tls.server
       .accept(this.connection, { clientAuth: guard.tls.clientAuth, timeoutMs, turn })
       .then((connection) => this.secured(connection))
@@ -188,7 +188,7 @@ export class GuardedClient implements Client, Guest {
     const { client, lobby, onLogin } = this.options;
     this.timer?.cancel();
     this.timer = undefined;
-    lobby.leave(this);
+    lobby.loggedIn(this);
     client.env.log.debug('a client has logged in', { principal: this.info.principal, ...this.where() });
     const { connection } = this;
     const served = new ClientConnection({ ...client, connection, dispatcher, onClose: () => this.gone() });

@@ -7,6 +7,7 @@ import {
   type BrokerConnectionOptions,
 } from '../../../clients/kafka/network/broker-connection.ts';
 import type { Env } from '../../../env/env.ts';
+import { Lobby } from '../../../security/lobby/lobby.ts';
 import { readJaasFile } from '../../../security/sasl/jaas/jaas-file.ts';
 import type { ScramAccount } from '../../../security/sasl/scram.ts';
 import type { ScramMechanism } from '../../../security/sasl/scram-credential.ts';
@@ -19,7 +20,6 @@ import type { EntityConfigs } from '../entity-configs.ts';
 import { GuardedClient } from './guarded-client.ts';
 import { ListenerGuard } from './listener-guard.ts';
 import type { SaslParts } from './listener-sasl.ts';
-import { Lobby } from './lobby.ts';
 import { ScramUsers } from './scram-users.ts';
 
 export interface SecurityParts {
@@ -47,7 +47,11 @@ export class SecuredListeners {
   constructor(parts: SecurityParts, config: BrokerConfig) {
     this.parts = parts;
     this.config = config;
-    this.lobby = new Lobby(parts.env, config.streamkeeperLoginMaxConnections);
+    this.lobby = new Lobby(
+      parts.env,
+      config.streamkeeperLoginMaxConnections,
+      'more wait to log in than streamkeeper.login.max.connections',
+    );
     this.refusals = new RefusalLog(parts.env);
   }
 

@@ -1,8 +1,8 @@
 import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
-import type { Connection, Net } from '../../../env/net.ts';
+import type { Net } from '../../../env/net.ts';
 import { TlsError } from '../../../env/tls.ts';
-import { Lobby } from './lobby.ts';
+import { type Opening, PortLobby } from './port-lobby.ts';
 
 /** Of one port that few have business at. */
 const MAX_WAITING = 256;
@@ -13,16 +13,12 @@ export function isMereClose(error: unknown): boolean {
 }
 
 /** Listening whose owner gets only the connections that `open` gives, which closes those that it rejects. */
-export function guardedListen(
-  env: Env,
-  what: string,
-  open: (socket: Connection) => Promise<Connection>,
-): Net['listen'] {
+export function guardedListen(env: Env, what: string, open: Opening): Net['listen'] {
   const refusals = new RefusalLog(env);
   return async (where, accept) => {
-    const lobby = new Lobby(MAX_WAITING);
+    const lobby = new PortLobby(env, MAX_WAITING);
     const listener = await env.net.listen(where, (socket) => {
-      void lobby.hold(socket, open(socket)).then(accept, (error: unknown) => {
+      void lobby.hold(socket, open).then(accept, (error: unknown) => {
         if (isMereClose(error)) return;
         refusals.warn(`refusing a connection to ${what}`, {
           remote: `${socket.remoteHost}:${socket.remotePort}`,

@@ -139,11 +139,12 @@ async function loadClientTls(
 
 function adminListen(env: Env, config: ZooKeeperServerConfig, tls: PortTls | undefined): Net['listen'] {
   if (tls === undefined) return (where, accept) => env.net.listen(where, accept);
-  return guardedListen(env, 'the AdminServer', (socket) =>
+  return guardedListen(env, 'the AdminServer', (socket, turn) =>
     tls.stores.context.accept(socket, {
       clientAuth: config.adminNeedClientAuth === true ? 'need' : 'none',
       allowsPlain: config.adminForceHttps !== true,
       timeoutMs: config.adminIdleTimeoutMs,
+      turn,
     }),
   );
 }

@@ -7,6 +7,7 @@ import { TlsError } from '../../../env/tls.ts';
 import type { SaslClient, ServerMechanism } from '../../../security/sasl/exchange.ts';
 import { guardedListen } from './guarded-listen.ts';
 import { AnsweringLogin, CallingLogin, type PeerLogin } from './peer-login.ts';
+import type { Opening } from './port-lobby.ts';
 import type { PortTls } from './port-tls.ts';
 
 export type PeerNet = Pick<Net, 'listen' | 'connect'>;
@@ -59,8 +60,8 @@ export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecuri
       };
       return told(connection, afterLogin(env, connection, call, timeoutMs));
     });
-  const accept = async (socket: Connection) =>
-    (await tls?.accept(socket, { allowsPlain, timeoutMs })) ?? socket;
+  const accept: Opening = async (socket, turn) =>
+    (await tls?.accept(socket, { allowsPlain, timeoutMs, turn })) ?? socket;
   const connect = async (to: ConnectOptions): Promise<Connection> => {
     const socket = await env.net.connect(to);
     return tls !== undefined && connectsByTls
@@ -72,8 +73,8 @@ export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecuri
     logIn,
     electionNet: { listen: guardedListen(env, 'the election port', accept), connect },
     quorumNet: {
-      listen: guardedListen(env, 'the quorum port', async (socket) => {
-        const connection = await accept(socket);
+      listen: guardedListen(env, 'the quorum port', async (socket, turn) => {
+        const connection = await accept(socket, turn);
         return answerLogin === undefined ? connection : afterLogin(env, connection, answerLogin, timeoutMs);
       }),
       async connect(to) {

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Simulation } from '../../../src/env/sim/simulation.ts';
+import { LoginTurns } from '../../../src/security/lobby/login-turns.ts';
+
+const HANDSHAKE_MS = 10.5;
+
+/** The time of `sim` is that of the rests, for work takes none of it. */
+function server() {
+  const sim = new Simulation({ seed: 1 });
+  const { timers } = sim.host('server').env;
+  let busyMs = 0;
+  const turns = new LoginTurns({ timers, clock: { nowMs: () => 0, monotonicMs: () => sim.nowMs + busyMs } });
+  const order: string[] = [];
+  const add = (host: string, what: 'handshake' | number, afterwards?: () => void) => {
+    const run = () => {
+      order.push(`${host} ${what}`);
+      if (what === 'handshake') busyMs += HANDSHAKE_MS;
+      afterwards?.();
+    };
+    turns.add({ host, what, run });
+  };
+  /** The share of the time that so many more handshakes get. */
+  const shareOf = async (count: number) => {
+    const [sinceMs, done] = [sim.nowMs, order.length + count];
+    await sim.runUntil(() => order.length >= done);
+    return (count * HANDSHAKE_MS) / (count * HANDSHAKE_MS + sim.nowMs - sinceMs);
+  };
+  return { sim, timers, turns, order, add, shareOf };
+}
+
+test('addresses take turns, and so do the handshakes of one and its logins under way', async () => {
+  const { sim, order, add } = server();
+  for (let i = 0; i < 10; i++) add('many', 'handshake');
+  add('other', 'handshake');
+  add('many', 50);
+  assert.equal(order.length, 1);
+  await sim.runUntil(() => order.length === 12);
+  assert.deepEqual(order.slice(1, 4), ['many handshake', 'other handshake', 'many 50']);
+});
+
+test('an address whose handshakes lead to no login gets a twentieth of the time, and nobody waits for its rests', async () => {
+  const { sim, order, add, shareOf } = server();
+  for (let i = 0; i < 200; i++) add('flood', 'handshake');
+  await shareOf(40);
+  const share = await shareOf(50);
+  assert.ok(share > 0.04 && share < 0.06, `a share of ${share}`);
+  const [sinceMs, done] = [sim.nowMs, order.length];
+  add('other', 'handshake');
+  add('flood', 50);
+  await sim.runUntil(() => order.length === done + 2);
+  assert.deepEqual(order.slice(done), ['other handshake', 'flood 50']);
+  assert.ok(sim.nowMs - sinceMs < 3 * HANDSHAKE_MS, `waited for ${sim.nowMs - sinceMs} ms`);
+});
+
+test('a client at the address of a flood does not wait for what that has left behind', async () => {
+  const { sim, order, add, shareOf } = server();
+  for (let i = 0; i < 200; i++) add('shared', 'handshake');
+  await shareOf(40);
+  const done = order.length;
+  let isServed = false;
+  add('shared', 'handshake', () => {
+    isServed = true;
+  });
+  await sim.runUntil(() => isServed);
+  assert.equal(order.length, done + 1);
+});
+
+test('a flood from many addresses gets half of the time', async () => {
+  const { add, shareOf } = server();
+  for (let i = 0; i < 200; i++) add(`host ${i}`, 'handshake');
+  await shareOf(40);
+  const share = await shareOf(100);
+  assert.ok(share > 0.45 && share < 0.55, `a share of ${share}`);
+});
+
+test('clients who come back all at once from one address, and log in 100 ms later, are hardly slowed', async () => {
+  const { timers, turns, add, shareOf } = server();
+  const logIn = () => void timers.after(100, () => turns.loggedIn('all'));
+  for (let i = 0; i < 1000; i++) add('all', 'handshake', logIn);
+  const share = await shareOf(999);
+  assert.ok(share > 0.75, `a share of ${share}`);
+});
