@@ -32,7 +32,7 @@ const openings = [
   hello,
 ];
 
-let [begun, opened] = [0, 0];
+let [begun, opened, answered] = [0, 0, 0];
 async function lane(): Promise<void> {
   while (begun < count) {
     const opening = openings[begun % openings.length];
@@ -43,10 +43,11 @@ async function lane(): Promise<void> {
         if (opening !== undefined) socket.write(opening);
         resolve();
       });
+      if (opening === hello) socket.once('data', () => answered++);
       // The server closes most of them.
       socket.on('error', () => resolve()).resume();
     });
   }
 }
 await Promise.all(Array.from({ length: LANES }, lane));
-console.log(`opened ${opened}`);
+console.log(`opened ${opened}, answered ${answered} hellos`);

@@ -84,8 +84,12 @@ export async function underFlood({ toolbox }: Context, server: Flooded): Promise
   const stopAll = async () => {
     for (const daemon of daemons) await daemon.stop('SIGKILL');
   };
-  const allOpened = async (flood: Daemon) =>
-    assert.equal(Number((await flood.shows(/^opened (\d+)/m, 300_000))[1]), HALF_OPEN);
+  let answered = 0;
+  const allOpened = async (flood: Daemon) => {
+    const [, opened, hellos] = await flood.shows(/^opened (\d+), answered (\d+) hellos/m, 300_000);
+    assert.equal(Number(opened), HALF_OPEN);
+    answered = Number(hellos);
+  };
   const twoSeconds = () => new Promise((resolve) => setTimeout(resolve, 2000));
   try {
     const crowdMs = performance.now();
@@ -126,15 +130,18 @@ export async function underFlood({ toolbox }: Context, server: Flooded): Promise
       `${CROWD} logins at once in ${crowdSeconds.toFixed(1)} s`,
       `in ms (median/99 % of requests, median/slowest of logins), calm: ${summary(calm)}`,
       `flood elsewhere: ${summary(control)}`,
-      `while they come, ${seconds.toFixed(1)} s: ${summary(coming)}`,
+      `while they come, ${seconds.toFixed(1)} s, ${answered} hellos answered: ${summary(coming)}`,
       `while they stall: ${summary(stalling)}`,
     ].join('; ');
     assert.ok(peak - before < server.mostGrowthMib, result);
+    // Some on credit, then a twentieth of the time at a millisecond each or more. A busy machine only makes them fewer.
+    assert.ok(answered < 100 + 50 * seconds, result);
     // The machine may be busy with other things, so the measure is the worse of two from this run.
     const usual = (what: keyof Times) => Math.max(at(calm[what], 0.5), at(control[what], 0.5));
     for (const { requests, logins } of [coming, stalling]) {
       assert.ok(at(requests, 0.5) < 2 * usual('requests') + 1, result);
-      assert.ok(at(logins, 0.5) < 5 * usual('logins') + 200, result);
+      // A new connection stands in the system's queue behind up to a thousand of the flood.
+      assert.ok(at(logins, 0.5) < 5 * usual('logins') + 500, result);
     }
     await until('the server has closed them all', async () => flood.child.exitCode === 0, {
       withinMs: 90_000,
