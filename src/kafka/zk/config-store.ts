@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { MalformedError } from '../../base/malformed-error.ts';
 import { checkedWrites, controllerCheck } from './guarded.ts';
 import { ensurePath } from './paths.ts';
 import { isZooKeeperError, type Znode, type ZooKeeperOp } from './port.ts';
@@ -21,6 +22,16 @@ import {
 /** Somebody else has changed the configuration that a change started from. */
 export class ConfigChangedError extends Error {
   override name = 'ConfigChangedError';
+}
+
+/** Undefined for a damaged node. Of a user's, client's or address's nothing holds then, so nothing is lost when it is replaced. */
+export async function unlessDamaged<T>(reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (error instanceof MalformedError) return undefined;
+    throw error;
+  }
 }
 
 /** Dynamic configuration of topics, brokers, groups, users, clients and addresses, and the news of its changes. */

@@ -352,6 +352,8 @@ describe('what ZooKeeper has of a user', () => {
         return ['alice', 'bob'].map((name) => results.find(({ user }) => user === name)?.errorCode);
       };
       assert.deepEqual(await described(), [-1, 0]);
+      const quotas = await cluster.ask(1, pairs.DescribeClientQuotas, 1, { components: [], strict: false });
+      assert.deepEqual([quotas.errorCode, quotas.entries], [0, []]);
       const [salt, saltedPassword] = [Buffer.from('salt'), Buffer.alloc(32, 1)];
       const upsertions = [{ name: 'alice', mechanism: 1, iterations: 4096, salt, saltedPassword }];
       const { results } = await cluster.ask(1, pairs.AlterUserScramCredentials, 0, {

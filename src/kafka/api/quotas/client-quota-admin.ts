@@ -1,6 +1,7 @@
 import type { Log } from '../../../env/log.ts';
 import type { Net } from '../../../env/net.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { unlessDamaged } from '../../zk/config-store.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { defaultEntity, desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
@@ -111,7 +112,7 @@ export class ClientQuotaAdmin {
   }
 
   async #read({ type, entity, keys }: Target, parts: EntityPart[]): Promise<DescribedQuota[]> {
-    const config = await this.#parts.configs.get(type, entity);
+    const config = (await unlessDamaged(this.#parts.configs.get(type, entity))) ?? [];
     const values = [...config].filter(([key]) => keys.has(key));
     if (values.length === 0) return [];
     return [{ entity: parts, values: values.map(([key, text]) => ({ key, value: readQuota(key, text) })) }];
@@ -122,7 +123,7 @@ export class ClientQuotaAdmin {
     return this.#parts.alterations.run(async () => {
       const target = await this.#target(parts);
       if (isApiError(target)) return target;
-      const before = await this.#parts.configs.get(target.type, target.entity);
+      const before = await unlessDamaged(this.#parts.configs.get(target.type, target.entity));
       const config = new Map(before);
       for (const { key, value } of ops) {
         const text = value === null ? null : checkedText(target, key, value);
@@ -137,7 +138,7 @@ export class ClientQuotaAdmin {
   async #write(
     { type, entity }: Target,
     config: ReadonlyMap<string, string>,
-    before: ReadonlyMap<string, string>,
+    before: ReadonlyMap<string, string> | undefined,
   ): Promise<ApiError> {
     const { configs, log } = this.#parts;
     try {

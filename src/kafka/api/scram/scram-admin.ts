@@ -1,4 +1,3 @@
-import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Log } from '../../../env/log.ts';
 import {
   credentialText,
@@ -9,6 +8,7 @@ import {
   scramMechanisms,
 } from '../../../security/sasl/scram-credential.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { unlessDamaged } from '../../zk/config-store.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
@@ -67,18 +67,8 @@ export class ScramAdmin {
     return Promise.all(described);
   }
 
-  /** Undefined where the user's node is damaged. */
-  async #stored(user: string): Promise<Map<string, string> | undefined> {
-    try {
-      return await this.#parts.configs.get('users', sanitize(user));
-    } catch (error) {
-      if (error instanceof MalformedError) return undefined;
-      throw error;
-    }
-  }
-
   async #credentials(user: string): Promise<UserCredentials | undefined> {
-    const config = await this.#stored(user);
+    const config = await unlessDamaged(this.#parts.configs.get('users', sanitize(user)));
     if (config === undefined) return damaged(user, 'configuration of the user');
     const credentialInfos: { mechanism: number; iterations: number }[] = [];
     for (const { name, type: mechanism } of scramMechanisms) {
@@ -114,8 +104,7 @@ export class ScramAdmin {
     if (refused !== undefined) return refused;
     const { configs, log } = this.#parts;
     const change = { type: 'users', entity: sanitize(user) } as const;
-    // Nothing holds of a damaged node, so nothing is lost when it is replaced.
-    const before = await this.#stored(user);
+    const before = await unlessDamaged(configs.get(change.type, change.entity));
     const config = new Map(before);
     for (const { mechanism } of deletions) {
       const name = scramMechanism(mechanism)?.name ?? '';
