@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { build } from 'rolldown';
 
 // What users run and import is bundled: loading one file instead of hundreds is most of the start-up time. Every
@@ -23,3 +23,20 @@ await build({
   external: [/^node:/, '@node-rs/crc32', 'snappy', 'lz4-napi', '@bokuweb/zstd-wasm'],
   output: { dir: 'dist/bundle', format: 'esm', sourcemap: true, cleanDir: true },
 });
+
+// The console's page: one script and one style sheet, from the sources themselves.
+const PAGE = 'src/console/page';
+await build({
+  input: { page: `${PAGE}/main.tsx` },
+  platform: 'browser',
+  tsconfig: `${PAGE}/tsconfig.json`,
+  output: { dir: 'dist/page', format: 'esm', minify: true, cleanDir: true },
+});
+const sheets = ['styles', 'areas'].flatMap((folder) =>
+  readdirSync(`${PAGE}/${folder}`, { recursive: true })
+    .filter((name) => name.endsWith('.css'))
+    .sort()
+    .map((name) => readFileSync(`${PAGE}/${folder}/${name}`, 'utf8')),
+);
+writeFileSync('dist/page/page.css', sheets.join('\n'));
+for (const name of ['index.html', 'icon.svg']) cpSync(`${PAGE}/${name}`, `dist/page/${name}`);

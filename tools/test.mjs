@@ -125,6 +125,7 @@ function describe(failure) {
 async function main(words) {
   step('build', 'node_modules/typescript/bin/tsc', '-p', 'tsconfig.json');
   step('bundle', 'tools/bundle.mjs');
+  if (words.length === 0) step('page', 'node_modules/typescript/bin/tsc', '-p', 'src/console/page');
   if (words.length === 0) step('biome', 'node_modules/@biomejs/biome/bin/biome', 'check', '.');
 
   const startedMs = performance.now();

@@ -5,6 +5,7 @@ import { endUnprinted } from './failure.ts';
 import {
   declareAdminVerbs,
   declareCompletion,
+  declareConsole,
   declareDoctor,
   declareRecordVerbs,
   declareStart,
@@ -25,6 +26,7 @@ function createProgram(json: boolean): Command {
   declareAdminVerbs(program);
   declareRecordVerbs(program);
   declareZooKeeperVerbs(program);
+  declareConsole(program);
   declareDoctor(program);
   declareCompletion(program);
   return program;

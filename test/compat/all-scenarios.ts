@@ -2,6 +2,7 @@ import type { Scenario } from './scenario.ts';
 import { brokerAloneScenario } from './scenarios/broker-alone.ts';
 import { clientScenarios } from './scenarios/clients.ts';
 import { compactionScenarios } from './scenarios/compaction.ts';
+import { consoleScenarios } from './scenarios/console.ts';
 import { diskScenarios } from './scenarios/disk.ts';
 import { documentationScenarios } from './scenarios/documentation.ts';
 import { exactlyOnceKillsScenarios } from './scenarios/exactly-once-kills.ts';
@@ -104,6 +105,7 @@ export const allScenarios: readonly Scenario[] = [
   shareGroupsToolScenario,
   tokensMixedScenario,
   securedStartScenario,
+  ...consoleScenarios,
   mainJobScenario,
   ...documentationScenarios,
 ];

@@ -278,21 +278,31 @@ export class Toolbox {
   }
 
   kcat(): Promise<string> {
-    return exclusively('kcat', () => this.findOrInstallKcat());
+    return this.ofSystem('kcat', '-V');
   }
 
-  private async findOrInstallKcat(): Promise<string> {
-    try {
-      return await this.program('kcat', ['-V']);
-    } catch {
-      if (process.getuid?.() !== 0) throw new Missing('kcat');
+  /** The path of the system's Chromium. */
+  async chromium(): Promise<string> {
+    return (await run('which', [await this.ofSystem('chromium', '--version')])).stdout.trim();
+  }
+
+  /** A program that Debian has under the same name; installed where this process may do that. */
+  private ofSystem(name: string, versionFlag: string): Promise<string> {
+    return exclusively('apt', async () => {
       try {
-        await run('apt-get', ['update', '-qq'], { timeoutMs: 300_000 });
-        await run('apt-get', ['install', '-y', '-qq', 'kcat'], { timeoutMs: 300_000 });
+        return await this.program(name, [versionFlag]);
       } catch {
-        throw new Missing('kcat');
+        if (process.getuid?.() !== 0) throw new Missing(name);
+        try {
+          await run('apt-get', ['update', '-qq'], { timeoutMs: 300_000 });
+          await run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', name], {
+            timeoutMs: 600_000,
+          });
+        } catch {
+          throw new Missing(name);
+        }
+        return this.program(name, [versionFlag]);
       }
-      return this.program('kcat', ['-V']);
-    }
+    });
   }
 }

@@ -88,5 +88,7 @@ function startsRegExp(out: readonly string[], at: number): boolean {
     .slice(Math.max(0, at - 200), at)
     .join('')
     .trimEnd();
+  // The ends of JSX's tags.
+  if (out[at - 1] === '<' || (out[at + 1] === '>' && before.endsWith('}'))) return false;
   return before === '' || /[(,=:[!&|?{};+\-*%<>~^]$/.test(before) || WORDS_BEFORE_REGEXP.test(before);
 }

@@ -19,6 +19,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'wire/kafka': [],
   storage: [],
   security: ['storage'],
+  http: [],
   'zookeeper/tree': ZOOKEEPER_WIRE,
   'zookeeper/watch': [...ZOOKEEPER_WIRE, 'zookeeper/tree'],
   'zookeeper/session': ZOOKEEPER_WIRE,
@@ -38,7 +39,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'zookeeper/election',
   ],
   'zookeeper/persistence': [...ZOOKEEPER_WIRE, 'storage', 'zookeeper/tree'],
-  'zookeeper/server': [...ZOOKEEPER_WIRE, 'storage', 'security', 'zookeeper', 'env/handshake'],
+  'zookeeper/server': [...ZOOKEEPER_WIRE, 'storage', 'security', 'zookeeper', 'env/handshake', 'http'],
   zookeeper: [],
   clients: ['wire'],
   'clients/zookeeper': [...ZOOKEEPER_WIRE, 'security'],
@@ -68,6 +69,9 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'kafka/api': ['wire/kafka', 'security', 'kafka', '!kafka/server'],
   'kafka/server': ['wire/kafka', 'storage', 'security', 'kafka', 'clients'],
   kafka: [],
+  'console/api': [],
+  'console/page': ['console/api'],
+  'console/server': ['console/api', 'http', 'clients', 'wire', 'kafka/zk', 'env/node'],
   embedded: ['zookeeper/server', 'kafka/server', 'clients', 'storage', 'security', 'env/node', 'env/memory'],
   cli: [
     'zookeeper/server',
@@ -82,6 +86,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'env/node',
     'env/memory',
     'embedded',
+    'console/server',
   ],
 };
 
@@ -89,6 +94,8 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   pino: ['env/node'],
   commander: ['cli'],
+  preact: ['console/page'],
+  valibot: ['console/api', 'console/server'],
   // Clients' patterns are RE2's, and JavaScript's own engine takes exponential time for some.
   re2js: ['kafka/coordinator', 'security/tls'],
   // Node reads neither JKS nor the parts of PKCS12, and writes no certificate. Of the libraries that do the whole job

@@ -73,6 +73,8 @@ const EXEMPTIONS: readonly Exemption[] = [
     modules: ['child_process', 'readline', 'readline/promises'],
   },
   { path: /^src\/embedded\//, code: /^process\./, modules: [] },
+  // It runs in a browser, where there is no `env`.
+  { path: /^src\/console\/page\//, code: /^(?!process\.|console\.)/, modules: [] },
   // The program of a codec lies as a file in its package.
   { path: /^src\/wire\/kafka\/records\/zstd-program\.ts$/, code: /(?!)/, modules: ['fs', 'module'] },
 ];

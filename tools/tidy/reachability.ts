@@ -5,6 +5,8 @@ import { resolveImport, type SourceFile } from './source-file.ts';
 const ENTRY_POINTS: readonly string[] = [
   // The simulated environment serves tests alone.
   'src/env/sim/simulation.ts',
+  // The console's page, which tools/bundle.mjs bundles for browsers.
+  'src/console/page/main.tsx',
   // The protocol's schemas are complete, whether or not a part of the broker speaks them yet.
   'src/wire/kafka/catalog.ts',
   // The partitioner of Kafka's clients, kept equal to theirs by golden vectors.

@@ -18,7 +18,8 @@ import { checkAlienText, checkCode, checkMachinePaths } from './text-rules.ts';
 const SKIPPED = new Set(['node_modules', 'dist', '.git', 'data', '.cache']);
 /** Reference data, which says what others wrote. */
 const DATA_FILE = /^test\/golden\/.*(?<!\.ts)$/;
-const TEXT_FILE = /(?:^|\/)(?:\.[\w-]+|[\w-]+)$|\.(?:ts|js|mjs|json|md|sh|yml|yaml|properties|cfg|txt)$/;
+const TEXT_FILE =
+  /(?:^|\/)(?:\.[\w-]+|[\w-]+)$|\.(?:tsx?|js|mjs|json|css|html|md|sh|yml|yaml|properties|cfg|txt)$/;
 
 /** Paths of the repository's own text files, from its root, with slashes. */
 function listFiles(root: string, folder = ''): string[] {
@@ -34,7 +35,7 @@ function listFiles(root: string, folder = ''): string[] {
 export function checkRepository(root: string): Finding[] {
   const texts = listFiles(root).map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
   const files = texts
-    .filter(({ path }) => /^(?:src|test|tools|bench)\/.*\.ts$/.test(path))
+    .filter(({ path }) => /^(?:src|test|tools|bench)\/.*\.tsx?$/.test(path))
     .map(({ path, text }) => parseSourceFile(path, text));
   const facts = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as PackageFacts;
   const launchers = texts.filter(({ path }) => path.startsWith('bin/')).map(({ text }) => text);

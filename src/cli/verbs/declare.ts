@@ -219,6 +219,17 @@ export function declareZooKeeperVerbs(program: Command): void {
   );
 }
 
+export function declareConsole(program: Command): void {
+  kafka(
+    program.command('console').description('look at topics, groups and znodes of any cluster in a browser'),
+  )
+    .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, with a chroot if there is one')
+    .option(...ZOOKEEPER_CONFIG)
+    .option('--port <port>', 'port of the console; 0 takes a free one', orUsage(parsePort), 8080)
+    .option('--read-only', 'refuse every change')
+    .action(action(async () => (await import('./console.ts')).serveConsole));
+}
+
 /** The verb that looks for what is wrong. */
 export function declareDoctor(program: Command): void {
   kafka(program.command('doctor').description('look for what is wrong with the cluster, and say what to do'))

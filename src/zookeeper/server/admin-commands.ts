@@ -1,9 +1,9 @@
+import type { HttpResponse } from '../../http/http-server.ts';
 import { shownValue, withoutSecrets } from '../../security/secret-settings.ts';
 import type { PeerSpec } from '../election/peer-spec.ts';
 import type { AdminRecord } from './admin-json.ts';
 import { JavaDouble } from './admin-json.ts';
 import type { ClientConnection } from './client-connection.ts';
-import type { HttpResponse } from './http-server.ts';
 import { dumpMetrics, isDouble, type Monitored, metricsOf } from './monitor.ts';
 import type { ObserverView } from './peer-term.ts';
 import type { ServerRole } from './server-role.ts';

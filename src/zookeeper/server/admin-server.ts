@@ -1,5 +1,6 @@
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
+import { type HttpRequest, type HttpResponse, HttpServer } from '../../http/http-server.ts';
 import { Perms } from '../../wire/zookeeper/op-codes.ts';
 import {
   ADMIN_COMMANDS,
@@ -9,7 +10,6 @@ import {
   type MemberView,
 } from './admin-commands.ts';
 import { type AdminRecord, adminJson } from './admin-json.ts';
-import { type HttpRequest, type HttpResponse, HttpServer } from './http-server.ts';
 import type { Monitored } from './monitor.ts';
 
 const CHUNK_BYTES = 256 * 1024;

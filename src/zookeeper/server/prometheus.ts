@@ -1,7 +1,7 @@
 import type { Env } from '../../env/env.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
+import { HttpServer } from '../../http/http-server.ts';
 import type { ZooKeeperServerConfig } from './config.ts';
-import { HttpServer } from './http-server.ts';
 import { javaDouble, type Metric, type Monitored, metricsOf } from './monitor.ts';
 
 const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';

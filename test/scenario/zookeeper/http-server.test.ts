@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Connection } from '../../../src/env/net.ts';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { type HttpResponse, HttpServer } from '../../../src/zookeeper/server/http-server.ts';
+import { type HttpResponse, HttpServer } from '../../../src/http/http-server.ts';
 
 const IDLE_MS = 30_000;
 

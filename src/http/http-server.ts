@@ -1,6 +1,6 @@
-import type { Env } from '../../env/env.ts';
-import type { Connection, Listener, Net, TlsSession } from '../../env/net.ts';
-import type { Timer } from '../../env/timers.ts';
+import type { Env } from '../env/env.ts';
+import type { Connection, Listener, Net, TlsSession } from '../env/net.ts';
+import type { Timer } from '../env/timers.ts';
 
 export interface HttpRequest {
   readonly method: string;
@@ -11,14 +11,28 @@ export interface HttpRequest {
   readonly headers: ReadonlyMap<string, string>;
   readonly remoteHost: string;
   readonly tls?: TlsSession | undefined;
+  /** Aborted when the connection has ended. */
+  readonly signal: AbortSignal;
+  /** Takes in the body, of which no more than a chunk was read so far. Rejects with an {@link HttpError}. */
+  readBody(mostBytes: number): Promise<Buffer>;
+}
+
+/** A request that is refused, and with which status. */
+export class HttpError extends Error {
+  readonly status: number;
+
+  constructor(status: number, text: string) {
+    super(text);
+    this.status = status;
+  }
 }
 
 export interface HttpResponse {
   readonly status: number;
   readonly contentType?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Chunks come with `length` bytes in all. */
-  readonly body: string | { readonly length: number; readonly chunks: AsyncIterable<Buffer> };
+  /** Chunks come with `length` bytes in all; without a length they may go on for as long as somebody listens. */
+  readonly body: string | Buffer | { readonly length?: number; readonly chunks: AsyncIterable<Buffer> };
 }
 
 export interface HttpServerOptions {
@@ -26,7 +40,7 @@ export interface HttpServerOptions {
   readonly host: string;
   /** 0 takes a free one. */
   readonly port: number;
-  /** A connection without a whole request ends after this. */
+  /** A connection ends after this, unless its answer has no length. */
   readonly idleTimeoutMs: number;
   /** In the place of the network's, for TLS. */
   readonly listen?: Net['listen'];
@@ -36,6 +50,8 @@ export interface HttpServerOptions {
 
 const MAX_HEAD_BYTES = 16 * 1024;
 const MAX_CONNECTIONS = 256;
+const LINE_END = Buffer.from('\r\n');
+const CONTINUE = Buffer.from('HTTP/1.1 100 Continue\r\n\r\n');
 const REASONS: Readonly<Record<number, string>> = {
   200: 'OK',
   400: 'Bad Request',
@@ -43,15 +59,19 @@ const REASONS: Readonly<Record<number, string>> = {
   403: 'Forbidden',
   404: 'Not Found',
   405: 'Method Not Allowed',
+  409: 'Conflict',
+  411: 'Length Required',
   413: 'Content Too Large',
+  415: 'Unsupported Media Type',
   429: 'Too Many Requests',
   431: 'Request Header Fields Too Large',
   500: 'Internal Server Error',
+  502: 'Bad Gateway',
   503: 'Service Unavailable',
 };
 
 /**
- * As much of HTTP/1.1 as tools need that look at a server: one request a connection, whose body is not read, and its
+ * As much of HTTP/1.1 as tools and browsers need that look at a server: one request a connection, and its
  * answer. What sends too much, too slowly or nonsense is answered so, and its connection closed.
  */
 export class HttpServer {
@@ -92,21 +112,25 @@ class HttpConnection {
   private readonly socket: Connection;
   private readonly options: HttpServerOptions;
   private readonly timer: Timer;
+  private readonly ended = new AbortController();
   private head = Buffer.alloc(0);
+  /** What has come behind the head; undefined before that, and when nobody wants it any more. */
+  private body: Buffer[] | undefined;
+  private bodyBytes = 0;
+  private wantedBytes = 0;
   private isAnswering = false;
-  private isClosed = false;
-  private drained: (() => void) | undefined;
+  private waiting: (() => void) | undefined;
 
   constructor(socket: Connection, options: HttpServerOptions, closed: () => void) {
     this.socket = socket;
     this.options = options;
     this.timer = options.env.timers.after(options.idleTimeoutMs, () => this.destroy());
     socket.start({
-      data: (bytes) => this.received(bytes),
+      data: (bytes) => (this.isAnswering ? this.receivedBody(bytes) : this.receivedHead(bytes)),
       drain: () => this.wake(),
       close: () => {
-        this.isClosed = true;
         this.timer.cancel();
+        this.ended.abort();
         this.wake();
         closed();
       },
@@ -117,26 +141,72 @@ class HttpConnection {
     this.socket.destroy();
   }
 
-  private wake(): void {
-    this.drained?.();
-    this.drained = undefined;
+  private get isClosed(): boolean {
+    return this.ended.signal.aborted;
   }
 
-  private received(bytes: Buffer): void {
-    if (this.isAnswering) return;
+  private wait(): Promise<void> {
+    return new Promise((resolve) => {
+      this.waiting = resolve;
+    });
+  }
+
+  private wake(): void {
+    this.waiting?.();
+    this.waiting = undefined;
+  }
+
+  private receivedHead(bytes: Buffer): void {
     this.head = Buffer.concat([this.head, bytes]);
     const end = this.head.indexOf('\r\n\r\n');
     if (end < 0 && this.head.length <= MAX_HEAD_BYTES) return;
     this.isAnswering = true;
-    const request = end < 0 ? 431 : parseHead(this.head.toString('latin1', 0, end), this.socket);
-    void this.answer(request);
-  }
-
-  private async answer(request: HttpRequest | number): Promise<void> {
-    if (typeof request === 'number') {
-      await this.send({ status: request, contentType: 'text/plain', body: `${REASONS[request]}\n` }, true);
+    const head = end < 0 || end > MAX_HEAD_BYTES ? 431 : parseHead(this.head.toString('latin1', 0, end));
+    if (typeof head === 'number') {
+      void this.send({ status: head, contentType: 'text/plain', body: `${REASONS[head]}\n` }, true);
       return;
     }
+    this.body = [];
+    this.receivedBody(this.head.subarray(end + 4));
+    const { remoteHost, tls } = this.socket;
+    const readBody = (mostBytes: number) => this.readBody(head.headers, mostBytes);
+    void this.answer({ remoteHost, tls, signal: this.ended.signal, readBody, ...head });
+  }
+
+  private receivedBody(bytes: Buffer): void {
+    if (this.body === undefined || bytes.length === 0) return;
+    this.body.push(bytes);
+    this.bodyBytes += bytes.length;
+    if (this.bodyBytes < this.wantedBytes) return;
+    this.socket.pause();
+    this.wake();
+  }
+
+  private async readBody(headers: HttpRequest['headers'], mostBytes: number): Promise<Buffer> {
+    const announced = headers.get('content-length') ?? '';
+    if (!/^\d+$/.test(announced) || headers.has('transfer-encoding'))
+      throw new HttpError(411, 'the request needs a Content-Length');
+    const length = Number(announced);
+    if (length > mostBytes) throw new HttpError(413, `the request has more than ${mostBytes} bytes`);
+    this.wantedBytes = length;
+    if (headers.get('expect') === '100-continue') this.socket.write([CONTINUE]);
+    this.socket.resume();
+    while (this.bodyBytes < length) {
+      if (this.isClosed) throw new HttpError(400, 'the request has ended early');
+      await this.wait();
+    }
+    const body = Buffer.concat(this.body ?? [], length);
+    this.passOverBody();
+    return body;
+  }
+
+  /** Only who reads hears that the other side has gone. */
+  private passOverBody(): void {
+    this.body = undefined;
+    this.socket.resume();
+  }
+
+  private async answer(request: HttpRequest): Promise<void> {
     let response: HttpResponse;
     try {
       response = await this.options.answer(request);
@@ -144,13 +214,14 @@ class HttpConnection {
       this.options.env.log.error('a request over HTTP has failed', { path: request.path, error });
       response = { status: 500, contentType: 'text/plain', body: 'Internal Server Error\n' };
     }
+    this.passOverBody();
     await this.send(response, request.method !== 'HEAD');
   }
 
   private async send(response: HttpResponse, withBody: boolean): Promise<void> {
     if (this.isClosed) return;
-    const { status, contentType, headers, body } = response;
-    const length = typeof body === 'string' ? Buffer.byteLength(body) : body.length;
+    const { status, contentType, headers } = response;
+    const body = typeof response.body === 'string' ? Buffer.from(response.body) : response.body;
     const lines = [
       `HTTP/1.1 ${status} ${REASONS[status] ?? ''}`,
       `Date: ${new Date(this.options.env.clock.nowMs()).toUTCString()}`,
@@ -159,38 +230,42 @@ class HttpConnection {
         : ['Strict-Transport-Security: max-age=86400; includeSubDomains']),
       ...Object.entries(headers ?? {}).map(([name, value]) => `${name}: ${value}`),
       ...(contentType === undefined ? [] : [`Content-Type: ${contentType}`]),
-      `Content-Length: ${length}`,
+      body.length === undefined ? 'Transfer-Encoding: chunked' : `Content-Length: ${body.length}`,
       'Connection: close',
     ];
     this.socket.write([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1')]);
-    if (!withBody) {
-      this.socket.end();
-      return;
+    if (withBody) {
+      if (Buffer.isBuffer(body)) this.socket.write([body]);
+      else await this.stream(body.chunks, body.length === undefined);
     }
-    if (typeof body === 'string') this.socket.write([Buffer.from(body)]);
-    else await this.stream(body.chunks);
     this.socket.end();
   }
 
-  private async stream(chunks: AsyncIterable<Buffer>): Promise<void> {
+  private async stream(chunks: AsyncIterable<Buffer>, isChunked: boolean): Promise<void> {
+    if (isChunked) this.timer.cancel();
     try {
       for await (const chunk of chunks) {
         if (this.isClosed) return;
-        if (this.socket.write([chunk])) continue;
-        await new Promise<void>((resolve) => {
-          this.drained = resolve;
-        });
+        if (chunk.length === 0 || this.socket.write(isChunked ? framed(chunk) : [chunk])) continue;
+        await this.wait();
       }
+      if (isChunked) this.socket.write(framed(Buffer.alloc(0)));
     } catch (error) {
       // The status is out already: an answer that ends too early is all that can be said.
-      this.options.env.log.error('an answer over HTTP could not be completed', { error });
+      if (!this.isClosed) this.options.env.log.error('an answer over HTTP could not be completed', { error });
       this.destroy();
     }
   }
 }
 
-/** The request, or the status that refuses it. */
-function parseHead(text: string, { remoteHost, tls }: Connection): HttpRequest | number {
+function framed(chunk: Buffer): Buffer[] {
+  return [Buffer.from(`${chunk.length.toString(16)}\r\n`), chunk, LINE_END];
+}
+
+type Head = Pick<HttpRequest, 'method' | 'path' | 'query' | 'headers'>;
+
+/** Or the status that refuses it. */
+function parseHead(text: string): Head | number {
   const [first = '', ...lines] = text.split('\r\n');
   const match = /^([A-Z]+) (\/\S*) HTTP\/1\.[01]$/.exec(first);
   if (match === null) return 400;
@@ -203,14 +278,7 @@ function parseHead(text: string, { remoteHost, tls }: Connection): HttpRequest |
   const [, method = '', target = '/'] = match;
   try {
     const url = new URL(`http://server${target}`);
-    return {
-      method,
-      path: decodeURIComponent(url.pathname),
-      query: new Map(url.searchParams),
-      headers,
-      remoteHost,
-      tls,
-    };
+    return { method, path: decodeURIComponent(url.pathname), query: new Map(url.searchParams), headers };
   } catch {
     return 400;
   }

@@ -1,0 +1,45 @@
+const [WIDTH, HEIGHT] = [300, 60];
+
+export interface Point {
+  readonly atMs: number;
+  readonly value: number;
+}
+
+/** A value over time, from zero up, with the last one in words. */
+export function Chart({
+  title,
+  points,
+  format,
+}: {
+  title: string;
+  points: readonly Point[];
+  format(value: number | undefined): string;
+}) {
+  const [first, last] = [points[0], points.at(-1)];
+  const most = Math.max(0, ...points.map(({ value }) => value));
+  const spanMs = first && last ? last.atMs - first.atMs : 0;
+  const line = points
+    .map(({ atMs, value }) => {
+      const x = ((atMs - (first?.atMs ?? 0)) / (spanMs || 1)) * WIDTH;
+      return `${x.toFixed(1)},${(HEIGHT - 1 - (value / (most || 1)) * (HEIGHT - 4)).toFixed(1)}`;
+    })
+    .join(' ');
+  return (
+    <figure class="chart card">
+      <figcaption>
+        <span class="faint">{title}</span>
+        <strong>{format(last?.value)}</strong>
+      </figcaption>
+      <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={title}>
+        {spanMs > 0 && <polygon points={`0,${HEIGHT} ${line} ${WIDTH},${HEIGHT}`} />}
+        <polyline points={line} />
+      </svg>
+      <small class="row between faint">
+        <span>
+          {spanMs < 120_000 ? `−${Math.round(spanMs / 1000)} s` : `−${Math.round(spanMs / 60_000)} min`}
+        </span>
+        <span>≤ {format(most)}</span>
+      </small>
+    </figure>
+  );
+}

@@ -1,0 +1,87 @@
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useAbout, useAction } from '../hooks.ts';
+import { texts } from '../language.ts';
+import { Trouble } from './notices.tsx';
+
+const t = texts({ cancel: ['Cancel', '取消'] });
+
+export function Field({
+  label,
+  hint,
+  children,
+}: {
+  label: string;
+  hint?: string;
+  children: ComponentChildren;
+}) {
+  return (
+    // biome-ignore lint/a11y/noLabelWithoutControl: the control is among the children
+    <label class="field">
+      <span>{label}</span>
+      {children}
+      {hint && <small>{hint}</small>}
+    </label>
+  );
+}
+
+export interface FormProps {
+  readonly title: ComponentChildren;
+  /** On its button. */
+  readonly verb: string;
+  /** It cannot be undone. */
+  readonly isDangerous?: boolean;
+  /** Gets the controls by their names. The dialog closes unless this rejects. */
+  onSubmit(values: Readonly<Record<string, string | undefined>>): Promise<unknown>;
+  readonly children?: ComponentChildren;
+}
+
+export function FormDialog(props: FormProps & { onClose(): void }) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const action = useAction();
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  const submit = async (form: HTMLFormElement) => {
+    const values = Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, `${value}`]));
+    if (await action.run(() => props.onSubmit(values))) dialog.current?.close();
+  };
+  return (
+    <dialog ref={dialog} onClose={props.onClose}>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          void submit(event.currentTarget);
+        }}
+      >
+        <h2>{props.title}</h2>
+        {props.children}
+        <Trouble failure={action.failure} />
+        <div class="row end">
+          <button type="button" onClick={() => dialog.current?.close()}>
+            {t.cancel}
+          </button>
+          <button type="submit" class={props.isDangerous ? 'danger' : 'primary'} disabled={action.isBusy}>
+            {props.verb}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}
+
+/** A button that changes something by a dialog. A console that is read-only has none. */
+export function ChangeButton({
+  label,
+  isPrimary,
+  ...form
+}: FormProps & { label: string; isPrimary?: boolean }) {
+  const [isOpen, setOpen] = useState(false);
+  if (useAbout().isReadOnly) return null;
+  return (
+    <>
+      <button type="button" class={isPrimary ? 'primary' : undefined} onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {isOpen && <FormDialog {...form} onClose={() => setOpen(false)} />}
+    </>
+  );
+}

@@ -1,0 +1,44 @@
+import type { ComponentChildren } from 'preact';
+
+/** The first line of a view: its name, and its buttons as children. */
+export function Heading({ title, children }: { title: ComponentChildren; children?: ComponentChildren }) {
+  return (
+    <div class="heading">
+      <h1>{title}</h1>
+      <div class="row">{children}</div>
+    </div>
+  );
+}
+
+export interface Tab {
+  readonly title: string;
+  readonly href: string;
+  readonly isCurrent: boolean;
+}
+
+/** Links, so that each tab has an address. */
+export function Tabs({ tabs }: { tabs: readonly Tab[] }) {
+  return (
+    <nav class="tabs">
+      {tabs.map(({ title, href, isCurrent }) => (
+        <a key={href} href={href} aria-current={isCurrent && 'page'}>
+          {title}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+/** Names with their values, side by side. */
+export function Facts({ facts }: { facts: readonly (readonly [string, ComponentChildren])[] }) {
+  return (
+    <dl class="facts">
+      {facts.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}

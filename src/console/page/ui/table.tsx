@@ -1,0 +1,83 @@
+import type { ComponentChildren } from 'preact';
+import { texts } from '../language.ts';
+import { count } from './format.ts';
+
+const t = texts({
+  previous: ['Previous', '上一页'],
+  next: ['Next', '下一页'],
+  range: [
+    (from: string, to: string, all: string) => `${from}–${to} of ${all}`,
+    (from: string, to: string, all: string) => `第 ${from}–${to} 项，共 ${all} 项`,
+  ],
+});
+
+export interface Column<Row> {
+  readonly title: string;
+  cell(row: Row): ComponentChildren;
+  readonly isNumber?: boolean;
+}
+
+interface TableProps<Row> {
+  /** For those who have the page read to them. */
+  readonly label: string;
+  readonly columns: readonly Column<Row>[];
+  /** A page of them: see {@link Pager}. */
+  readonly rows: readonly Row[];
+  keyOf(row: Row): string | number;
+  /** What stands there without rows. */
+  readonly empty: string;
+}
+
+export function Table<Row>({ label, columns, rows, keyOf, empty }: TableProps<Row>) {
+  if (rows.length === 0) return <p class="empty">{empty}</p>;
+  return (
+    <div class="scrolls">
+      <table aria-label={label}>
+        <thead>
+          <tr>
+            {columns.map(({ title, isNumber }) => (
+              <th key={title} scope="col" class={isNumber ? 'number' : undefined}>
+                {title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr key={keyOf(row)}>
+              {columns.map(({ title, cell, isNumber }) => (
+                <td key={title} class={isNumber ? 'number' : undefined}>
+                  {cell(row)}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+interface PagerProps {
+  readonly from: number;
+  readonly size: number;
+  readonly total: number;
+  onMove(from: number): void;
+}
+
+export function Pager({ from, size, total, onMove }: PagerProps) {
+  if (from === 0 && total <= size) return null;
+  return (
+    <div class="row pager">
+      <span class="faint">
+        {t.range(count(Math.min(from + 1, total)), count(Math.min(from + size, total)), count(total))}
+      </span>
+      <button type="button" disabled={from === 0} onClick={() => onMove(Math.max(0, from - size))}>
+        {t.previous}
+      </button>
+      <button type="button" disabled={from + size >= total} onClick={() => onMove(from + size)}>
+        {t.next}
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,9 @@
+import type { AllCalls } from '../api/all-calls.ts';
+import { aboutHandlers } from './areas/about.ts';
+import type { AreaParts, Handlers } from './handlers.ts';
+
+export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
+  return {
+    ...aboutHandlers(parts),
+  };
+}

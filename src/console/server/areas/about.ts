@@ -1,0 +1,13 @@
+import type { aboutCalls } from '../../api/about.ts';
+import type { AreaParts, Handlers } from '../handlers.ts';
+
+export function aboutHandlers({ options }: AreaParts): Handlers<typeof aboutCalls> {
+  const { kafka, zookeeper, isReadOnly = false } = options;
+  return {
+    about: async () => ({
+      bootstrapServers: kafka === undefined ? null : [kafka.bootstrapServers].flat().join(','),
+      zookeeperConnect: zookeeper?.connectString ?? null,
+      isReadOnly,
+    }),
+  };
+}

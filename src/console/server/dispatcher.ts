@@ -1,0 +1,100 @@
+import * as v from 'valibot';
+import type { HttpRequest, HttpResponse } from '../../http/http-server.ts';
+import { allCalls } from '../api/all-calls.ts';
+import type { Call, Calls, Failure } from '../api/call.ts';
+import { allHandlers } from './all-handlers.ts';
+import { ConsoleError, failureOf } from './console-error.ts';
+import { Downloads } from './downloads.ts';
+import type { AreaParts, Download } from './handlers.ts';
+
+/** A record or a node of some megabytes, in Base64. */
+const MOST_BODY_BYTES = 16 * 1024 * 1024;
+/** Each may have a consumer of its own, with its buffers. */
+const MOST_STREAMS = 32;
+
+type AnyHandler = (input: unknown, signal: AbortSignal) => unknown;
+
+/** Checks a call, has its area carry it out, and makes an answer of what comes of it. */
+export class Dispatcher {
+  private readonly parts: AreaParts;
+  private readonly calls = new Map(Object.entries(allCalls as Calls));
+  private readonly handlers: ReadonlyMap<string, AnyHandler>;
+  private readonly downloads: Downloads;
+  private streams = 0;
+
+  constructor(parts: AreaParts) {
+    this.parts = parts;
+    this.handlers = new Map(Object.entries(allHandlers(parts)) as [string, AnyHandler][]);
+    this.downloads = new Downloads(parts.env);
+  }
+
+  async call(name: string, request: HttpRequest): Promise<HttpResponse> {
+    const [call, handler] = [this.calls.get(name), this.handlers.get(name)];
+    if (call === undefined || handler === undefined)
+      throw new ConsoleError('NO_SUCH_CALL', 'there is no such call', 404);
+    if (call.kind === 'change' && this.parts.options.isReadOnly)
+      throw new ConsoleError(
+        'READ_ONLY',
+        'this console is read-only: start it without that to change things',
+        403,
+      );
+    const input = await inputOf(call, request);
+    const { signal } = request;
+    if (call.kind === 'stream') {
+      this.countStream(signal);
+      const chunks = this.lines(handler(input, signal) as AsyncIterable<unknown>, signal);
+      return { status: 200, contentType: 'application/x-ndjson', body: { chunks } };
+    }
+    const given = await handler(input, signal);
+    if (call.kind !== 'download') return json(200, given);
+    return json(200, { url: `download/${this.downloads.offer(given as Download)}` });
+  }
+
+  download(ticket: string, { signal }: HttpRequest): HttpResponse {
+    this.countStream(signal);
+    return this.downloads.take(ticket, signal);
+  }
+
+  private countStream(signal: AbortSignal): void {
+    signal.throwIfAborted();
+    if (this.streams >= MOST_STREAMS)
+      throw new ConsoleError('BUSY', `${MOST_STREAMS} live views and exports are under way: end some`, 429);
+    this.streams += 1;
+    signal.addEventListener('abort', () => this.streams--, { once: true });
+  }
+
+  private async *lines(items: AsyncIterable<unknown>, signal: AbortSignal): AsyncIterable<Buffer> {
+    const line = (value: object) => Buffer.from(`${JSON.stringify(value)}\n`);
+    try {
+      for await (const item of items) yield line({ item });
+    } catch (error) {
+      const failure = failureOf(error);
+      if (failure === undefined || signal.aborted) throw error;
+      yield line({ error: { code: failure.code, message: failure.message } satisfies Failure });
+    }
+  }
+}
+
+export function json(status: number, value: unknown): HttpResponse {
+  return { status, contentType: 'application/json', body: JSON.stringify(value) };
+}
+
+async function inputOf(call: Call, request: HttpRequest): Promise<unknown> {
+  if (request.method !== 'POST') throw new ConsoleError('BAD_REQUEST', 'calls are made by POST', 405);
+  // Another site's form cannot send this type, and its scripts would have to ask first.
+  if (!/^application\/json\s*(?:;|$)/i.test(request.headers.get('content-type') ?? ''))
+    throw new ConsoleError('BAD_REQUEST', 'calls need Content-Type: application/json', 415);
+  const checked = v.safeParse(
+    v.pipe(v.string(), v.parseJson(), call.takes),
+    `${await request.readBody(MOST_BODY_BYTES)}`,
+    {
+      abortEarly: true,
+    },
+  );
+  if (checked.success) return checked.output;
+  const [issue] = checked.issues;
+  throw new ConsoleError(
+    'BAD_INPUT',
+    `${v.getDotPath(issue) ?? 'the request'}: ${issue.message.slice(0, 300)}`,
+  );
+}

@@ -1,0 +1,41 @@
+import type { Env } from '../../env/env.ts';
+import type { HttpResponse } from '../../http/http-server.ts';
+import { ConsoleError } from './console-error.ts';
+import type { Download } from './handlers.ts';
+
+const GOOD_FOR_MS = 60_000;
+const MOST_WAITING = 16;
+
+/** A browser saves a file of any size only by following a link, which carries no token: a ticket stands in for it, once. */
+export class Downloads {
+  private readonly env: Pick<Env, 'clock' | 'random'>;
+  private readonly waiting = new Map<string, { readonly download: Download; readonly untilMs: number }>();
+
+  constructor(env: Pick<Env, 'clock' | 'random'>) {
+    this.env = env;
+  }
+
+  /** Gives its ticket. */
+  offer(download: Download): string {
+    const [oldest] = this.waiting.keys();
+    if (oldest !== undefined && this.waiting.size >= MOST_WAITING) this.waiting.delete(oldest);
+    const ticket = this.env.random.bytes(24).toString('base64url');
+    this.waiting.set(ticket, { download, untilMs: this.env.clock.monotonicMs() + GOOD_FOR_MS });
+    return ticket;
+  }
+
+  take(ticket: string, signal: AbortSignal): HttpResponse {
+    const found = this.waiting.get(ticket);
+    this.waiting.delete(ticket);
+    if (found === undefined || found.untilMs < this.env.clock.monotonicMs())
+      throw new ConsoleError('NO_DOWNLOAD', 'this address was good once, for a minute: export again', 404);
+    const { fileName, contentType } = found.download;
+    const name = fileName.replace(/[^\w.-]/g, '_').slice(-200);
+    return {
+      status: 200,
+      contentType,
+      headers: { 'Content-Disposition': `attachment; filename="${name}"` },
+      body: { chunks: found.download.chunks(signal) },
+    };
+  }
+}

@@ -1,0 +1,47 @@
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { HttpRequest } from '../../http/http-server.ts';
+import { ConsoleError } from './console-error.ts';
+
+/** The page loads nothing but its own files, and no text can become markup or a script in it. */
+export const SAFE_HEADERS = {
+  'Content-Security-Policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; " +
+    "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
+  'X-Content-Type-Options': 'nosniff',
+  'Referrer-Policy': 'no-referrer',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Cross-Origin-Opener-Policy': 'same-origin',
+  'Cache-Control': 'no-store',
+} as const;
+
+export function isLoopback(host: string): boolean {
+  return /^(?:localhost|127(?:\.\d{1,3}){3}|::1|\[::1\])$/i.test(host);
+}
+
+/** Throws for a call of another site's page, or of somebody without the token. */
+export function admit({ headers }: HttpRequest, token: string | undefined): void {
+  const host = headers.get('host') ?? '';
+  const [site, origin] = [headers.get('sec-fetch-site'), headers.get('origin')];
+  // Browsers tell the site to HTTPS and loopback alone; where they do, a proxy may have changed the host.
+  const isOwn =
+    site === undefined
+      ? origin === undefined || origin.replace(/^https?:\/\//, '') === host
+      : site === 'same-origin';
+  if (!isOwn) throw new ConsoleError('OTHER_SITE', "only the console's own page may call it", 403);
+  if (token === undefined) {
+    // A site can have its own name lead to this machine, and is then of the same origin.
+    if (isLoopback(host.replace(/:\d+$/, ''))) return;
+    throw new ConsoleError(
+      'OTHER_HOST',
+      'open the console as 127.0.0.1 or localhost, or give it a token',
+      403,
+    );
+  }
+  const shown = /^Bearer (.*)$/i.exec(headers.get('authorization') ?? '')?.[1] ?? '';
+  if (!timingSafeEqual(digest(shown), digest(token)))
+    throw new ConsoleError('NO_TOKEN', 'this console needs its token', 401);
+}
+
+function digest(text: string): Buffer {
+  return createHash('sha256').update(text).digest();
+}

@@ -1,0 +1,13 @@
+import { readFile } from 'node:fs/promises';
+import { join, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** Where something lies that the build has put below `dist`, be this code run from a bundle or as it was compiled. */
+export function builtPath(name: string): string {
+  const own = fileURLToPath(import.meta.url);
+  return join(own.slice(0, own.lastIndexOf(`${sep}dist${sep}`)), 'dist', name);
+}
+
+export function readBuilt(name: string): Promise<Buffer> {
+  return readFile(builtPath(name));
+}

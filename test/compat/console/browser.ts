@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { chromium, type Page } from 'playwright-core';
+import { Daemon } from '../../../tools/peers/process.ts';
+import type { Toolbox } from '../../../tools/peers/toolbox.ts';
+import type { Workspace } from '../../../tools/workspace.ts';
+
+const WIDE = { width: 1280, height: 800 };
+const NARROW = { width: 390, height: 800 };
+const PATIENCE_MS = 60_000;
+/** What a browser says of an answer that is a refusal, which the page shows itself. */
+const REFUSAL = /^Failed to load resource: the server responded with a status of 4/;
+
+export interface Visit {
+  readonly page: Page;
+  readonly url: string;
+  open(address: string): Promise<void>;
+  look(name: string): Promise<void>;
+}
+
+/**
+ * Starts `streamkeeper console` with `args`, and Chromium. Fails at any error in the page, a breach of its policy included. Pictures go
+ * to `.cache/console/PICTURES`, each wide and light, and narrow and dark.
+ */
+export async function visitConsole<T>(
+  { toolbox, workspace }: { readonly toolbox: Toolbox; readonly workspace: Workspace },
+  { args, pictures }: { readonly args: readonly string[]; readonly pictures: string },
+  use: (visit: Visit) => Promise<T>,
+): Promise<T> {
+  const browser = await chromium.launch({ executablePath: await toolbox.chromium() });
+  const command = [join(toolbox.root, 'bin/streamkeeper'), 'console', '--port', '0', ...args];
+  const daemon = new Daemon(process.execPath, command, { logFile: join(workspace.path, 'console.log') });
+  const folder = join(toolbox.root, '.cache/console', pictures);
+  try {
+    const [, url = ''] = await daemon.shows(/^Console\s+(\S+)/m, PATIENCE_MS);
+    const page = await browser.newPage({ viewport: WIDE, locale: 'en-US', colorScheme: 'light' });
+    page.setDefaultTimeout(PATIENCE_MS);
+    const errors: string[] = [];
+    page.on('pageerror', (error) => errors.push(String(error.stack)));
+    page.on(
+      'console',
+      (said) => said.type() === 'error' && !REFUSAL.test(said.text()) && errors.push(said.text()),
+    );
+    const look = async (name: string): Promise<void> => {
+      for (const [viewport, colorScheme, suffix] of [
+        [NARROW, 'dark', '-narrow'],
+        [WIDE, 'light', ''],
+      ] as const) {
+        await page.setViewportSize(viewport);
+        await page.emulateMedia({ colorScheme });
+        await page.screenshot({ path: join(folder, `${name}${suffix}.png`) });
+        const width = Number(await page.evaluate('document.documentElement.scrollWidth'));
+        assert.ok(width <= viewport.width, `${name} is ${width} wide in a window of ${viewport.width}`);
+      }
+      assert.equal(await page.locator('#planted, main img, main script').count(), 0, `markup in ${name}`);
+      assert.deepEqual(errors, []);
+    };
+    const open = async (address: string) => void (await page.goto(`${url}#/${address}`));
+    const result = await use({ page, url, open, look }).catch(async (error: unknown) => {
+      await page.screenshot({ path: join(folder, 'failed.png'), fullPage: true });
+      throw errors.length === 0 ? error : new Error(errors.join('\n'), { cause: error });
+    });
+    assert.deepEqual(errors, []);
+    return result;
+  } finally {
+    await browser.close();
+    await daemon.stop();
+  }
+}

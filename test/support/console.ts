@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import type { AllCalls } from '../../src/console/api/all-calls.ts';
+import type { Failure, Given, Sent } from '../../src/console/api/call.ts';
+
+type Name = keyof AllCalls;
+
+/** Calls a console as its page does. A refusal rejects with an error that has its `code` and `status`. */
+export class ConsoleCaller {
+  readonly url: string;
+  private readonly token: string | undefined;
+
+  constructor(url: string, token?: string) {
+    this.url = url;
+    this.token = token;
+  }
+
+  async call<N extends Name>(name: N, input: Sent<AllCalls[N]>): Promise<Given<AllCalls[N]>> {
+    return (await (await this.post(name, input)).json()) as Given<AllCalls[N]>;
+  }
+
+  /** Leaving the loop ends the stream. */
+  async *follow<N extends Name>(name: N, input: Sent<AllCalls[N]>): AsyncGenerator<Given<AllCalls[N]>> {
+    const body = Readable.fromWeb((await this.post(name, input)).body ?? assert.fail());
+    try {
+      for await (const line of createInterface({ input: body })) {
+        const parsed = JSON.parse(line) as { item: Given<AllCalls[N]> } | { error: Failure };
+        if ('error' in parsed) throw Object.assign(new Error(parsed.error.message), parsed.error);
+        yield parsed.item;
+      }
+    } finally {
+      body.destroy();
+    }
+  }
+
+  async download<N extends Name>(name: N, input: Sent<AllCalls[N]>): Promise<Response> {
+    const { url } = (await (await this.post(name, input)).json()) as { url: string };
+    return fetch(new URL(url, this.url));
+  }
+
+  private async post(name: string, input: unknown): Promise<Response> {
+    const headers = {
+      'Content-Type': 'application/json',
+      ...(this.token && { Authorization: `Bearer ${this.token}` }),
+    };
+    const response = await fetch(`${this.url}api/${name}`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify(input),
+    });
+    if (response.ok) return response;
+    const text = await response.text();
+    const { error } =
+      response.status === 500 ? { error: { message: text } } : (JSON.parse(text) as { error: Failure });
+    throw Object.assign(new Error(error.message), { ...error, status: response.status });
+  }
+}
