@@ -52,7 +52,7 @@ export class Clusters {
       connectTimeoutMs: PATIENCE_MS,
       readOnly: true,
       ...zookeeper,
-      onEvent: ({ type }) => (type === 'expired' || type === 'authFailed' ? forget() : undefined),
+      onEvent: (event) => (event === 'expired' || event === 'authFailed' ? forget() : undefined),
     });
     this.session = session;
     session.catch(forget);
