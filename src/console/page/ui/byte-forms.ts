@@ -1,0 +1,60 @@
+const BYTES_IN_LINE = 16;
+/** Deeper levels are not indented further: the blanks would grow with the square of the length. */
+const MOST_INDENTS = 40;
+
+export function fromBase64(base64: string): Uint8Array {
+  const binary = atob(base64);
+  const data = new Uint8Array(binary.length);
+  for (let at = 0; at < data.length; at++) data[at] = binary.charCodeAt(at);
+  return data;
+}
+
+/** Undefined for what is no UTF-8. What `isCut` may end in the middle of a character. */
+export function utf8Of(data: Uint8Array, isCut = false): string | undefined {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(data, { stream: isCut });
+  } catch {
+    return undefined;
+  }
+}
+
+export function hexOf(data: Uint8Array): string {
+  return Array.from(data, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
+}
+
+/** Position, bytes and their characters, as `hexdump -C` has them. */
+export function hexDump(data: Uint8Array): string {
+  const lines: string[] = [];
+  for (let at = 0; at < data.length; at += BYTES_IN_LINE) {
+    const line = data.subarray(at, at + BYTES_IN_LINE);
+    const chars = String.fromCharCode(...line).replace(/[^ -~]/g, '.');
+    lines.push(`${at.toString(16).padStart(8, '0')}  ${hexOf(line).padEnd(3 * BYTES_IN_LINE)} ${chars}`);
+  }
+  return lines.join('\n');
+}
+
+/** Whether it is an object or an array of JSON. */
+export function isJson(text: string): boolean {
+  if (!/^\s*[[{]/.test(text)) return false;
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Changes nothing but the blanks between the tokens of valid JSON: parsing would round large numbers and drop repeated keys. */
+export function indentedJson(json: string): string {
+  let depth = 0;
+  const newLine = () => `\n${'  '.repeat(Math.min(depth, MOST_INDENTS))}`;
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
+    if (token.startsWith('"')) return token;
+    if (token === '{' || token === '[') depth++;
+    else if (token === '}' || token === ']') {
+      depth--;
+      return newLine() + token;
+    } else if (token !== ',') return token === ':' ? ': ' : token.replace(/\s/g, '');
+    return token + newLine();
+  });
+}

@@ -1,0 +1,106 @@
+import { useMemo, useState } from 'preact/hooks';
+import { useAction } from '../hooks.ts';
+import { texts } from '../language.ts';
+import { fromBase64, hexDump, hexOf, indentedJson, isJson, utf8Of } from './byte-forms.ts';
+import { bytes } from './format.ts';
+import { Trouble } from './notices.tsx';
+import { Text } from './text.tsx';
+
+const t = texts({
+  text: ['Text', '文本'],
+  json: ['JSON', 'JSON'],
+  hex: ['Hex', '十六进制'],
+  copy: ['Copy', '复制'],
+  copied: ['Copied', '已复制'],
+  showAll: ['Show all', '显示全部'],
+  cut: ['This is only the beginning.', '这里只显示了开头部分。'],
+  empty: ['empty', '空'],
+});
+
+/** More takes a browser long to lay out, so it is shown when asked for. */
+const FIRST_CHARS = 20_000;
+const FIRST_HEX_BYTES = 4096;
+
+type Form = 'text' | 'json' | 'hex';
+
+interface BytesProps {
+  readonly label: string;
+  readonly base64: string;
+  /** Of the whole, where `base64` may be its beginning alone. */
+  readonly size?: number;
+  /** Is to bring the whole into `base64`. */
+  onWhole?(): Promise<unknown>;
+}
+
+/** What users have stored, as JSON, text or hex: whichever fits, until another is chosen. */
+export function BytesView({ label, base64, size, onWhole }: BytesProps) {
+  const [chosen, setChosen] = useState<Form>();
+  const [isAll, setAll] = useState(false);
+  const [copied, setCopied] = useState<string>();
+  const action = useAction();
+  const { data, isCut, text, forms } = useMemo(() => examined(base64, size), [base64, size]);
+  const form = chosen !== undefined && forms.includes(chosen) ? chosen : forms[0];
+  const written = useMemo(() => {
+    if (form === 'hex') return hexDump(isAll ? data : data.subarray(0, FIRST_HEX_BYTES));
+    return form === 'json' ? indentedJson(text) : text;
+  }, [data, form, isAll]);
+  const isLong = form === 'hex' ? data.length > FIRST_HEX_BYTES : written.length > FIRST_CHARS;
+  const shown = isAll || form === 'hex' ? written : written.slice(0, FIRST_CHARS);
+  const copy = async () => {
+    await navigator.clipboard.writeText(form === 'hex' ? hexOf(data) : written);
+    setCopied(written);
+  };
+  const showAll = async () => {
+    if (isCut) await onWhole?.();
+    setAll(true);
+  };
+  return (
+    <section class="bytes" aria-label={label}>
+      <div class="row">
+        <strong>{label}</strong>
+        <span class="faint">{bytes(size ?? data.length)}</span>
+        {forms.map((one) => (
+          <button
+            key={one}
+            type="button"
+            class="quiet"
+            aria-pressed={one === form}
+            onClick={() => setChosen(one)}
+          >
+            {t[one]}
+          </button>
+        ))}
+        {/* Pages that come by plain HTTP from another machine have no clipboard. */}
+        {isSecureContext && !isCut && (
+          <button type="button" class="quiet" onClick={() => action.run(copy)}>
+            {copied === written ? t.copied : t.copy}
+          </button>
+        )}
+      </div>
+      <pre class={form}>
+        {data.length === 0 ? <i class="faint">{t.empty}</i> : <Text lines>{shown}</Text>}
+      </pre>
+      {(isCut || (isLong && !isAll)) && (
+        <div class="row">
+          <span class="faint">{t.cut}</span>
+          {(onWhole !== undefined || (isLong && !isAll)) && (
+            <button type="button" disabled={action.isBusy} onClick={() => action.run(showAll)}>
+              {t.showAll}
+            </button>
+          )}
+        </div>
+      )}
+      <Trouble failure={action.failure} />
+    </section>
+  );
+}
+
+/** The forms that fit, the best first. */
+function examined(base64: string, size = 0) {
+  const data = fromBase64(base64);
+  const isCut = size > data.length;
+  const text = utf8Of(data, isCut);
+  let forms: Form[] = text === undefined || text.includes('\0') ? ['hex', 'text'] : ['text', 'hex'];
+  if (text !== undefined && isJson(text)) forms = ['json', ...forms];
+  return { data, isCut, forms, text: text ?? new TextDecoder().decode(data) };
+}
