@@ -28,8 +28,14 @@ export class Summary {
 
   /** Of the latest values; undefined before the first. */
   quantile(fraction: number): number | undefined {
-    const sorted = [...this.latest].sort((a, b) => a - b);
-    return sorted[Math.min(sorted.length - 1, Math.floor(fraction * sorted.length))];
+    return this.count === 0 ? undefined : this.quantiles([fraction])[0];
+  }
+
+  /** Several for the price of one; NaN before the first value. */
+  quantiles(fractions: readonly number[]): number[] {
+    const sorted = new Float64Array(this.latest).sort();
+    const at = (fraction: number) => Math.min(sorted.length - 1, Math.floor(fraction * sorted.length));
+    return fractions.map((fraction) => sorted[at(fraction)] ?? Number.NaN);
   }
 
   reset(): void {

@@ -5,6 +5,8 @@ import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
 import { type Broker, startBroker } from '../kafka/server/broker.ts';
 import { loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
+import type { MetricsEndpoint } from '../metrics/endpoint.ts';
+import type { Observed } from '../metrics/routes.ts';
 import { serverConfigOf } from '../zookeeper/server/config-file.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
 import { refuseSecured } from './secured-mark.ts';
@@ -26,6 +28,11 @@ export interface StartOptions {
   host?: string;
   /** TLS, logins and ACLs on both servers, with an authority, certificates and users made for them: see docs/security.md. */
   security?: boolean | SecurityOptions | JoinOptions;
+  /**
+   * Serves `/metrics`, `/health` and `/ready` of both servers: see docs/metrics.md. On 127.0.0.1 and, without a port, on 9404
+   * or, if that is taken, a free one. Default false.
+   */
+  metrics?: boolean | { port?: number; host?: string };
   /** What is logged to standard error. Default `warn`. */
   logLevel?: 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** Called when a server has failed and cannot go on. */
@@ -40,6 +47,8 @@ export interface Servers extends AsyncDisposable {
   readonly zookeeperConnect: string;
   /** Absent when everything is in memory. */
   readonly directory: string | undefined;
+  /** Of `/metrics`, if they were asked for. */
+  readonly metricsUrl?: string;
   /** What clients of secured servers need. */
   readonly security?: ClusterSecurity;
   /** Stops the broker, then ZooKeeper, cleanly. */
@@ -57,6 +66,8 @@ interface Place {
   readonly host: string;
   /** Undefined without security. */
   readonly securing: Securing | undefined;
+  /** What the endpoint of metrics tells of; each server adds itself. */
+  readonly observed: Observed[];
 }
 
 /** What one broker for one machine wants, as in Apache's sample server.properties. */
@@ -114,49 +125,59 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     const [config, hasOwnZooKeeper] = [texts(options.kafka?.config), outside === undefined];
     securing = new late.Securing({ env, real, directory, host, config, hasOwnZooKeeper }, options.security);
   }
-  const place = { env, directory, host, securing };
+  const place: Place = { env, directory, host, securing, observed: [] };
   refuseNameless(place, options.kafka);
   makeDirectory(env, directory);
-  const zookeeper = outside === undefined ? await startKeeper(place, options) : undefined;
-  const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
+  let zookeeper: RunningZooKeeperServer | undefined;
   let broker: Broker | undefined;
+  let metrics: MetricsEndpoint | undefined;
   try {
+    if (options.metrics) {
+      const { serveMetrics } = await import('./metrics.ts');
+      const address = options.metrics === true ? {} : options.metrics;
+      metrics = await serveMetrics(env, address, place.observed, () => broker !== undefined);
+    }
+    if (outside === undefined) zookeeper = await startKeeper(place, options);
+    const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
     broker = await startKafka(place, options, zookeeperConnect);
     const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
-    return running(broker, zookeeper, {
+    return running(broker, zookeeper, metrics, {
       zookeeperConnect,
       directory: inMemory ? undefined : directory,
       ...secured,
     });
   } catch (error) {
-    await closeBoth(broker, zookeeper);
+    await closeAll(broker, zookeeper, metrics);
     throw error;
   }
 }
 
-async function closeBoth(
+async function closeAll(
   broker: Broker | undefined,
   zookeeper: RunningZooKeeperServer | undefined,
+  metrics: MetricsEndpoint | undefined,
 ): Promise<void> {
   try {
     await broker?.close();
   } finally {
-    await zookeeper?.close();
+    await Promise.all([zookeeper?.close(), metrics?.close()]);
   }
 }
 
 function running(
   broker: Broker,
   zookeeper: RunningZooKeeperServer | undefined,
+  metrics: MetricsEndpoint | undefined,
   facts: Pick<Servers, 'zookeeperConnect' | 'directory' | 'security'>,
 ): Servers {
   let closing: Promise<void> | undefined;
   const close = () => {
-    closing ??= closeBoth(broker, zookeeper);
+    closing ??= closeAll(broker, zookeeper, metrics);
     return closing;
   };
   return {
     ...facts,
+    ...(metrics && { metricsUrl: metrics.url }),
     bootstrapServers: broker.bootstrapServers,
     close,
     [Symbol.asyncDispose]: close,

@@ -3,7 +3,21 @@ export interface ProcessFacts {
   usage(): ProcessUsage;
   /** Names and values such as `os.name`. */
   environment(): readonly (readonly [name: string, value: string])[];
+  /** For how long the event loop has had nothing to do, in all. */
+  idleSeconds?(): number;
+  watchEventLoop?(): EventLoopWatch;
 }
+
+export interface EventLoopWatch {
+  /** What has been seen since the last call. */
+  take(): Promise<EventLoopDelays>;
+  stop(): void;
+}
+
+/** In seconds. `now` is the wait for the next turn; the others are of the times between two ticks of a timer of 10 ms. */
+export type EventLoopDelays = Readonly<
+  Record<'now' | 'min' | 'max' | 'mean' | 'stddev' | 'p50' | 'p90' | 'p99', number>
+>;
 
 export interface ProcessUsage {
   readonly cpuSeconds: number;

@@ -20,6 +20,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   storage: [],
   security: ['storage'],
   http: [],
+  metrics: ['http'],
   'zookeeper/tree': ZOOKEEPER_WIRE,
   'zookeeper/watch': [...ZOOKEEPER_WIRE, 'zookeeper/tree'],
   'zookeeper/session': ZOOKEEPER_WIRE,
@@ -39,7 +40,15 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'zookeeper/election',
   ],
   'zookeeper/persistence': [...ZOOKEEPER_WIRE, 'storage', 'zookeeper/tree'],
-  'zookeeper/server': [...ZOOKEEPER_WIRE, 'storage', 'security', 'zookeeper', 'env/handshake', 'http'],
+  'zookeeper/server': [
+    ...ZOOKEEPER_WIRE,
+    'storage',
+    'security',
+    'zookeeper',
+    'env/handshake',
+    'http',
+    'metrics',
+  ],
   zookeeper: [],
   clients: ['wire'],
   'clients/zookeeper': [...ZOOKEEPER_WIRE, 'security'],
@@ -67,12 +76,21 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'kafka/coordinator': ['wire/kafka', 'kafka/metadata'],
   'kafka/share': ['wire/kafka', 'kafka/log', 'kafka/metadata', 'kafka/replica', 'kafka/coordinator/share'],
   'kafka/api': ['wire/kafka', 'security', 'kafka', '!kafka/server'],
-  'kafka/server': ['wire/kafka', 'storage', 'security', 'kafka', 'clients'],
+  'kafka/server': ['wire/kafka', 'storage', 'security', 'kafka', 'clients', 'metrics'],
   kafka: [],
   'console/api': [],
   'console/page': ['console/api'],
   'console/server': ['console/api', 'http', 'clients', 'wire', 'kafka/zk', 'env/node'],
-  embedded: ['zookeeper/server', 'kafka/server', 'clients', 'storage', 'security', 'env/node', 'env/memory'],
+  embedded: [
+    'zookeeper/server',
+    'kafka/server',
+    'clients',
+    'storage',
+    'security',
+    'env/node',
+    'env/memory',
+    'metrics',
+  ],
   cli: [
     'zookeeper/server',
     'kafka/server',
@@ -93,6 +111,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
 /** Packages that src may use, and where. */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   pino: ['env/node'],
+  'prom-client': ['metrics/exposition.ts'],
   commander: ['cli'],
   preact: ['console/page'],
   valibot: ['console/api', 'console/server'],
@@ -115,8 +134,8 @@ function zoneOf(path: string): string | undefined {
     .sort((a, b) => b.length - a.length)[0];
 }
 
-/** Whether a file directly in `env`: the interfaces, which everybody may use. */
-const isInterface = (path: string): boolean => /^env\/[^/]+$/.test(path);
+/** The interfaces, which everybody may use: the files directly in `env`, and that by which metrics are described. */
+const isInterface = (path: string): boolean => /^env\/[^/]+$/.test(path) || path === 'metrics/families.ts';
 
 export function mayImport(from: string, to: string): boolean {
   const zone = zoneOf(from);

@@ -1,13 +1,15 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import * as os from 'node:os';
 import type { ProcessFacts, ProcessUsage } from '../process-facts.ts';
+import { watchEventLoop } from './event-loop-watch.ts';
 
 const MEBIBYTE = 1024 * 1024;
 
 /** What Linux tells in /proc; nothing elsewhere. */
 function files(): Pick<ProcessUsage, 'openFiles' | 'maxFiles'> {
   try {
-    const openFiles = readdirSync('/proc/self/fd').length;
+    // From Linux 6.2 on the size is their number, which spares a list of tens of thousands.
+    const openFiles = statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length;
     const limit = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
     return { openFiles, ...(limit === undefined ? {} : { maxFiles: Number(limit) }) };
   } catch {
@@ -39,6 +41,8 @@ export const nodeProcessFacts: ProcessFacts = {
       ...files(),
     };
   },
+  idleSeconds: () => performance.nodeTiming.idleTime / 1000,
+  watchEventLoop,
   environment() {
     const { name, home } = user();
     const megabytes = (bytes: number) => `${Math.floor(bytes / MEBIBYTE)}MB`;

@@ -1,0 +1,58 @@
+import type { Env } from '../env/env.ts';
+import type { ProcessFacts } from '../env/process-facts.ts';
+import { HttpServer } from '../http/http-server.ts';
+import { ProcessMetrics } from './process-metrics.ts';
+import { metricsRoutes, type Observed, plainText } from './routes.ts';
+
+const IDLE_TIMEOUT_MS = 30_000;
+
+export interface MetricsEndpointOptions extends Observed {
+  readonly host: string;
+  /** 0 takes a free one. */
+  readonly port: number;
+  /** Adds the metrics of the process and its event loop. */
+  readonly process?: ProcessFacts | undefined;
+}
+
+export interface MetricsEndpoint {
+  readonly port: number;
+  /** Of `/metrics`. */
+  readonly url: string;
+  close(): Promise<void>;
+}
+
+/** A port with `/metrics`, `/health` and `/ready` alone. Rejects with the network's error when it cannot be had. */
+export async function openMetricsEndpoint(
+  env: Env,
+  options: MetricsEndpointOptions,
+): Promise<MetricsEndpoint> {
+  const { host, port } = options;
+  const ofProcess = options.process === undefined ? [] : [new ProcessMetrics(options.process)];
+  const routes = metricsRoutes(env.timers, {
+    sources: () => [...options.sources(), ...ofProcess],
+    whyNotReady: () => options.whyNotReady(),
+  });
+  const server = new HttpServer({
+    env,
+    host,
+    port,
+    idleTimeoutMs: IDLE_TIMEOUT_MS,
+    answer: async (request) =>
+      (await routes(request)) ?? plainText(404, 'Not Found: here are /metrics, /health and /ready'),
+  });
+  await server.start();
+  return {
+    port: server.port,
+    url: `http://${dialled(host)}:${server.port}/metrics`,
+    async close() {
+      for (const source of ofProcess) source.close();
+      await server.close();
+    },
+  };
+}
+
+/** As it stands in a URL that works on this machine. */
+function dialled(host: string): string {
+  if (host === '0.0.0.0' || host === '::') return '127.0.0.1';
+  return host.includes(':') ? `[${host}]` : host;
+}

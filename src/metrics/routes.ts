@@ -1,0 +1,46 @@
+import type { Timers } from '../env/timers.ts';
+import type { HttpRequest, HttpResponse } from '../http/http-server.ts';
+import { EXPOSITION_TYPE, renderMetrics } from './exposition.ts';
+import type { MetricSource } from './families.ts';
+
+/** What the routes tell of. */
+export interface Observed {
+  sources(): readonly MetricSource[];
+  /** Why clients are not served now, in a few words; undefined when they are. */
+  whyNotReady(): string | undefined;
+}
+
+export function plainText(status: number, text: string): HttpResponse {
+  return { status, contentType: 'text/plain; charset=utf-8', body: `${text}\n` };
+}
+
+/** `/metrics`, `/health` and `/ready`. Other paths get undefined, so that a server can put these in front of its own. */
+export function metricsRoutes(
+  timers: Pick<Timers, 'soon'>,
+  observed: Observed,
+): (request: Pick<HttpRequest, 'method' | 'path'>) => Promise<HttpResponse | undefined> {
+  // Scrapes that overlap get the same answer, so that many cost no more than one.
+  let underWay: Promise<Buffer[]> | undefined;
+  const scrape = async (): Promise<HttpResponse> => {
+    underWay ??= renderMetrics(timers, observed.sources()).finally(() => {
+      underWay = undefined;
+    });
+    const pieces = await underWay;
+    const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
+    return { status: 200, contentType: EXPOSITION_TYPE, body: { length, chunks: oneByOne(pieces) } };
+  };
+  return async ({ method, path }) => {
+    if (path !== '/metrics' && path !== '/health' && path !== '/ready') return undefined;
+    if (method !== 'GET' && method !== 'HEAD') {
+      return { headers: { Allow: 'GET, HEAD' }, ...plainText(405, 'Method Not Allowed') };
+    }
+    if (path === '/metrics') return scrape();
+    if (path === '/health') return plainText(200, 'alive');
+    const reason = observed.whyNotReady();
+    return reason === undefined ? plainText(200, 'ready') : plainText(503, `not ready: ${reason}`);
+  };
+}
+
+async function* oneByOne(pieces: readonly Buffer[]): AsyncIterable<Buffer> {
+  yield* pieces;
+}
