@@ -13,4 +13,11 @@ export interface Log {
   /** A log whose lines all carry `fields`. */
   child(fields: LogFields): Log;
   isEnabled(level: LogLevel): boolean;
+  /** The same log writing lines of every level, for a server whose levels change while it runs. */
+  unfiltered?(): Log;
+}
+
+/** `env` for a part whose lines an operator switches by the name `logger`. */
+export function withLogger<E extends { readonly log: Log }>(env: E, logger: string): E {
+  return { ...env, log: env.log.child({ logger }) };
 }

@@ -47,6 +47,10 @@ class PinoLog implements Log {
   isEnabled(level: LogLevel): boolean {
     return this.logger.isLevelEnabled(level);
   }
+
+  unfiltered(): Log {
+    return new PinoLog(this.root.child({}, { level: 'trace' }), this.fields);
+  }
 }
 
 /** One JSON object a line, without colour codes; an Error under `error` is written with its stack. */

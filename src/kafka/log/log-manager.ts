@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { Lanes } from '../../base/lanes.ts';
 import type { Env } from '../../env/env.ts';
+import { withLogger } from '../../env/log.ts';
 import type { CleanerConfig } from './cleaner/cleaner-config.ts';
 import { type CleanerState, LogCleaner } from './cleaner/log-cleaner.ts';
 import { asideDirectoryName } from './directory-names.ts';
@@ -96,7 +97,7 @@ export class LogManager {
       },
       producerIdExpirationMs: options.producerIdExpirationMs,
     };
-    this.cleaner = new LogCleaner(env, options.cleaner, {
+    this.cleaner = new LogCleaner(withLogger(env, 'kafka.log.LogCleaner'), options.cleaner, {
       logs: () => this.logs.values(),
       cleanedOffsetChanged: (logDir) => this.checkpointCleanedOffsets(logDir),
     });

@@ -1,6 +1,7 @@
 import { Pace } from '../../base/pace.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Env } from '../../env/env.ts';
+import { withLogger } from '../../env/log.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { LogError } from '../log/log-error.ts';
@@ -144,7 +145,12 @@ export class ReplicaManager {
     const protocol = guards.truncatesByEpoch
       ? fetching.protocol
       : { ...fetching.protocol, truncatesOnFetch: false, knowsLeaderEpochs: false };
-    this.fetchers = new Fetchers(env, { ...fetching, brokerId, brokerEpoch, protocol });
+    this.fetchers = new Fetchers(withLogger(env, 'kafka.server.ReplicaFetcherThread'), {
+      ...fetching,
+      brokerId,
+      brokerEpoch,
+      protocol,
+    });
     this.moves = new LogDirMoves(env, {
       logManager: options.logManager,
       maxBytes: fetching.maxBytes,

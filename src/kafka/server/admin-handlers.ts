@@ -52,6 +52,7 @@ function configHandlers(parts: HandlerParts): Handler[] {
     metadata,
     configs: stores.configs,
     rules,
+    loggers: parts.loggers,
     groupWritten: (groupId, overrides) => groupConfigs.set(groupId, overrides),
     log: env.log,
   });

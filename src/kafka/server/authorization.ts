@@ -24,7 +24,7 @@ export async function startAuthorization(
 ): Promise<Authorization | undefined> {
   const settings = authorizerSettings(config.layers.static);
   if (settings === undefined) return undefined;
-  const own = { ...env, log: env.log.child({ part: 'authorizer' }) };
+  const own = { ...env, log: env.log.child({ part: 'authorizer', logger: 'kafka.authorizer.logger' }) };
   const store = new AclStore(zk);
   const mirror = new AclMirror(own, store);
   await mirror.start(zk);

@@ -54,18 +54,23 @@ export class BrokerCommands implements CommandTarget {
       // A replica's log is made with its topic's own configuration, which nobody has told us of yet.
       const missing = command.partitions.filter((partition) => isRefused(replicas.lookup(partition)));
       await Promise.all([...new Set(missing.map(({ topic }) => topic))].map(loadTopic));
+      this.tell('LeaderAndIsr', command, command.partitions);
       return replicas.applyLeaderAndIsr(command);
     });
   }
 
   stopReplica(command: StopReplicaCommand): Promise<CommandResult> {
-    return this.inTurn(command, () => this.parts.replicas.applyStopReplica(command));
+    return this.inTurn(command, () => {
+      this.tell('StopReplica', command, command.partitions);
+      return this.parts.replicas.applyStopReplica(command);
+    });
   }
 
   updateMetadata(command: UpdateMetadataCommand): Promise<CommandResult> {
     return this.inTurn(command, () => {
       const { replicas, metadata } = this.parts;
       if (!replicas.accepts(command)) return refused(ErrorCode.STALE_CONTROLLER_EPOCH);
+      this.tell('UpdateMetadata', command, command.change.partitions ?? []);
       metadata.apply(command.change);
       this.abandonReplaced(command);
       return { errorCode: ErrorCode.NONE, partitions: [] };
@@ -87,6 +92,17 @@ export class BrokerCommands implements CommandTarget {
       log.info('other brokers have the replicas of a partition by now', { topic, partition });
       replicas.abandon(state);
     }
+  }
+
+  private tell(
+    name: string,
+    { controllerId, controllerEpoch }: CommandHeader,
+    partitions: readonly object[],
+  ): void {
+    const { log } = this.parts;
+    log.debug(`carrying out ${name}`, { controllerId, controllerEpoch, partitions: partitions.length });
+    if (!log.isEnabled('trace')) return;
+    for (const state of partitions) log.trace(`${name} of a partition`, { controllerEpoch, ...state });
   }
 
   private inTurn(

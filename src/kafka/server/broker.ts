@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { LoadedSecurity } from '../../clients/zookeeper/security-properties.ts';
 import type { Env } from '../../env/env.ts';
+import { withLogger } from '../../env/log.ts';
 import type { Timer } from '../../env/timers.ts';
 import { HandlerTable } from '../api/table.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
@@ -42,6 +43,7 @@ import { forgetGoneTopics } from './gone-topics.ts';
 import { GroupConfigs } from './group-configs.ts';
 import { createHandlers } from './handlers.ts';
 import { interBrokerVersions } from './inter-broker-versions.ts';
+import { Loggers } from './loggers.ts';
 import type { ProvisionParts } from './provision.ts';
 import { createReplication, type Replication } from './replication.ts';
 import { ReplicationThrottles } from './replication-throttles.ts';
@@ -135,6 +137,7 @@ class BrokerServer implements Broker {
   brokerId = -1;
   clusterId = '';
   private readonly env: Env;
+  private readonly loggers: Loggers;
   private readonly options: BrokerOptions;
   private readonly metadata = new MetadataCache();
   private readonly dynamicConfig: DynamicConfig;
@@ -167,7 +170,8 @@ class BrokerServer implements Broker {
   private closing: Promise<void> | undefined;
 
   constructor(env: Env, config: BrokerConfig, options: BrokerOptions) {
-    this.env = { ...env, log: env.log.child({ part: 'kafka' }) };
+    this.loggers = new Loggers(env.log.child({ part: 'kafka' }));
+    this.env = { ...env, log: this.loggers.log };
     this.dynamicConfig = new DynamicConfig(config, this.env.log);
     this.options = options;
     this.topicConfigs = new TopicConfigs(config, this.env.log);
@@ -176,7 +180,7 @@ class BrokerServer implements Broker {
     const { systemProperties = new Map<string, string>() } = options;
     this.security = new ListenerSecurity(
       {
-        env: this.env,
+        env: withLogger(this.env, 'kafka.network'),
         systemProperties,
         entities: this.entities,
         tokenAccount: (mechanism, id) => this.tokens?.manager.cache.account(mechanism, id),
@@ -208,9 +212,10 @@ class BrokerServer implements Broker {
     // First of all: whoever has the log directories is this broker.
     const logs = this.openLogs();
     const [logDir = ''] = logs.liveLogDirs;
+    const zkEnv = withLogger(env, 'kafka.zookeeper');
     this.zk = await (options.zookeeper === undefined
-      ? connectZooKeeper(env, this.config, options, logDir, () => logs.lockIdentity(logDir))
-      : linkTo(env, options.zookeeper));
+      ? connectZooKeeper(zkEnv, this.config, options, logDir, () => logs.lockIdentity(logDir))
+      : linkTo(zkEnv, options.zookeeper));
     const zk = this.zk.connection;
     const firstSession = await zk.sessionId();
     const stores = createZkStores(zk, env);
@@ -243,7 +248,7 @@ class BrokerServer implements Broker {
       return { topicId: present.topicId, isInSync: state?.isr.includes(this.brokerId) === true };
     });
     const replication = createReplication({
-      env,
+      env: withLogger(env, 'kafka.server.ReplicaManager'),
       config,
       brokerId,
       brokerEpoch: () => this.brokerEpoch,
@@ -278,7 +283,7 @@ class BrokerServer implements Broker {
     const { stores, zk, replicas } = parts;
     const config = () => this.config;
     const coordination = await createCoordination({
-      env,
+      env: withLogger(env, 'kafka.coordinator'),
       config,
       brokerId: this.brokerId,
       dial: this.interBrokerSettings().dial,
@@ -293,7 +298,7 @@ class BrokerServer implements Broker {
     this.coordination = coordination;
     const commands = new BrokerCommands({
       brokerId: this.brokerId,
-      log: env.log,
+      log: env.log.child({ logger: 'state.change.logger' }),
       metadata,
       replicas,
       registered: this.registered,
@@ -326,6 +331,7 @@ class BrokerServer implements Broker {
       commands,
       coordination,
       security: this.security,
+      loggers: this.loggers,
       acls: this.authorization?.acls,
       tokens: this.tokens?.manager,
       guards: this.options.replicationGuards,
@@ -337,7 +343,7 @@ class BrokerServer implements Broker {
       authorizer: this.authorization?.authorizer,
     });
     const sockets = new SocketServer(
-      env,
+      withLogger(env, 'kafka.network'),
       {
         gate: quotas.gate,
         entrance: this.security.entrance(table.apiVersions),
@@ -359,7 +365,7 @@ class BrokerServer implements Broker {
 
   private openLogs(): LogManager {
     const { config } = this;
-    const logs = new LogManager(this.env, {
+    const logs = new LogManager(withLogger(this.env, 'kafka.log'), {
       logDirs: config.logDirectories,
       configFor: (topic) => this.topicConfigs.logConfigOf(topic),
       retentionCheckIntervalMs: config.logRetentionCheckIntervalMs,
@@ -438,7 +444,8 @@ class BrokerServer implements Broker {
   }
 
   private createController(stores: ZkStores, commands: BrokerCommands, presence: BrokerPresence): Controller {
-    const { brokerId, env } = this;
+    const { brokerId } = this;
+    const env = withLogger(this.env, 'kafka.controller');
     const channel = new CommandChannel(env, (id, brokers) => {
       if (id === brokerId) return localCommandPath(env, commands);
       const settings = this.interBrokerSettings();

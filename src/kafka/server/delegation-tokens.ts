@@ -17,7 +17,7 @@ export async function startDelegationTokens(
 ): Promise<DelegationTokens | undefined> {
   const secretKey = config.delegationTokenSecretKey ?? config.delegationTokenMasterKey;
   if (secretKey === null || secretKey === '') return undefined;
-  const log = env.log.child({ part: 'tokens' });
+  const log = env.log.child({ part: 'tokens', logger: 'kafka.server.DelegationTokenManager' });
   const manager = new TokenManager({ ...env, log }, zk, {
     secretKey,
     maxLifetimeMs: config.delegationTokenMaxLifetimeMs,

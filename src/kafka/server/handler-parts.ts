@@ -1,4 +1,5 @@
 import type { Env } from '../../env/env.ts';
+import type { LoggerLevels } from '../api/configs/logger-configs.ts';
 import type { AclAdmin } from '../authorizer/acl-admin.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { LogManager } from '../log/log-manager.ts';
@@ -24,6 +25,7 @@ export interface HandlerParts {
   readonly stores: ZkStores;
   readonly metadata: MetadataCache;
   readonly logs: LogManager;
+  readonly loggers: LoggerLevels;
   readonly topicConfigs: TopicConfigs;
   readonly groupConfigs: GroupConfigs;
   readonly replicas: ReplicaManager;

@@ -1,6 +1,7 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
+import { withLogger } from '../../env/log.ts';
 import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
 import { beginFrame, endFrame } from '../../wire/kafka/frame.ts';
 import { type RequestHeader, ResponseHeader, readRequestHeader } from '../../wire/kafka/headers.ts';
@@ -18,6 +19,7 @@ import type { HandlerTable } from '../api/table.ts';
 import type { Authorizer } from '../authorizer/access.ts';
 import type { ReadRoom } from '../log/read-room.ts';
 import type { AnswerPart } from './leaving-answer.ts';
+import { logRequest } from './request-log.ts';
 import type { RequestThrottle } from './request-throttle.ts';
 
 /**
@@ -47,7 +49,7 @@ export class RequestDispatcher {
     interceptors: readonly RequestInterceptor[] = [],
     { throttle, authorizer }: { throttle?: RequestThrottle; authorizer?: Authorizer | undefined } = {},
   ) {
-    this.env = env;
+    this.env = withLogger(env, 'kafka.request.logger');
     this.table = table;
     this.interceptors = interceptors;
     this.throttle = throttle;
@@ -95,6 +97,7 @@ export class RequestDispatcher {
       authorizer: this.authorizer,
     };
     const answer = this.run(handler, request, context);
+    if (this.env.log.isEnabled('debug')) logRequest(this.env, api.name, context, answer);
     if (throttle !== undefined && meter !== undefined) {
       return throttle.answer(meter, request, context, answer, (result) =>
         this.finish(api, handler, header, result),

@@ -8,6 +8,7 @@ import { describeTopic } from '../../../src/kafka/server/config/describe-configs
 import { configRules } from '../../../src/kafka/server/config-rules.ts';
 import { EntityConfigs } from '../../../src/kafka/server/entity-configs.ts';
 import { GroupConfigs } from '../../../src/kafka/server/group-configs.ts';
+import { Loggers } from '../../../src/kafka/server/loggers.ts';
 import { ListenerSecurity } from '../../../src/kafka/server/security/listener-security.ts';
 import type { FakeBroker } from './fake-cluster.ts';
 
@@ -46,6 +47,7 @@ export function adminOf(broker: FakeBroker, env: Env, properties: Readonly<Recor
     metadata,
     configs: stores.configs,
     log,
+    loggers: new Loggers(log),
     rules: configRules({
       random: env.random,
       config: () => config,

@@ -17,6 +17,8 @@ import {
   type GivenConfig,
   ResourceType,
 } from './config-rules.ts';
+import { alterLoggers, describeLoggers, type LoggerLevels } from './logger-configs.ts';
+import { malformation } from './malformed-alterations.ts';
 
 export interface Resource {
   resourceType: number;
@@ -28,6 +30,7 @@ export interface ConfigAdminParts {
   metadata: MetadataCache;
   configs: Pick<ZkStores['configs'], 'get' | 'set' | 'setOrRemove' | 'notify'>;
   rules: ConfigRules;
+  loggers: LoggerLevels;
   /** Told before the client is, which may start the group's members at once. */
   groupWritten(groupId: string, overrides: ReadonlyMap<string, string>): void;
   log: Log;
@@ -78,15 +81,22 @@ export class ConfigAdmin {
     const expected = isLogger ? `${brokerId} but` : `${brokerId} or empty string, but`;
     const wrongBroker = brokerError(resourceName, brokerId, 'Broker id', expected);
     if (wrongBroker !== null) return wrongBroker;
-    return isLogger ? [] : rules.describeBroker(options);
+    return isLogger ? describeLoggers(this.#parts.loggers, options) : rules.describeBroker(options);
   }
 
   /** IncrementalAlterConfigs of one resource. */
-  alter(
+  async alter(
     resource: Resource,
     alterations: readonly ConfigAlteration[],
     validateOnly: boolean,
   ): Promise<ApiError> {
+    if (resource.resourceType === ResourceType.brokerLogger) {
+      // Not in turn with the others, which may wait for ZooKeeper: that is when more of the log is wanted.
+      const malformed = malformation(alterations);
+      if (malformed !== undefined) return apiError(ErrorCode.INVALID_REQUEST, malformed);
+      const refusal = nodeError(resource.resourceName, this.#parts.brokerId);
+      return refusal ?? alterLoggers(this.#parts, alterations, validateOnly);
+    }
     return this.#change(resource, validateOnly, async (target) => {
       const { rules, configs } = this.#parts;
       const current = await configs.get(target.type, target.entity);
@@ -182,6 +192,16 @@ export class ConfigAdmin {
     const wrongBroker = brokerError(resourceName, brokerId, 'Node id', `${brokerId}, but`);
     return wrongBroker ?? { type: 'brokers', entity: resourceName, scope: 'broker' };
   }
+}
+
+/** Departs from `RuntimeLoggerManager` (3.9), whose message has the broker's own id as the one received. */
+function nodeError(name: string, brokerId: number): ApiError | null {
+  if (!/^[+-]?\d+$/.test(name)) return brokerError(name, brokerId, 'Node id', '');
+  if (Number(name) === brokerId) return null;
+  return apiError(
+    ErrorCode.INVALID_REQUEST,
+    `Unexpected node id. Expected ${brokerId}, but received ${name}`,
+  );
 }
 
 /** Only a broker itself knows (and changes) its own configuration. */

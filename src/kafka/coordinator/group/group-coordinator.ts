@@ -72,7 +72,7 @@ export class GroupCoordinator {
 
   constructor(options: GroupCoordinatorOptions) {
     const { env, pace, config, partitionLog, offsetsTopicPartitions, compression } = options;
-    const log = env.log.child({ part: 'group-coordinator' });
+    const log = env.log.child({ part: 'group-coordinator', logger: 'kafka.coordinator.group' });
     const { image, settingsOf, guards = COORDINATOR_GUARDS } = options;
     const { clock, random } = env;
     const patterns = new Patterns(clock, pace);

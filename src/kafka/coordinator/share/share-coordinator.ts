@@ -54,7 +54,7 @@ export class ShareCoordinator implements StateKeeper {
       clock,
       timers,
       pace,
-      log: env.log.child({ coordinator: 'share' }),
+      log: env.log.child({ coordinator: 'share', logger: 'kafka.coordinator.share' }),
       partitionLog,
       codec: shareCodec,
       createShard: (context) => new ShareShard(context, { clock, ...options }),

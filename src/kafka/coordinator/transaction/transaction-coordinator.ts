@@ -86,7 +86,7 @@ export class TransactionCoordinator {
 
   constructor(options: TransactionCoordinatorOptions) {
     const { env, pace, config, partitionLog, guards = COORDINATOR_GUARDS } = options;
-    const log = env.log.child({ part: 'transaction-coordinator' });
+    const log = env.log.child({ part: 'transaction-coordinator', logger: 'kafka.coordinator.transaction' });
     const { expirationMs, expiryIntervalMs } = config;
     const tell = (ended: EndedTransaction): void => void this.tell(ended);
     const shard = { clock: env.clock, log, expirationMs, expiryIntervalMs, tell, guards };

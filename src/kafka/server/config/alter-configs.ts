@@ -3,6 +3,7 @@
 import { type ConfigDef, type ConfigDefs, checkValue } from '../../../base/config-keys/config-def.ts';
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { malformation } from '../../api/configs/malformed-alterations.ts';
 import { type BrokerConfig, buildBrokerConfig, definitionOf } from './broker-config.ts';
 import { allBrokerDefs, brokerDefs } from './broker-defs/index.ts';
 import { compactionLagConflict } from './broker-rules.ts';
@@ -232,16 +233,8 @@ function toMap(
 /** What is wrong with the request itself. */
 function checkAlterations(alterations: readonly ConfigAlteration[]): Refusal | undefined {
   const operations: readonly number[] = Object.values(AlterOperation);
-  if (new Set(alterations.map(({ name }) => name)).size < alterations.length) {
-    return refusal(ErrorCode.INVALID_REQUEST, 'Error due to duplicate config keys');
-  }
-  const nulls = alterations.filter(
-    ({ value, operation }) => value === null && operation !== AlterOperation.delete,
-  );
-  if (nulls.length > 0) {
-    const names = nulls.map(({ name }) => name).join(', ');
-    return refusal(ErrorCode.INVALID_REQUEST, `Null value not supported for : ${names}`);
-  }
+  const malformed = malformation(alterations);
+  if (malformed !== undefined) return refusal(ErrorCode.INVALID_REQUEST, malformed);
   const unknown = alterations.find(({ operation }) => !operations.includes(operation));
   if (unknown === undefined) return undefined;
   return refusal(ErrorCode.INVALID_REQUEST, `Unknown operations type ${unknown.operation}`);

@@ -62,7 +62,7 @@ describe('configurations by the admin client', () => {
       assert.equal(entries.find(({ name }) => name === 'broker.id')?.isReadOnly, true);
       const threads = entries.find(({ name }) => name === 'log.cleaner.threads');
       assert.equal(threads?.source, 'DYNAMIC_DEFAULT_BROKER_CONFIG');
-      assert.deepEqual(described.get('BROKER_LOGGER:7')?.entries, []);
+      assert.equal(described.get('BROKER_LOGGER:7')?.entries[0]?.source, 'DYNAMIC_BROKER_LOGGER_CONFIG');
     });
   });
 
