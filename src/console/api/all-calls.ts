@@ -1,7 +1,11 @@
 import { aboutCalls } from './about.ts';
+import { configCalls } from './configs.ts';
+import { topicCalls } from './topics.ts';
 
 export const allCalls = {
   ...aboutCalls,
+  ...configCalls,
+  ...topicCalls,
 };
 
 export type AllCalls = typeof allCalls;

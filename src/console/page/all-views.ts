@@ -1,9 +1,12 @@
+import { topicView } from './areas/topics/topic.tsx';
+import { topicsView } from './areas/topics/topics.tsx';
 import type { View } from './view.ts';
 
 /** In the order of the menu. */
 export const allViews: readonly View[] = [
   // overview
-  // topics
+  topicsView,
+  topicView,
   // groups
   // access
   // znodes

@@ -1,9 +1,13 @@
 import type { AllCalls } from '../api/all-calls.ts';
 import { aboutHandlers } from './areas/about.ts';
+import { configHandlers } from './areas/configs.ts';
+import { topicHandlers } from './areas/topics.ts';
 import type { AreaParts, Handlers } from './handlers.ts';
 
 export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
   return {
     ...aboutHandlers(parts),
+    ...configHandlers(parts),
+    ...topicHandlers(parts),
   };
 }

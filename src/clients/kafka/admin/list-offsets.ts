@@ -59,7 +59,9 @@ export function listOffsets(
     const byVersion = new Map<number, OffsetQuery[]>();
     for (const query of open.values()) {
       const minVersion = typeof query.at === 'string' ? POINTS[query.at].minVersion : 1;
-      byVersion.set(minVersion, [...(byVersion.get(minVersion) ?? []), query]);
+      const group = byVersion.get(minVersion) ?? [];
+      group.push(query);
+      byVersion.set(minVersion, group);
     }
     const answers = [...byVersion].map(async ([minVersion, group]) => {
       const min = isolationLevel === 'read_committed' ? Math.max(2, minVersion) : minVersion;

@@ -15,6 +15,14 @@ export interface Column<Row> {
   readonly title: string;
   cell(row: Row): ComponentChildren;
   readonly isNumber?: boolean;
+  /** Its name in {@link Sorting}, where rows can be sorted by it. */
+  readonly sort?: string;
+}
+
+interface Sorting {
+  readonly by: string;
+  readonly isDescending: boolean;
+  onSort(by: string): void;
 }
 
 interface TableProps<Row> {
@@ -26,19 +34,36 @@ interface TableProps<Row> {
   keyOf(row: Row): string | number;
   /** What stands there without rows. */
   readonly empty: string;
+  readonly sorting?: Sorting;
 }
 
-export function Table<Row>({ label, columns, rows, keyOf, empty }: TableProps<Row>) {
+function Head<Row>({ column, sorting }: { column: Column<Row>; sorting: Sorting | undefined }) {
+  const { title, isNumber, sort } = column;
+  const order =
+    sorting && sorting.by === sort ? (sorting.isDescending ? 'descending' : 'ascending') : undefined;
+  return (
+    <th scope="col" class={isNumber ? 'number' : undefined} aria-sort={order}>
+      {sorting && sort ? (
+        <button type="button" onClick={() => sorting.onSort(sort)}>
+          {title}
+          <span aria-hidden="true">{order && (sorting.isDescending ? ' ↓' : ' ↑')}</span>
+        </button>
+      ) : (
+        title
+      )}
+    </th>
+  );
+}
+
+export function Table<Row>({ label, columns, rows, keyOf, empty, sorting }: TableProps<Row>) {
   if (rows.length === 0) return <p class="empty">{empty}</p>;
   return (
     <div class="scrolls">
       <table aria-label={label}>
         <thead>
           <tr>
-            {columns.map(({ title, isNumber }) => (
-              <th key={title} scope="col" class={isNumber ? 'number' : undefined}>
-                {title}
-              </th>
+            {columns.map((column) => (
+              <Head key={column.title} column={column} sorting={sorting} />
             ))}
           </tr>
         </thead>

@@ -6,7 +6,7 @@ import { fragileTopics, missingBrokers } from '../../../../src/cli/doctor/partit
 import { judgeQuorum, type ServerAnswer } from '../../../../src/cli/doctor/quorum.ts';
 import { establishedAtMs, judgeClock } from '../../../../src/cli/doctor/zookeeper-view.ts';
 import { parseMonitor, parseServer } from '../../../../src/cli/verbs/four-letter-answers.ts';
-import { troubleOf } from '../../../../src/cli/verbs/partition-trouble.ts';
+import { troubleOf } from '../../../../src/clients/kafka/admin/partition-trouble.ts';
 import { ClusterMetadata } from '../../../../src/clients/kafka/cluster/cluster-metadata.ts';
 
 const SRVR = `Zookeeper version: 3.9.5-abc, built on 2024-03-01

@@ -1,4 +1,4 @@
-import type { ConfigEntry } from '../../clients/kafka/admin/config-entry.ts';
+import type { ConfigEntry } from './config-entry.ts';
 
 /** What can be wrong with a partition, the worst last. */
 export type PartitionTrouble = 'under-replicated' | 'under-min-isr' | 'offline';

@@ -1,0 +1,38 @@
+import * as v from 'valibot';
+
+export const PAGE_ROWS = 50;
+
+export function whole(least: number, most: number) {
+  return v.pipe(v.number(), v.integer(), v.minValue(least), v.maxValue(most));
+}
+
+/** What the protocol's strings hold. */
+export const wireText = v.pipe(v.string(), v.maxBytes(32_767));
+export const wireName = v.pipe(wireText, v.nonEmpty('give a name'));
+
+/** What a call for a list takes: a text that rows have to hold, and the first row of the page. */
+export const listed = {
+  search: v.optional(wireText, ''),
+  from: v.optional(whole(0, Number.MAX_SAFE_INTEGER), 0),
+};
+
+export interface Paged<Row> {
+  readonly rows: readonly Row[];
+  /** The last page stands in for those behind it. */
+  readonly from: number;
+  readonly total: number;
+}
+
+export function pageOf<Row>(all: readonly Row[], wanted: number): Paged<Row> {
+  const from = wanted < all.length ? wanted : Math.max(0, Math.ceil(all.length / PAGE_ROWS) - 1) * PAGE_ROWS;
+  return { rows: all.slice(from, from + PAGE_ROWS), from, total: all.length };
+}
+
+export function holds(search: string, ...texts: readonly string[]): boolean {
+  const wanted = search.toLowerCase();
+  return texts.some((text) => text.toLowerCase().includes(wanted));
+}
+
+export function byText(a: string, b: string): number {
+  return a < b ? -1 : Number(a > b);
+}

@@ -1,0 +1,77 @@
+import * as v from 'valibot';
+import { change, type Failure, read } from './call.ts';
+import { listed, type Paged, whole, wireText } from './lists.ts';
+
+export type Trouble = 'under-replicated' | 'under-min-isr' | 'offline';
+
+export interface TopicRow {
+  readonly name: string;
+  readonly isInternal: boolean;
+  readonly partitions: number;
+  readonly replicas: number;
+  /** The offsets between begins and ends. Null, here and below, for what the brokers do not tell. */
+  readonly records: number | null;
+  /** Of one replica of each partition. */
+  readonly sizeBytes: number | null;
+  readonly cleanupPolicy: string | null;
+  /** How many partitions have each. */
+  readonly troubles: readonly (readonly [Trouble, number])[];
+}
+
+export interface PartitionRow {
+  readonly partition: number;
+  readonly leader: number | null;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+  readonly begin: number | null;
+  readonly end: number | null;
+  readonly sizeBytes: number | null;
+  readonly troubles: readonly Trouble[];
+}
+
+/** Records on their way into a clone. */
+export interface Copy {
+  readonly source: string;
+  readonly state: 'running' | 'done' | 'stopped' | 'failed';
+  readonly records: number;
+  /** From 0 to 1. */
+  readonly progress: number;
+  readonly failure: Failure | null;
+}
+
+export const TOPIC_ORDERS = ['name', 'partitions', 'replicas', 'records', 'size', 'trouble'] as const;
+
+export const topicName = v.pipe(
+  v.string(),
+  v.regex(/^[\w.-]{1,249}$/, 'a topic is named by 1 to 249 letters, digits, dots, hyphens and underscores'),
+);
+const name = topicName;
+const partitions = whole(1, 100_000);
+
+export const topicCalls = {
+  topics: read(
+    v.strictObject({
+      ...listed,
+      withInternal: v.optional(v.boolean(), false),
+      sort: v.optional(v.picklist(TOPIC_ORDERS), 'name'),
+      isDescending: v.optional(v.boolean(), false),
+    }),
+  ).gives<Paged<TopicRow>>(),
+  topic: read(v.strictObject({ name })).gives<TopicRow & { readonly topicId: string }>(),
+  topicPartitions: read(v.strictObject({ name, from: listed.from })).gives<Paged<PartitionRow>>(),
+  createTopic: change(
+    v.strictObject({
+      name,
+      partitions: v.optional(partitions),
+      replicas: v.optional(whole(1, 32_767)),
+      configs: v.optional(v.pipe(v.array(v.strictTuple([wireText, wireText])), v.maxLength(200)), []),
+    }),
+  ).gives(),
+  addPartitions: change(v.strictObject({ name, total: partitions })).gives(),
+  emptyTopic: change(v.strictObject({ name })).gives(),
+  deleteTopic: change(v.strictObject({ name })).gives(),
+  /** Answers when the clone is there; records follow, as `topicCopy` tells. */
+  cloneTopic: change(v.strictObject({ source: name, name, withRecords: v.boolean() })).gives(),
+  topicCopy: read(v.strictObject({ name })).gives<Copy | null>(),
+  stopTopicCopy: change(v.strictObject({ name })).gives(),
+};

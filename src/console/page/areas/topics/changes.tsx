@@ -1,0 +1,105 @@
+import type { TopicRow } from '../../../api/topics.ts';
+import { go, href } from '../../address.ts';
+import { call } from '../../calls.ts';
+import { ChangeButton, Field } from '../../ui/forms.tsx';
+import { t } from './texts.ts';
+
+function settingsIn(text: string): [string, string][] {
+  const lines = text.split('\n').filter((line) => line.trim() !== '');
+  return lines.map((line) => {
+    const at = line.indexOf('=');
+    if (at < 1) throw new Error(t.badLine(line));
+    return [line.slice(0, at).trim(), line.slice(at + 1).trim()];
+  });
+}
+
+export function CreateTopic() {
+  return (
+    <ChangeButton
+      isPrimary
+      label={t.createTopic}
+      title={t.createTopic}
+      verb={t.create}
+      onSubmit={async ({ name = '', partitions, replicas, configs = '' }) => {
+        await call('createTopic', {
+          name,
+          partitions: partitions ? Number(partitions) : undefined,
+          replicas: replicas ? Number(replicas) : undefined,
+          configs: settingsIn(configs),
+        });
+        go(href('topic', { name }));
+      }}
+    >
+      <Field label={t.name}>
+        <input name="name" required maxLength={249} autocomplete="off" />
+      </Field>
+      <Field label={t.partitions}>
+        <input name="partitions" type="number" min={1} placeholder={t.byDefault} />
+      </Field>
+      <Field label={t.replicas}>
+        <input name="replicas" type="number" min={1} placeholder={t.byDefault} />
+      </Field>
+      <Field label={t.config} hint={t.configHint}>
+        <textarea name="configs" rows={3} />
+      </Field>
+    </ChangeButton>
+  );
+}
+
+export function TopicChanges({ topic, onChange }: { topic: TopicRow; onChange(): void }) {
+  const { name, partitions, cleanupPolicy } = topic;
+  if (topic.isInternal) return <span class="badge faint">{t.internal}</span>;
+  return (
+    <>
+      <ChangeButton
+        label={t.addPartitions}
+        title={t.addPartitions}
+        verb={t.add}
+        onSubmit={({ total }) => call('addPartitions', { name, total: Number(total) }).then(onChange)}
+      >
+        <Field label={t.total} hint={t.addHint}>
+          <input name="total" type="number" required min={partitions + 1} defaultValue={partitions + 1} />
+        </Field>
+      </ChangeButton>
+      <ChangeButton
+        label={t.clone}
+        title={`${t.clone} ${name}`}
+        verb={t.clone}
+        onSubmit={async ({ clone = '', withRecords }) => {
+          await call('cloneTopic', { source: name, name: clone, withRecords: withRecords !== undefined });
+          go(href('topic', { name: clone, tab: 'partitions' }));
+        }}
+      >
+        <Field label={t.name} hint={t.cloneHint}>
+          <input name="clone" required maxLength={249} autocomplete="off" defaultValue={`${name}-copy`} />
+        </Field>
+        <label class="row">
+          <input name="withRecords" type="checkbox" />
+          {t.withRecords}
+        </label>
+      </ChangeButton>
+      <ChangeButton
+        isDangerous
+        label={t.empty}
+        title={`${t.empty} ${name}`}
+        verb={t.empty}
+        onSubmit={() => call('emptyTopic', { name }).then(onChange)}
+      >
+        {cleanupPolicy === 'compact' ? (
+          <p class="notice warn">{t.emptyCompacted}</p>
+        ) : (
+          <p>{t.emptyText(name)}</p>
+        )}
+      </ChangeButton>
+      <ChangeButton
+        isDangerous
+        label={t.delete}
+        title={`${t.delete} ${name}`}
+        verb={t.delete}
+        onSubmit={() => call('deleteTopic', { name }).then(() => go(href('topics')))}
+      >
+        <p>{t.deleteText(name)}</p>
+      </ChangeButton>
+    </>
+  );
+}

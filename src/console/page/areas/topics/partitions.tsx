@@ -1,0 +1,52 @@
+import type { PartitionRow } from '../../../api/topics.ts';
+import { type Address, href } from '../../address.ts';
+import { useAbout, useRead } from '../../hooks.ts';
+import { bytes, count, NONE } from '../../ui/format.ts';
+import { ListPager, listAt } from '../../ui/lists.tsx';
+import { Loaded } from '../../ui/notices.tsx';
+import { type Column, Table } from '../../ui/table.tsx';
+import { t } from './texts.ts';
+import { Troubles } from './troubles.tsx';
+
+export function Partitions({ name, query }: { name: string; query: Address['query'] }) {
+  const list = listAt('topic', query);
+  const reading = useRead('topicPartitions', { name, from: list.from }, { everyMs: 5000 });
+  const columns: Column<PartitionRow>[] = [
+    { title: t.partition, cell: (row) => row.partition },
+    {
+      title: t.leader,
+      cell: ({ leader }) => (leader === null ? NONE : <a href={href('broker', { id: leader })}>{leader}</a>),
+    },
+    { title: t.replicas, cell: (row) => row.replicas.join(', ') },
+    { title: t.isr, cell: (row) => row.isr.join(', ') },
+    { title: t.begin, isNumber: true, cell: (row) => count(row.begin) },
+    { title: t.end, isNumber: true, cell: (row) => count(row.end) },
+    { title: t.size, isNumber: true, cell: (row) => bytes(row.sizeBytes) },
+    { title: t.state, cell: (row) => <Troubles troubles={row.troubles.map((trouble) => [trouble])} /> },
+  ];
+  if (useAbout().zookeeperConnect !== null)
+    columns.push({
+      title: t.znodes,
+      cell: ({ partition }) => (
+        <a href={href('znodes', { path: `/brokers/topics/${name}/partitions/${partition}/state` })}>
+          {t.stateNode}
+        </a>
+      ),
+    });
+  return (
+    <Loaded reading={reading}>
+      {(page) => (
+        <>
+          <Table
+            label={t.partitions}
+            rows={page.rows}
+            keyOf={(row) => row.partition}
+            empty={t.noPartitions}
+            columns={columns}
+          />
+          <ListPager page={page} list={list} />
+        </>
+      )}
+    </Loaded>
+  );
+}

@@ -1,0 +1,93 @@
+import { texts } from '../../language.ts';
+
+export const t = texts({
+  topics: ['Topics', '主题'],
+  topic: ['Topic', '主题'],
+  search: ['Search topics', '搜索主题'],
+  withInternal: ['Show internal topics', '显示内部主题'],
+  internal: ['internal', '内部'],
+  compacted: ['compacted', '压实'],
+  noTopics: [
+    'No topics yet. Create one, or send a record to a new name.',
+    '还没有主题。请创建一个，或向新名称发送记录。',
+  ],
+  noMatch: ['No topic has that in its name.', '没有名称匹配的主题。'],
+  name: ['Name', '名称'],
+  id: ['Topic ID', '主题 ID'],
+  partitions: ['Partitions', '分区'],
+  partition: ['Partition', '分区'],
+  noPartitions: ['The brokers name no partitions yet.', 'Broker 尚未报告分区。'],
+  replicas: ['Replicas', '副本'],
+  records: ['Records', '记录'],
+  size: ['Size', '大小'],
+  state: ['State', '状态'],
+  config: ['Configuration', '配置'],
+  groups: ['Groups', '消费组'],
+  cleanup: ['Cleanup', '清理策略'],
+  leader: ['Leader', 'Leader'],
+  isr: ['In sync', '同步副本'],
+  begin: ['First offset', '起始位移'],
+  end: ['End offset', '末端位移'],
+  znodes: ['Znodes', 'Znode'],
+  assignment: ['assignment', '副本分配'],
+  settings: ['settings', '配置'],
+  stateNode: ['state', '状态'],
+  healthy: ['healthy', '正常'],
+  offline: ['offline', '离线'],
+  'under-min-isr': ['below min ISR', '低于最小 ISR'],
+  'under-replicated': ['under-replicated', '副本不足'],
+  createTopic: ['Create topic', '创建主题'],
+  create: ['Create', '创建'],
+  byDefault: ["the brokers' default", 'Broker 默认值'],
+  configHint: [
+    'One key=value a line, such as retention.ms=86400000',
+    '每行一个 key=value，例如 retention.ms=86400000',
+  ],
+  badLine: [(line: string) => `"${line}" is no key=value`, (line: string) => `“${line}”不是 key=value 格式`],
+  addPartitions: ['Add partitions', '增加分区'],
+  add: ['Add', '增加'],
+  total: ['Partitions in all', '分区总数'],
+  addHint: [
+    'Partitions cannot be removed again, and keys will go to other partitions than before.',
+    '分区增加后无法减少，且相同的键可能被分到与之前不同的分区。',
+  ],
+  empty: ['Empty', '清空'],
+  emptyText: [
+    (name: string) =>
+      `All records of ${name} are deleted for good. The topic, its settings and the offsets of groups stay.`,
+    (name: string) => `${name} 的所有记录将被永久删除。主题、配置和消费组位移会保留。`,
+  ],
+  emptyCompacted: [
+    'Brokers delete no records of a topic that is only compacted. Set cleanup.policy to compact,delete first.',
+    'Broker 不会删除仅压实主题的记录。请先将 cleanup.policy 设为 compact,delete。',
+  ],
+  delete: ['Delete', '删除'],
+  deleteText: [
+    (name: string) =>
+      `The topic ${name} is deleted for good, with its records, its settings and the offsets of groups in it.`,
+    (name: string) => `主题 ${name} 及其记录、配置和消费组位移将被永久删除。`,
+  ],
+  clone: ['Clone', '克隆'],
+  cloneHint: [
+    'It gets the same partitions, replicas and settings.',
+    '新主题的分区数、副本数和配置与原主题相同。',
+  ],
+  withRecords: ['Copy the records too', '同时复制记录'],
+  stop: ['Stop', '停止'],
+  running: [
+    (n: string, of: string) => `Copying from ${of}: ${n} records so far`,
+    (n: string, of: string) => `正在从 ${of} 复制：已复制 ${n} 条记录`,
+  ],
+  done: [
+    (n: string, of: string) => `Copied ${n} records from ${of}`,
+    (n: string, of: string) => `已从 ${of} 复制 ${n} 条记录`,
+  ],
+  stopped: [
+    (n: string, of: string) => `The copy from ${of} was stopped after ${n} records`,
+    (n: string, of: string) => `从 ${of} 的复制已在 ${n} 条记录后停止`,
+  ],
+  failed: [
+    (n: string, of: string) => `The copy from ${of} failed after ${n} records`,
+    (n: string, of: string) => `从 ${of} 的复制在 ${n} 条记录后失败`,
+  ],
+});

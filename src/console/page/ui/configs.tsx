@@ -1,0 +1,135 @@
+import { useState } from 'preact/hooks';
+import type { ConfigRow } from '../../api/configs.ts';
+import { holds } from '../../api/lists.ts';
+import { call, type Input } from '../calls.ts';
+import { useRead } from '../hooks.ts';
+import { texts } from '../language.ts';
+import { NONE } from './format.ts';
+import { ChangeButton, Field } from './forms.tsx';
+import { Loaded } from './notices.tsx';
+import { Table } from './table.tsx';
+import { Text } from './text.tsx';
+
+const t = texts({
+  configuration: ['Configuration', '配置'],
+  search: ['Search settings', '搜索配置项'],
+  none: ['No setting has that in its name.', '没有名称匹配的配置项。'],
+  key: ['Setting', '配置项'],
+  value: ['Value', '值'],
+  source: ['Source', '来源'],
+  hidden: ['hidden', '已隐藏'],
+  edit: ['Edit', '编辑'],
+  save: ['Save', '保存'],
+  reset: ['Use default', '恢复默认'],
+  resetText: [
+    'The value set here is removed, and the default counts again.',
+    '将删除此处设置的值，恢复使用默认值。',
+  ],
+  own: ['set here', '在此设置'],
+  DYNAMIC_BROKER_CONFIG: ['broker', 'Broker'],
+  DYNAMIC_DEFAULT_BROKER_CONFIG: ['all brokers', '所有 Broker'],
+  STATIC_BROKER_CONFIG: ["broker's file", 'Broker 配置文件'],
+  DEFAULT_CONFIG: ['default', '默认'],
+});
+
+const SOURCES = [
+  'DYNAMIC_BROKER_CONFIG',
+  'DYNAMIC_DEFAULT_BROKER_CONFIG',
+  'STATIC_BROKER_CONFIG',
+  'DEFAULT_CONFIG',
+] as const;
+
+function Source({ row }: { row: ConfigRow }) {
+  const known = SOURCES.find((source) => source === row.source);
+  if (row.isOwn) return <span class="badge good">{t.own}</span>;
+  return <span class="badge faint">{known === undefined ? row.source : t[known]}</span>;
+}
+
+/** The configuration of a topic, or of a broker by its id, to read and to change. */
+export function Configs({ type, name }: Input<'configs'>) {
+  const reading = useRead('configs', { type, name }, { everyMs: 5000 });
+  const [search, setSearch] = useState('');
+  const set = (key: string, value: string | null) =>
+    call('setConfig', { type, name, key, value }).then(reading.reload);
+  const buttons = (row: ConfigRow) => (
+    <div class="row end actions">
+      {row.isOwn && (
+        <ChangeButton
+          label={t.reset}
+          title={<Text>{row.name}</Text>}
+          verb={t.reset}
+          onSubmit={() => set(row.name, null)}
+        >
+          <p>
+            {t.resetText}{' '}
+            <code>
+              <Text>{row.fallback ?? ''}</Text>
+            </code>
+          </p>
+        </ChangeButton>
+      )}
+      <ChangeButton
+        label={t.edit}
+        title={<Text>{row.name}</Text>}
+        verb={t.save}
+        onSubmit={({ value = '' }) => set(row.name, value)}
+      >
+        <Field label={t.value} hint={row.documentation ?? ''}>
+          <input
+            name="value"
+            {...(row.isSensitive ? { type: 'password' } : { type: 'text' })}
+            autocomplete="off"
+            required={row.isSensitive}
+            defaultValue={row.value ?? ''}
+          />
+        </Field>
+      </ChangeButton>
+    </div>
+  );
+  return (
+    <div class="stack">
+      <div class="row">
+        <input
+          type="search"
+          aria-label={t.search}
+          placeholder={t.search}
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+      </div>
+      <Loaded reading={reading}>
+        {(rows) => (
+          <Table
+            label={t.configuration}
+            rows={rows.filter((row) => holds(search, row.name))}
+            keyOf={(row) => row.name}
+            empty={t.none}
+            columns={[
+              {
+                title: t.key,
+                cell: (row) => (
+                  <code>
+                    <Text>{row.name}</Text>
+                  </code>
+                ),
+              },
+              {
+                title: t.value,
+                cell: (row) =>
+                  row.isSensitive ? (
+                    <span class="faint">{t.hidden}</span>
+                  ) : (
+                    <code class="long">
+                      <Text>{row.value ?? NONE}</Text>
+                    </code>
+                  ),
+              },
+              { title: t.source, cell: (row) => <Source row={row} /> },
+              { title: '', cell: (row) => row.isReadOnly || buttons(row) },
+            ]}
+          />
+        )}
+      </Loaded>
+    </div>
+  );
+}

@@ -1,0 +1,42 @@
+import { useEffect, useState } from 'preact/hooks';
+import { PAGE_ROWS, type Paged } from '../../api/lists.ts';
+import { type Address, go, href } from '../address.ts';
+import { Pager } from './table.tsx';
+
+/** Search and page of a list, which are kept in the address of its view. */
+export function listAt(view: string, query: Address['query']) {
+  const from = Number(query.from);
+  return {
+    search: query.search ?? '',
+    from: Number.isSafeInteger(from) && from > 0 ? from : 0,
+    /** Whatever changes leads back to the first page. */
+    set: (changes: Parameters<typeof href>[1]) =>
+      go(href(view, { ...query, from: undefined, ...changes }), { replaces: true }),
+  };
+}
+
+type List = ReturnType<typeof listAt>;
+
+/** Asks when the typing pauses. */
+export function SearchBox({ label, list }: { label: string; list: List }) {
+  const [typed, setTyped] = useState<string>();
+  useEffect(() => {
+    if (typed === list.search) setTyped(undefined);
+    if (typed === undefined || typed === list.search) return;
+    const timer = setTimeout(() => list.set({ search: typed || undefined }), 150);
+    return () => clearTimeout(timer);
+  }, [typed, list.search]);
+  return (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      value={typed ?? list.search}
+      onInput={(event) => setTyped(event.currentTarget.value)}
+    />
+  );
+}
+
+export function ListPager({ page, list }: { page: Paged<unknown>; list: List }) {
+  return <Pager from={page.from} size={PAGE_ROWS} total={page.total} onMove={(from) => list.set({ from })} />;
+}

@@ -1,0 +1,185 @@
+import type { ConfigChange } from '../../../clients/kafka/admin/configs.ts';
+import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
+import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
+import { Consumer } from '../../../clients/kafka/consumer/consumer.ts';
+import { Producer } from '../../../clients/kafka/producer/producer.ts';
+import type { Copy } from '../../api/topics.ts';
+import { ConsoleError, failureOf } from '../console-error.ts';
+import type { AreaParts } from '../handlers.ts';
+
+const MOST_RUNNING = 4;
+const MOST_KEPT = 100;
+const FETCH_BYTES = 4 * 1024 * 1024;
+const BUFFER_BYTES = 64 * 1024 * 1024;
+const STUCK_AFTER_MS = 60_000;
+const NO_LIMIT = '9223372036854775807';
+
+/** With these settings a topic keeps whatever timestamp a record brings. A clone has them while it is filled. */
+export const ANY_TIMESTAMP: ReadonlyMap<string, string> = new Map([
+  ['message.timestamp.type', 'CreateTime'],
+  ['message.timestamp.difference.max.ms', NO_LIMIT],
+  ['message.timestamp.before.max.ms', NO_LIMIT],
+  ['message.timestamp.after.max.ms', NO_LIMIT],
+]);
+
+interface Order {
+  readonly source: TopicDescription;
+  readonly target: string;
+  /** Makes the target. */
+  prepare(): Promise<unknown>;
+  /** For the target, however the copy ends. */
+  readonly afterwards: readonly ConfigChange[];
+}
+
+interface Job {
+  copy: Copy;
+  readonly stopping: AbortController;
+  ended?: Promise<void>;
+}
+
+/** Copies of records into clones, by the name of the clone. They go on when the page is closed. */
+export class Copies {
+  private readonly parts: AreaParts;
+  private readonly jobs = new Map<string, Job>();
+
+  constructor(parts: AreaParts) {
+    this.parts = parts;
+    parts.closing.addEventListener('abort', () => {
+      for (const { stopping } of this.jobs.values()) stopping.abort();
+    });
+  }
+
+  of(target: string): Copy | null {
+    return this.jobs.get(target)?.copy ?? null;
+  }
+
+  /** Resolves when the target is there. */
+  async start(order: Order): Promise<void> {
+    const { source, target } = order;
+    if (this.jobs.has(target))
+      throw new ConsoleError('TOPIC_ALREADY_EXISTS', `topic ${target} is there already`);
+    if ([...this.jobs.values()].filter(({ copy }) => copy.state === 'running').length >= MOST_RUNNING)
+      throw new ConsoleError(
+        'BUSY',
+        `${MOST_RUNNING} topics are being copied: wait for one, or stop it`,
+        429,
+      );
+    for (const name of this.jobs.keys()) if (this.jobs.size >= MOST_KEPT) this.forgetEnded(name);
+    const copy = { source: source.name, state: 'running', records: 0, progress: 0, failure: null } as const;
+    const job: Job = { copy, stopping: new AbortController() };
+    this.jobs.set(target, job);
+    try {
+      await order.prepare();
+    } catch (error) {
+      this.jobs.delete(target);
+      throw error;
+    }
+    job.ended = this.run(order, job);
+  }
+
+  async stop(target: string): Promise<void> {
+    const job = this.jobs.get(target);
+    job?.stopping.abort();
+    await job?.ended;
+  }
+
+  forgetEnded(target: string): void {
+    if (this.of(target)?.state !== 'running') this.jobs.delete(target);
+  }
+
+  private async run(order: Order, job: Job): Promise<void> {
+    const { signal } = job.stopping;
+    const { target: name, afterwards: changes } = order;
+    try {
+      try {
+        await this.copyRecords(order, job);
+      } finally {
+        if (changes.length > 0)
+          await this.parts.clusters.admin().incrementalAlterConfigs([{ type: 'TOPIC', name, changes }]);
+      }
+      job.copy = { ...job.copy, state: 'done', progress: 1 };
+    } catch (error) {
+      const { code, message } = failureOf(error) ?? { code: 'ERROR', message: String(error) };
+      job.copy =
+        signal.aborted && error === signal.reason
+          ? { ...job.copy, state: 'stopped' }
+          : { ...job.copy, state: 'failed', failure: { code, message } };
+    }
+  }
+
+  /** What is committed at this moment, one poll at a time. */
+  private async copyRecords({ source, target }: Order, job: Job): Promise<void> {
+    const { env, clusters } = this.parts;
+    const { signal } = job.stopping;
+    const open = await this.rangesOf(source, signal);
+    const total = [...open.values()].reduce((all, { next, end }) => all + end - next, 0);
+    if (total === 0) return;
+    await using consumer = new Consumer(env, {
+      ...clusters.kafkaOptions(),
+      isolationLevel: 'read_committed',
+      autoOffsetReset: 'earliest',
+      allowAutoCreateTopics: false,
+      fetchMaxBytes: FETCH_BYTES,
+      maxPollRecords: 2000,
+    });
+    await using producer = new Producer(env, {
+      ...clusters.kafkaOptions(),
+      allowAutoTopicCreation: false,
+      // What fitted the source compressed has to fit the clone.
+      compression: 'lz4',
+      maxRequestBytes: BUFFER_BYTES,
+      bufferBytes: BUFFER_BYTES,
+    });
+    consumer.assign([...open.values()]);
+    let [passed, movedAtMs] = [0, env.clock.monotonicMs()];
+    while (open.size > 0) {
+      const polled = await consumer.poll({ timeoutMs: 200, signal });
+      const records = polled.filter(({ partition, offset }) => offset < (open.get(partition)?.end ?? 0));
+      await producer.sendMany(
+        records.map(({ partition, key, value, headers, timestamp, exactTimestamp }) => ({
+          topic: target,
+          partition,
+          key,
+          value,
+          headers,
+          timestamp: timestamp < 0 ? undefined : timestamp,
+          exactTimestamp,
+        })),
+      );
+      // Markers and aborted records move a position without a record.
+      for (const partition of new Set(
+        polled.length === 0 ? open.keys() : polled.map((one) => one.partition),
+      )) {
+        const range = open.get(partition);
+        if (range === undefined) continue;
+        const next = Math.min(range.end, await consumer.position(range, { signal }));
+        if (next > range.next) movedAtMs = env.clock.monotonicMs();
+        passed += next - range.next;
+        range.next = next;
+        if (next < range.end) continue;
+        consumer.pause([range]);
+        open.delete(partition);
+      }
+      job.copy = { ...job.copy, records: job.copy.records + records.length, progress: passed / total };
+      if (env.clock.monotonicMs() - movedAtMs > STUCK_AFTER_MS)
+        throw new ConsoleError(
+          'TIMED_OUT',
+          `${source.name} has given no record for a minute: is it still served?`,
+        );
+    }
+  }
+
+  private async rangesOf({ name: topic, partitions }: TopicDescription, signal: AbortSignal) {
+    const offsets = (at: 'earliest' | 'latest') =>
+      this.parts.clusters.admin().listOffsets(
+        partitions.map(({ partition }) => ({ topic, partition, at })),
+        { isolationLevel: 'read_committed', signal },
+      );
+    const [begins, ends] = await Promise.all([offsets('earliest'), offsets('latest')]);
+    const ranges = [...ends.values()].map(({ partition, offset: end }) => {
+      const next = begins.get(partitionKey({ topic, partition }))?.offset ?? 0;
+      return { topic, partition, next, end };
+    });
+    return new Map(ranges.filter(({ next, end }) => next < end).map((range) => [range.partition, range]));
+  }
+}

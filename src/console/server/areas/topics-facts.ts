@@ -1,0 +1,109 @@
+import type { Admin } from '../../../clients/kafka/admin/admin.ts';
+import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
+import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
+import { minIsrOf, troubleOf } from '../../../clients/kafka/admin/partition-trouble.ts';
+import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
+import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import type { PartitionRow, TopicRow } from '../../api/topics.ts';
+import { ConsoleError } from '../console-error.ts';
+
+/** A broker that is silent costs its own figures, not the page. */
+const FIGURES_WITHIN_MS = 3000;
+
+export function unlessFailed<V>(outcome: V | KafkaError | undefined): V | undefined {
+  return outcome instanceof KafkaError ? undefined : outcome;
+}
+
+export async function describeTopic(admin: Admin, name: string, signal: AbortSignal) {
+  const topic = (await admin.describeTopics([name], { signal }).settled()).get(name);
+  if (topic instanceof KafkaError && topic.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw topic;
+  if (topic === undefined || topic instanceof KafkaError)
+    throw new ConsoleError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`, 404);
+  return topic;
+}
+
+export function cleanupPolicyOf(entries: readonly ConfigEntry[]): string | null {
+  return entries.find(({ name }) => name === 'cleanup.policy')?.value ?? null;
+}
+
+/** Topics with the offsets, sizes and troubles of their partitions, in a few requests to each broker. */
+export async function factsOf(admin: Admin, topics: readonly TopicDescription[], signal: AbortSignal) {
+  const options = { signal, timeoutMs: FIGURES_WITHIN_MS };
+  const led = topics.flatMap(({ name: topic, partitions }) =>
+    partitions
+      .filter(({ leader }) => leader >= 0)
+      .map(({ partition, leader }) => ({ topic, partition, leader })),
+  );
+  const offsets = (at: 'earliest' | 'latest') =>
+    admin
+      .listOffsets(
+        led.map(({ topic, partition }) => ({ topic, partition, at })),
+        options,
+      )
+      .settled();
+  const keys = ['min.insync.replicas', 'cleanup.policy'];
+  const [begins, ends, directories, configs] = await Promise.all([
+    offsets('earliest'),
+    offsets('latest'),
+    admin.describeLogDirs([...new Set(led.map(({ leader }) => leader))], options).settled(),
+    admin
+      .describeConfigs(
+        topics.map(({ name }) => ({ type: 'TOPIC', name, keys })),
+        options,
+      )
+      .settled(),
+  ]);
+  const sizes = new Map<string, number>();
+  for (const [broker, outcome] of directories)
+    for (const replica of (unlessFailed(outcome) ?? []).flatMap(({ replicas }) => replicas))
+      if (!replica.isFuture) sizes.set(`${broker} ${partitionKey(replica)}`, replica.sizeBytes);
+  return topics.map((topic) => {
+    const entries = unlessFailed(configs.get(`TOPIC:${topic.name}`))?.entries ?? [];
+    const partitions = topic.partitions.map(({ partition, leader, replicas, isr }): PartitionRow => {
+      const key = partitionKey({ topic: topic.name, partition });
+      return {
+        partition,
+        leader: leader < 0 ? null : leader,
+        replicas,
+        isr,
+        begin: unlessFailed(begins.get(key))?.offset ?? null,
+        end: unlessFailed(ends.get(key))?.offset ?? null,
+        sizeBytes: sizes.get(`${leader} ${key}`) ?? null,
+        troubles: troubleOf({ leader, replicas, isr }, minIsrOf(entries)),
+      };
+    });
+    return { row: summed(topic, partitions, cleanupPolicyOf(entries)), partitions };
+  });
+}
+
+/** Not those of a partition that is being moved, which has more for a while. */
+export function replicasOf({ partitions }: TopicDescription): number {
+  return partitions.reduce(
+    (least, { replicas }) => Math.min(least, replicas.length),
+    partitions[0]?.replicas.length ?? 0,
+  );
+}
+
+function summed(
+  topic: TopicDescription,
+  partitions: readonly PartitionRow[],
+  cleanupPolicy: string | null,
+): TopicRow {
+  const sum = (of: (row: PartitionRow) => number | null) =>
+    partitions.map(of).reduce((all, one) => (all === null || one === null ? null : all + one), 0);
+  return {
+    name: topic.name,
+    isInternal: topic.isInternal,
+    partitions: partitions.length,
+    replicas: replicasOf(topic),
+    records: sum(({ begin, end }) => (begin === null || end === null ? null : Math.max(0, end - begin))),
+    sizeBytes: sum(({ sizeBytes }) => sizeBytes),
+    cleanupPolicy,
+    troubles: (['offline', 'under-min-isr', 'under-replicated'] as const)
+      .map(
+        (trouble) =>
+          [trouble, partitions.filter(({ troubles }) => troubles.includes(trouble)).length] as const,
+      )
+      .filter(([, count]) => count > 0),
+  };
+}

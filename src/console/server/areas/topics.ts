@@ -1,0 +1,155 @@
+import { assert } from '../../../base/assert.ts';
+import type { NewTopic } from '../../../clients/kafka/admin/topics.ts';
+import { pause } from '../../../clients/kafka/cluster/pause.ts';
+import { isKafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { byText, holds, pageOf } from '../../api/lists.ts';
+import type { TopicRow, topicCalls } from '../../api/topics.ts';
+import { ConsoleError } from '../console-error.ts';
+import type { AreaParts, Handlers } from '../handlers.ts';
+import { ANY_TIMESTAMP, Copies } from './topics-copies.ts';
+import { cleanupPolicyOf, describeTopic, factsOf, replicasOf, unlessFailed } from './topics-facts.ts';
+
+const MEASURES = {
+  partitions: (row) => row.partitions,
+  replicas: (row) => row.replicas,
+  records: (row) => row.records ?? -1,
+  size: (row) => row.sizeBytes ?? -1,
+  trouble: (row) => row.troubles.reduce((all, [, count]) => all + count, 0),
+} satisfies Record<string, (row: TopicRow) => number>;
+
+export function topicHandlers(parts: AreaParts): Handlers<typeof topicCalls> {
+  const { env, clusters } = parts;
+  const copies = new Copies(parts);
+  const described = (name: string, signal: AbortSignal) => describeTopic(clusters.admin(), name, signal);
+
+  const entriesOf = async (name: string, signal: AbortSignal) => {
+    const [found] = (await clusters.admin().describeConfigs([{ type: 'TOPIC', name }], { signal })).values();
+    return found?.entries ?? [];
+  };
+
+  const ofUsers = async (name: string, signal: AbortSignal) => {
+    const topic = await described(name, signal);
+    if (!topic.isInternal) return topic;
+    throw new ConsoleError(
+      'INTERNAL_TOPIC',
+      `the brokers keep their own state in ${name}: it is left to them`,
+    );
+  };
+
+  /** Brokers hear of a change a moment after the controller has answered, and the page asks at once. */
+  const untilLed = async (name: string, least: number, signal: AbortSignal) => {
+    for (let tries = 0; tries < 60; tries++) {
+      const found = await clusters.admin().describeTopics([name], { signal }).settled();
+      const partitions = unlessFailed(found.get(name))?.partitions ?? [];
+      if (partitions.length >= least && partitions.every(({ leader }) => leader >= 0)) return;
+      await pause(env.timers, 50, signal);
+    }
+  };
+
+  const create = async (topic: NewTopic, signal: AbortSignal) => {
+    await clusters.admin().createTopics([topic], { signal });
+    await untilLed(topic.name, topic.partitions ?? 1, signal);
+    return null;
+  };
+
+  return {
+    async topics({ search, from, withInternal, sort, isDescending }, signal) {
+      const admin = clusters.admin();
+      const sign = isDescending ? -1 : 1;
+      const all = [...(await admin.listTopics({ includeInternal: withInternal, signal })).values()]
+        .filter(({ name }) => holds(search, name))
+        .sort((a, b) => (sort === 'name' ? sign : 1) * byText(a.name, b.name));
+      const rowsOf = async (topics: readonly (typeof all)[number][]) =>
+        (await factsOf(admin, topics, signal)).map(({ row }) => row);
+      if (sort === 'name') {
+        const page = pageOf(all, from);
+        return { ...page, rows: await rowsOf(page.rows) };
+      }
+      const measure = MEASURES[sort];
+      return pageOf(
+        (await rowsOf(all)).sort((a, b) => sign * (measure(a) - measure(b))),
+        from,
+      );
+    },
+    async topic({ name }, signal) {
+      const topic = await described(name, signal);
+      const [facts] = await factsOf(clusters.admin(), [topic], signal);
+      assert(facts !== undefined, 'each topic has its facts');
+      return { ...facts.row, topicId: topic.topicId };
+    },
+    async topicPartitions({ name, from }, signal) {
+      const topic = await described(name, signal);
+      const page = pageOf(
+        topic.partitions.toSorted((a, b) => a.partition - b.partition),
+        from,
+      );
+      const facts = await factsOf(clusters.admin(), [{ ...topic, partitions: page.rows }], signal);
+      return { ...page, rows: facts.flatMap(({ partitions }) => partitions) };
+    },
+    createTopic({ name, partitions, replicas, configs }, signal) {
+      copies.forgetEnded(name);
+      const counts = { ...(partitions && { partitions }), ...(replicas && { replicationFactor: replicas }) };
+      return create({ name, configs: Object.fromEntries(configs), ...counts }, signal);
+    },
+    async addPartitions({ name, total }, signal) {
+      await ofUsers(name, signal);
+      await clusters.admin().createPartitions([{ topic: name, totalCount: total }], { signal });
+      await untilLed(name, total, signal);
+      return null;
+    },
+    async emptyTopic({ name }, signal) {
+      const { partitions } = await ofUsers(name, signal);
+      const all = partitions.map(({ partition }) => ({ topic: name, partition, beforeOffset: -1 }));
+      try {
+        await clusters.admin().deleteRecords(all, { signal });
+      } catch (error) {
+        if (!isKafkaError(error, 'POLICY_VIOLATION')) throw error;
+        const policy = cleanupPolicyOf(await entriesOf(name, signal));
+        throw new ConsoleError(
+          'COMPACTED',
+          `brokers delete no records of a topic whose cleanup.policy is "${policy}": set it to compact,delete first`,
+        );
+      }
+      return null;
+    },
+    async deleteTopic({ name }, signal) {
+      await ofUsers(name, signal);
+      await copies.stop(name);
+      await clusters.admin().deleteTopics([name], { signal });
+      copies.forgetEnded(name);
+      return null;
+    },
+    async cloneTopic({ source, name, withRecords }, signal) {
+      const [topic, entries] = await Promise.all([described(source, signal), entriesOf(source, signal)]);
+      // Throttles name the replicas of the source.
+      const own = entries.filter(
+        (entry) => entry.source === 'DYNAMIC_TOPIC_CONFIG' && !entry.name.endsWith('.throttled.replicas'),
+      );
+      const configs = Object.fromEntries(own.map((entry) => [entry.name, entry.value]));
+      const clone = { name, partitions: topic.partitions.length, replicationFactor: replicasOf(topic) };
+      copies.forgetEnded(name);
+      if (!withRecords) return create({ ...clone, configs }, signal);
+      const lifted = entries.flatMap(({ name: key, value }) => {
+        const open = ANY_TIMESTAMP.get(key);
+        return open === undefined || open === value ? [] : [[key, open] as const];
+      });
+      await copies.start({
+        source: topic,
+        target: name,
+        // Not the page's signal: a clone that is there gets its records and its settings.
+        prepare: () =>
+          create({ ...clone, configs: { ...configs, ...Object.fromEntries(lifted) } }, parts.closing),
+        afterwards: lifted.map(([key]) => {
+          const value = configs[key] ?? null;
+          return value === null ? { name: key, operation: 'DELETE' } : { name: key, operation: 'SET', value };
+        }),
+      });
+      return null;
+    },
+    topicCopy: async ({ name }) => copies.of(name),
+    async stopTopicCopy({ name }) {
+      await copies.stop(name);
+      return null;
+    },
+  };
+}
