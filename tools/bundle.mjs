@@ -15,12 +15,20 @@ await build({
     ...libraries.map((name) => [name, `dist/src/${name}/index.js`]),
     ['zookeeper-client', 'dist/src/clients/zookeeper/index.js'],
     ['kafkajs', 'dist/src/clients/kafkajs/index.js'],
+    ['schema-registry', 'dist/src/clients/schema-registry/index.js'],
   ]),
   platform: 'node',
   // The global is a getter, which the engine calls anew at each use.
   transform: { inject: { Buffer: ['node:buffer', 'Buffer'] } },
-  // Native packages find their binaries beside themselves.
-  external: [/^node:/, '@node-rs/crc32', 'snappy', 'lz4-napi', '@bokuweb/zstd-wasm'],
+  // Native packages find their binaries beside themselves; the libraries of schemas are large and seldom needed.
+  external: [
+    /^node:/,
+    '@node-rs/crc32',
+    'snappy',
+    'lz4-napi',
+    '@bokuweb/zstd-wasm',
+    /^(?:avsc|protobufjs|ajv)\b/,
+  ],
   output: { dir: 'dist/bundle', format: 'esm', sourcemap: true, cleanDir: true },
 });
 

@@ -1,11 +1,11 @@
 import { strict as assert } from 'node:assert';
 import { ConfigError } from '../../src/base/config-keys/config-error.ts';
 import { MalformedError } from '../../src/base/malformed-error.ts';
+import { HttpAnswerReader } from '../../src/http/http-answer.ts';
 import { digestLogin, digestServer, ZOOKEEPER_CLIENT_PORT } from '../../src/security/sasl/digest-md5.ts';
 import { NO_BYTES } from '../../src/security/sasl/exchange.ts';
 import { parseJaasConfig, parseJaasFile } from '../../src/security/sasl/jaas/parse.ts';
 import { bearerClient, bearerServer } from '../../src/security/sasl/oauth/bearer.ts';
-import { HttpAnswerReader } from '../../src/security/sasl/oauth/http-answer.ts';
 import { parseJwks, signedValidator } from '../../src/security/sasl/oauth/signed.ts';
 import { scramServer } from '../../src/security/sasl/scram.ts';
 import { parseCredential, SCRAM } from '../../src/security/sasl/scram-credential.ts';

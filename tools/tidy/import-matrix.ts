@@ -18,7 +18,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'wire/zookeeper': ['wire/jute'],
   'wire/kafka': [],
   storage: [],
-  security: ['storage'],
+  security: ['storage', 'http'],
   http: [],
   metrics: ['http'],
   'zookeeper/tree': ZOOKEEPER_WIRE,
@@ -55,10 +55,12 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'clients/kafka': ['wire/kafka', 'security', 'storage/text-file.ts'],
   'clients/kafka/classic': ['wire/kafka', 'clients/kafka', 'clients/zookeeper'],
   'clients/kafkajs': ['wire/kafka', 'security', 'clients/kafka'],
+  'clients/schema-registry': ['http', 'security/tls/ssl-options.ts'],
   // Where users get clients that run in their process: composition roots.
   'clients/index.ts': ['clients'],
   'clients/kafka/index.ts': ['clients/kafka', 'wire/kafka', 'security/tls/ssl-options.ts', 'env/node'],
   'clients/kafkajs/kafkajs.ts': ['clients/kafkajs', 'wire/kafka', 'env/node'],
+  'clients/schema-registry/index.ts': ['clients/schema-registry', 'security/tls/ssl-options.ts', 'env/node'],
   'clients/zookeeper/index.ts': [
     'clients/zookeeper',
     'wire/zookeeper',
@@ -116,7 +118,11 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   preact: ['console/page'],
   valibot: ['console/api', 'console/server'],
   // Clients' patterns are RE2's, and JavaScript's own engine takes exponential time for some.
-  re2js: ['kafka/coordinator', 'security/tls'],
+  re2js: ['kafka/coordinator', 'security/tls', 'clients/schema-registry'],
+  avsc: ['clients/schema-registry/avro'],
+  protobufjs: ['clients/schema-registry/protobuf'],
+  ajv: ['clients/schema-registry/json'],
+  'ajv-draft-04': ['clients/schema-registry/json'],
   // Node reads neither JKS nor the parts of PKCS12, and writes no certificate. Of the libraries that do the whole job
   // node-forge knows no EC keys and PKI.js works by promises, without 3DES and RC2.
   asn1js: ['security/tls/der.ts'],

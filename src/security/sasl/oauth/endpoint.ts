@@ -1,11 +1,10 @@
 import { fileURLToPath } from 'node:url';
 import type { Env } from '../../../env/env.ts';
-import type { Connection } from '../../../env/net.ts';
 import { openAsync } from '../../../env/off-thread.ts';
-import type { Timer } from '../../../env/timers.ts';
 import type { TlsContext } from '../../../env/tls.ts';
+import type { HttpAnswer } from '../../../http/http-answer.ts';
+import { exchange, type OutgoingRequest, pause } from '../../../http/http-client.ts';
 import { textOfFile } from '../../../storage/text-file.ts';
-import { type HttpAnswer, HttpAnswerReader } from './http-answer.ts';
 
 /** Where keys or tokens come from: a file, or an identity provider. */
 export interface Endpoint {
@@ -74,18 +73,6 @@ export async function fetchText(
   }
 }
 
-function pause({ timers }: Env, ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      timer.cancel();
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = timers.after(ms, end);
-    signal.addEventListener('abort', end);
-  });
-}
-
 async function readFile({ disk }: Env, path: string): Promise<string> {
   const file = await openAsync(disk, path, 'read');
   try {
@@ -105,7 +92,7 @@ async function follow(
 ): Promise<string> {
   let { url } = endpoint;
   for (let redirects = 0; ; redirects++) {
-    const answer = await ask(env, { ...endpoint, url }, signal, post);
+    const answer = await exchange(env, requestOf(url, post), endpoint, signal);
     if (answer.status === 200 || answer.status === 201) return textOfFile(answer.body);
     const location = REDIRECTS.includes(answer.status) ? answer.headers.get('location') : undefined;
     // A secret goes to the address that was set and to no other, and https never becomes http.
@@ -116,68 +103,9 @@ async function follow(
   }
 }
 
-function requestText(url: URL, post: Post | undefined): string {
-  const lines = [
-    `${post === undefined ? 'GET' : 'POST'} ${url.pathname}${url.search} HTTP/1.1`,
-    `Host: ${url.host}`,
-    'User-Agent: streamkeeper',
-    'Accept: application/json',
-    'Cache-Control: no-cache',
-    'Connection: close',
-  ];
-  if (post !== undefined) {
-    lines.push(`Authorization: ${post.authorization}`, 'Content-Type: application/x-www-form-urlencoded');
-    lines.push(`Content-Length: ${post.form.length}`);
-  }
-  return [...lines, '', post?.form ?? ''].join('\r\n');
-}
-
-async function ask(
-  env: Env,
-  endpoint: Target,
-  signal: AbortSignal,
-  post: Post | undefined,
-): Promise<HttpAnswer> {
-  const { url, tls, connectTimeoutMs: timeoutMs } = endpoint;
-  const host = url.hostname.replace(/^\[|\]$/g, '');
-  signal.throwIfAborted();
-  let connection = await env.net.connect({ host, port: Number(url.port || (tls ? 443 : 80)), timeoutMs });
-  const destroy = () => connection.destroy();
-  signal.addEventListener('abort', destroy);
-  try {
-    signal.throwIfAborted();
-    if (tls !== undefined) connection = await tls.connect(connection, { host, verifies: 'host', timeoutMs });
-    return await converse(env, connection, requestText(url, post), endpoint.readTimeoutMs);
-  } finally {
-    signal.removeEventListener('abort', destroy);
-    destroy();
-  }
-}
-
-function converse(
-  { timers }: Env,
-  connection: Connection,
-  request: string,
-  timeoutMs: number,
-): Promise<HttpAnswer> {
-  const reader = new HttpAnswerReader();
-  let timer: Timer | undefined;
-  return new Promise<HttpAnswer>((resolve, reject) => {
-    timer = timers.after(timeoutMs, () =>
-      reject(new Error(`no whole answer has come within ${timeoutMs} ms`)),
-    );
-    const read = (step: () => HttpAnswer | undefined): void => {
-      try {
-        const answer = step();
-        if (answer !== undefined) resolve(answer);
-      } catch (error) {
-        reject(error);
-      }
-    };
-    connection.start({
-      data: (bytes) => read(() => reader.take(bytes)),
-      close: (error) => (error === undefined ? read(() => reader.end()) : reject(error)),
-    });
-    connection.write([Buffer.from(request)]);
-  }).finally(() => timer?.cancel());
+function requestOf(url: URL, post: Post | undefined): OutgoingRequest {
+  const headers = { Accept: 'application/json', 'Cache-Control': 'no-cache' };
+  if (post === undefined) return { method: 'GET', url, headers };
+  const ofForm = { Authorization: post.authorization, 'Content-Type': 'application/x-www-form-urlencoded' };
+  return { method: 'POST', url, headers: { ...headers, ...ofForm }, body: post.form };
 }

@@ -1,7 +1,4 @@
-import { MalformedError } from '../../../base/malformed-error.ts';
-
-/** Of a whole answer, headers included; tokens and key sets have some thousand. */
-const MOST_BYTES = 1 << 20;
+import { MalformedError } from '../base/malformed-error.ts';
 
 export interface HttpAnswer {
   readonly status: number;
@@ -19,11 +16,18 @@ export class HttpAnswerReader {
   private size = 0;
   private hasEnded = false;
   private readonly reading = this.answer();
+  private readonly mostBytes: number;
+
+  /** `mostBytes` is of the whole answer, headers included. */
+  constructor(mostBytes = 1 << 20) {
+    this.mostBytes = mostBytes;
+  }
 
   /** The answer, once it is whole. */
   take(bytes: Buffer): HttpAnswer | undefined {
     this.size += bytes.length;
-    if (this.size > MOST_BYTES) throw new MalformedError(`the answer has more than ${MOST_BYTES} bytes`);
+    if (this.size > this.mostBytes)
+      throw new MalformedError(`the answer has more than ${this.mostBytes} bytes`);
     this.rest += bytes.toString('latin1');
     return this.reading.next().value;
   }

@@ -1,0 +1,109 @@
+import type { ByteReader } from '../../../base/byte-reader.ts';
+import type { Budget } from '../format.ts';
+import { type AvroType, MOST_DEPTH } from './avro-types.ts';
+
+/** Names and symbols are printed anew for each value that has them: long ones cost as several values do. */
+const CHARACTERS_A_VALUE = 64;
+
+function put(object: Record<string, unknown>, key: string, value: unknown): void {
+  if (key === '__proto__')
+    Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true });
+  else object[key] = value;
+}
+
+/** Reads one record. The reader of avsc believes every count, and has no long beyond 2^53. */
+export class AvroReader {
+  private readonly bytes: ByteReader;
+  private readonly budget: Budget;
+  /** Whether values take the form that `JSON.stringify` loses nothing of. */
+  private readonly isJson: boolean;
+
+  constructor(bytes: ByteReader, budget: Budget, isJson: boolean) {
+    this.bytes = bytes;
+    this.budget = budget;
+    this.isJson = isJson;
+  }
+
+  read(type: AvroType, depth = 0): unknown {
+    const { bytes } = this;
+    if (depth > MOST_DEPTH) throw new Error(`it is nested deeper than ${MOST_DEPTH}`);
+    this.budget.spend(1);
+    switch (type.kind) {
+      case 'null':
+        return null;
+      case 'boolean':
+        return this.oneOf([false, true], bytes.uint8(), 'a boolean');
+      case 'int':
+        return bytes.varint();
+      case 'long': {
+        const value = bytes.varlong();
+        return this.isJson && typeof value === 'bigint' ? String(value) : value;
+      }
+      case 'float':
+        return this.real(bytes.bytes(4).readFloatLE());
+      case 'double':
+        return this.real(bytes.bytes(8).readDoubleLE());
+      case 'string':
+        return bytes.utf8(bytes.varint());
+      case 'bytes':
+        return this.binary(bytes.varint());
+      case 'fixed':
+        return this.binary(type.size);
+      case 'enum':
+        return this.named(this.oneOf(type.symbols, bytes.varint(), type.name));
+      case 'array': {
+        const array: unknown[] = [];
+        this.blocks(() => array.push(this.read(type.of, depth + 1)));
+        return array;
+      }
+      case 'map': {
+        const map = {};
+        this.blocks(() => put(map, bytes.utf8(bytes.varint()), this.read(type.of, depth + 1)));
+        return map;
+      }
+      case 'record': {
+        const record = {};
+        for (const field of type.fields)
+          put(record, this.named(field.name), this.read(field.type, depth + 1));
+        return record;
+      }
+      case 'union': {
+        const branch = this.oneOf(type.branches, bytes.varint(), 'a union');
+        const value = this.read(branch, depth + 1);
+        return value !== null && (this.isJson || type.isAmbiguous)
+          ? { [this.named(branch.name)]: value }
+          : value;
+      }
+    }
+  }
+
+  private named(name: string): string {
+    if (name.length >= CHARACTERS_A_VALUE) this.budget.spend(name.length / CHARACTERS_A_VALUE);
+    return name;
+  }
+
+  private oneOf<T>(choices: readonly T[], index: number, what: string): T {
+    const choice = choices[index];
+    if (choice === undefined) throw new Error(`${what} has no choice ${index}`);
+    return choice;
+  }
+
+  private real(value: number): number | string {
+    if (!this.isJson) return value;
+    if (Object.is(value, -0)) return '-0';
+    return Number.isFinite(value) ? value : String(value);
+  }
+
+  private binary(length: number): Buffer | string {
+    const view = this.bytes.bytes(length);
+    return this.isJson ? view.toString('latin1') : Buffer.from(view);
+  }
+
+  private blocks(element: () => void): void {
+    for (let count = this.bytes.varint(); count !== 0; count = this.bytes.varint()) {
+      // Behind a negative count stands the block's size, for who passes over it.
+      if (count < 0) this.bytes.varlong();
+      for (let left = Math.abs(count); left > 0; left--) element();
+    }
+  }
+}

@@ -1,0 +1,19 @@
+/** `streamkeeper/schema-registry`: a client of schema registries, and records in Avro, Protobuf and JSON Schema. */
+import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import type { SchemaRegistryOptions } from './options.ts';
+import { SchemaRegistry } from './schema-registry.ts';
+
+export type { SslOptions } from '../../security/tls/ssl-options.ts';
+export type { SchemaDefinition, SchemaReference, SchemaType, SubjectVersion } from './definitions.ts';
+export type { SchemaRegistryOptions } from './options.ts';
+export type { SchemaRegistryErrorCode } from './registry-error.ts';
+export { SchemaRegistryError } from './registry-error.ts';
+export type { Decoded, DecodedJson, DecodeOptions, EncodeOptions, Schema } from './schema.ts';
+export type { SchemaChoice } from './schema-registry.ts';
+export { SchemaRegistry } from './schema-registry.ts';
+export { schemaIdOf } from './wire-format.ts';
+
+/** A client of this process; the constructor of {@link SchemaRegistry} takes another environment. */
+export function createSchemaRegistry(options: SchemaRegistryOptions): SchemaRegistry {
+  return new SchemaRegistry(createNodeEnv({ logLevel: 'warn' }), options);
+}

@@ -1,0 +1,47 @@
+import type { ByteReader } from '../../../base/byte-reader.ts';
+import type { ByteWriter } from '../../../base/byte-writer.ts';
+import { isObject } from '../definitions.ts';
+import type { Compile, FormatOptions } from '../format.ts';
+import { failure } from '../registry-error.ts';
+import { validatorOf } from './validator.ts';
+
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
+
+export const compileJsonSchema: Compile = (text, referred, maxValues) => {
+  const schema: unknown = JSON.parse(text);
+  const name = isObject(schema) && typeof schema.title === 'string' ? schema.title : undefined;
+  // Made when it is first needed: records can be read whatever their schema says.
+  let validator: ((value: unknown) => void) | Error | undefined;
+  const check = (value: unknown): void => {
+    try {
+      validator ??= validatorOf(schema, referred, maxValues);
+    } catch (error) {
+      validator = failure(
+        'INVALID_SCHEMA',
+        'nothing can be checked by this JSON Schema (validate: false does without)',
+        error,
+      );
+    }
+    if (validator instanceof Error) throw validator;
+    validator(value);
+  };
+  const read = (reader: ByteReader, { validate = false }: FormatOptions) => {
+    const json = UTF8.decode(reader.bytes(reader.remaining));
+    const value: unknown = JSON.parse(json);
+    if (validate) check(value);
+    return { name, value, json };
+  };
+  // The text goes as it is, with all digits of its numbers.
+  const writeJson = (writer: ByteWriter, json: string, { validate = true }: FormatOptions): void => {
+    const value: unknown = JSON.parse(json);
+    if (validate) check(value);
+    writer.utf8(json);
+  };
+  return {
+    names: name === undefined ? [] : [name],
+    read,
+    readJson: read,
+    write: (writer, value, options) => writeJson(writer, JSON.stringify(value), options),
+    writeJson,
+  };
+};

@@ -1,0 +1,65 @@
+import { _, Ajv, type AnySchema, type CodeKeywordDefinition, type Options } from 'ajv';
+import { Ajv2019 } from 'ajv/dist/2019.js';
+import { Ajv2020 } from 'ajv/dist/2020.js';
+import draft04 from 'ajv-draft-04';
+import { RE2JS } from 're2js';
+import { isObject } from '../definitions.ts';
+import { Budget, type Source } from '../format.ts';
+
+/** JavaScript's own engine takes exponential time for some patterns. */
+function linearPattern(pattern: string) {
+  const compiled = RE2JS.compile(RE2JS.translateRegExp(pattern));
+  // Ajv tells patterns apart by their text.
+  return { test: (text: string) => compiled.matcher(text).find(), toString: () => pattern };
+}
+
+const OPTIONS: Options = {
+  // Registries take keywords of anybody, such as those of Kafka Connect.
+  strict: false,
+  logger: false,
+  validateSchema: false,
+  validateFormats: false,
+  ownProperties: true,
+  inlineRefs: false,
+  code: { regExp: Object.assign(linearPattern, { code: 'linearPattern' }) },
+};
+
+function ajvFor(schema: unknown) {
+  const draft = isObject(schema) ? String(schema.$schema) : '';
+  if (draft.includes('2020-12')) return new Ajv2020(OPTIONS);
+  if (draft.includes('2019-09')) return new Ajv2019(OPTIONS);
+  return draft.includes('draft-04') ? new draft04.default(OPTIONS) : new Ajv(OPTIONS).removeKeyword('id');
+}
+
+/** A function that throws for a value that the schema does not allow. Nothing is fetched for a `$ref`. */
+export function validatorOf(
+  schema: unknown,
+  referred: readonly Source[],
+  maxValues: number,
+): (value: unknown) => void {
+  const ajv = ajvFor(schema);
+  const budget = new Budget(maxValues);
+  const step = () => budget.spend(1);
+  // Forty definitions of which each refers twice to the next would be checked for days.
+  for (const keyword of ['$ref', '$dynamicRef', '$recursiveRef']) {
+    const original = ajv.getKeyword(keyword) as CodeKeywordDefinition | false;
+    if (original === false) continue;
+    ajv.removeKeyword(keyword).addKeyword({
+      keyword,
+      schemaType: 'string',
+      code(context) {
+        context.gen.code(_`${context.gen.scopeValue('func', { ref: step })}()`);
+        original.code(context);
+      },
+    });
+  }
+  const base = isObject(schema) && typeof schema.$id === 'string' ? schema.$id : '';
+  for (const { name, text } of referred)
+    ajv.addSchema(JSON.parse(text), ajv.opts.uriResolver.resolve(base, name));
+  const validate = ajv.compile(schema as AnySchema);
+  if ('$async' in validate) throw new Error('$async is no keyword of JSON Schema');
+  return (value) => {
+    budget.renew();
+    if (!validate(value)) throw new Error(ajv.errorsText(validate.errors?.slice(0, 5), { dataVar: 'value' }));
+  };
+}

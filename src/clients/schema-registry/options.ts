@@ -1,0 +1,122 @@
+import { type OptionNames, warnOfUnknown } from '../../base/unknown-options.ts';
+import type { Log } from '../../env/log.ts';
+import { mistakeInSsl, type SslOptions } from '../../security/tls/ssl-options.ts';
+import { SchemaRegistryError } from './registry-error.ts';
+
+export interface SchemaRegistryOptions {
+  /** Such as `http://localhost:8081` or `https://user:password@host/apis/ccompat/v7`. */
+  url: string;
+  /** A function is asked for the token before every request. */
+  auth?:
+    | { username: string; password: string }
+    | { token: string | (() => string | Promise<string>) }
+    | undefined;
+  /** Sent with every request. */
+  headers?: Readonly<Record<string, string>> | undefined;
+  /** For `https`. */
+  ssl?: SslOptions | undefined;
+  /** For a token, for a connection and for an answer, each. Default 10,000. */
+  timeoutMs?: number | undefined;
+  /** Further tries after no answer, 408, 429 or 5xx. Default 2. */
+  retries?: number | undefined;
+  /** Before the first of them; doubles. Default 200. */
+  retryBackoffMs?: number | undefined;
+  /** Of an answer, and of a schema with all that it refers to. Default 8 MiB. */
+  maxAnswerBytes?: number | undefined;
+  /** Schemas that are kept. Default 1,000. */
+  cacheSize?: number | undefined;
+  /** How long the latest version of a subject is taken to be the latest. Default 60,000. */
+  latestTtlMs?: number | undefined;
+  /** How long a failure to get a schema is repeated without asking. Default 5,000. */
+  failureTtlMs?: number | undefined;
+  /** Fields and elements that one record may hold. Default 1,000,000. */
+  maxValues?: number | undefined;
+}
+
+const DEFAULTS = {
+  timeoutMs: 10_000,
+  retries: 2,
+  retryBackoffMs: 200,
+  maxAnswerBytes: 8 << 20,
+  cacheSize: 1000,
+  latestTtlMs: 60_000,
+  failureTtlMs: 5000,
+  maxValues: 1_000_000,
+};
+const MAY_BE_ZERO = ['retries', 'retryBackoffMs', 'latestTtlMs', 'failureTtlMs'];
+const MOST = 2 ** 31 - 1;
+
+const NAMES: OptionNames<SchemaRegistryOptions> = {
+  url: true,
+  auth: true,
+  headers: true,
+  ssl: true,
+  timeoutMs: true,
+  retries: true,
+  retryBackoffMs: true,
+  maxAnswerBytes: true,
+  cacheSize: true,
+  latestTtlMs: true,
+  failureTtlMs: true,
+  maxValues: true,
+};
+
+export interface Settings extends Readonly<typeof DEFAULTS> {
+  /** Without credentials, and without a slash at its end. */
+  readonly url: string;
+  readonly auth: SchemaRegistryOptions['auth'];
+  readonly headers: Readonly<Record<string, string>>;
+  readonly ssl: SslOptions | undefined;
+}
+
+export const invalid = (text: string) => new SchemaRegistryError('INVALID_ARGUMENT', text);
+
+export const fitsHeader = (value: unknown): value is string =>
+  typeof value === 'string' && /^[ -~]+$/.test(value);
+
+/** No mistake is told with its value, which may be a secret. */
+export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
+  warnOfUnknown(log, 'SchemaRegistry', options, NAMES);
+  const url = URL.canParse(options.url) ? new URL(options.url) : undefined;
+  if (
+    url === undefined ||
+    !/^https?:$/.test(url.protocol) ||
+    /[?#@]/.test(url.pathname + url.search + url.hash)
+  ) {
+    throw invalid(
+      'the URL of a schema registry is http(s)://[user:password@]host[:port][/path], with %2F for / and the like in a password',
+    );
+  }
+  const { ssl, headers = {}, auth = credentialsIn(url) } = options;
+  if (ssl !== undefined) {
+    const mistake = url.protocol === 'https:' ? mistakeInSsl(ssl) : 'ssl needs a URL that begins with https';
+    if (mistake !== undefined) throw invalid(mistake);
+  }
+  if (auth !== undefined && !isAuth(auth)) throw invalid('auth is { username, password } or { token }');
+  if (!Object.entries(headers).every(([name, value]) => /^[\w-]+$/.test(name) && fitsHeader(value)))
+    throw invalid('headers have names of letters, digits and hyphens, and values of printable ASCII');
+  const numbers = { ...DEFAULTS };
+  for (const name of Object.keys(DEFAULTS) as (keyof typeof DEFAULTS)[]) {
+    const value = options[name] ?? DEFAULTS[name];
+    const least = MAY_BE_ZERO.includes(name) ? 0 : 1;
+    if (!Number.isInteger(value) || value < least || value > MOST)
+      throw invalid(`${name} is a whole number from ${least} to ${MOST}`);
+    numbers[name] = value;
+  }
+  return { url: url.origin + url.pathname.replace(/\/+$/, ''), auth, headers, ssl, ...numbers };
+}
+
+function isAuth(auth: NonNullable<Settings['auth']>): boolean {
+  if (typeof auth !== 'object' || auth === null) return false;
+  if ('token' in auth) return typeof auth.token === 'function' || fitsHeader(auth.token);
+  return typeof auth.username === 'string' && typeof auth.password === 'string';
+}
+
+function credentialsIn({ username, password }: URL): Settings['auth'] {
+  if (username === '' && password === '') return undefined;
+  try {
+    return { username: decodeURIComponent(username), password: decodeURIComponent(password) };
+  } catch {
+    throw invalid('a % in the user or password of a URL is written %25');
+  }
+}

@@ -1,0 +1,65 @@
+import type protobuf from 'protobufjs';
+import protojson from 'protobufjs/ext/protojson.js';
+import type { ByteReader } from '../../../base/byte-reader.ts';
+import type { ByteWriter } from '../../../base/byte-writer.ts';
+import { shortened } from '../../../base/shortened.ts';
+import { Budget, type Compile } from '../format.ts';
+import { checkMessage } from './check-message.ts';
+import { type Message, parseProto } from './proto-file.ts';
+
+const MOST_INDEXES = 100;
+const AS_VALUE: protobuf.IConversionOptions = { longs: BigInt, enums: String };
+
+/** The first message of a file, which most are, is a single zero. */
+function readIndexes(reader: ByteReader): number[] {
+  const count = reader.varint();
+  if (count < 0 || count > MOST_INDEXES) throw new Error(`it announces ${count} message indexes`);
+  return count === 0 ? [0] : Array.from({ length: count }, () => reader.varint());
+}
+
+function write(writer: ByteWriter, { type, indexes }: Message, message: protobuf.Message): void {
+  const isFirst = indexes.length === 1 && indexes[0] === 0;
+  for (const number of isFirst ? [0] : [indexes.length, ...indexes]) writer.varint(number);
+  writer.copy(type.encode(message).finish());
+}
+
+export const compileProtobuf: Compile = (text, referred, maxValues) => {
+  const budget = new Budget(maxValues);
+  const messages = parseProto(text, referred, budget);
+  const names = messages.map(({ name }) => name);
+  const byIndexes = new Map(messages.map((message) => [message.indexes.join(), message]));
+  const read = (reader: ByteReader) => {
+    const indexes = readIndexes(reader).join();
+    const found = byIndexes.get(indexes);
+    if (found === undefined) throw new Error(`the schema has no message at [${indexes}]`);
+    budget.renew();
+    // A copy, for the bytes of the value are views of it.
+    return { message: found.type.decode(Buffer.from(reader.bytes(reader.remaining))), ...found };
+  };
+  const chosen = (wanted: string | undefined): Message => {
+    const exact = wanted === undefined ? messages[0] : messages.find(({ name }) => name === wanted);
+    const [found, other] = exact ? [exact] : messages.filter(({ name }) => name.endsWith(`.${wanted}`));
+    if (found !== undefined && other === undefined) return found;
+    throw new Error(`message has to be one of [${shortened(names.join(', '))}]`);
+  };
+  return {
+    names,
+    read(reader) {
+      const { name, type, message } = read(reader);
+      return { name, value: type.toObject(message, AS_VALUE) };
+    },
+    readJson(reader) {
+      const { name, type, message } = read(reader);
+      return { name, json: protojson.toJsonString(type, message) };
+    },
+    write(writer, value, options) {
+      const target = chosen(options.message);
+      checkMessage(target.type, value, []);
+      write(writer, target, target.type.fromObject(value as object));
+    },
+    writeJson(writer, json, options) {
+      const target = chosen(options.message);
+      write(writer, target, protojson.fromJsonString(target.type, json));
+    },
+  };
+};

@@ -1,0 +1,196 @@
+import { setMaxListeners } from 'node:events';
+import { MalformedError } from '../../base/malformed-error.ts';
+import { unlessAborted } from '../../base/unless-aborted.ts';
+import type { Env } from '../../env/env.ts';
+import { TlsError, tlsContext } from '../../env/tls.ts';
+import type { HttpAnswer } from '../../http/http-answer.ts';
+import { exchange, pause, type Route } from '../../http/http-client.ts';
+import { isObject } from './definitions.ts';
+import { fitsHeader, invalid, type Settings } from './options.ts';
+import { reasonOf, SchemaRegistryError, type SchemaRegistryErrorCode } from './registry-error.ts';
+
+const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
+/** Records that name a thousand ids must not open a thousand connections. */
+const MOST_AT_ONCE = 8;
+const MOST_REDIRECTS = 5;
+const MOST_BACKOFF_MS = 20_000;
+
+function codeOf(status: number): SchemaRegistryErrorCode {
+  if (status === 401 || status === 403) return 'UNAUTHORIZED';
+  if (status === 404) return 'NOT_FOUND';
+  if (status === 409) return 'INCOMPATIBLE';
+  return status === 408 || status === 429 || status >= 500 ? 'UNAVAILABLE' : 'REFUSED';
+}
+
+function jsonIn({ body }: HttpAnswer): unknown {
+  try {
+    return JSON.parse(body.toString());
+  } catch {
+    return undefined;
+  }
+}
+
+/** Requests to a registry. All that are made here may be made twice: a schema that is registered again keeps its id. */
+export class Rest {
+  private readonly env: Env;
+  /** Out of sight of who prints a client: it has the credentials. */
+  readonly #settings: Settings;
+  readonly #route: Route;
+  private readonly closing = new AbortController();
+  private readonly waiting: (() => void)[] = [];
+  private underWay = 0;
+
+  constructor(env: Env, settings: Settings) {
+    const { url, ssl, timeoutMs, maxAnswerBytes } = settings;
+    this.env = env;
+    this.#settings = settings;
+    this.#route = {
+      tls: url.startsWith('https:') ? tlsContext(env, ssl ? { nodeOptions: ssl } : {}) : undefined,
+      connectTimeoutMs: timeoutMs,
+      readTimeoutMs: timeoutMs,
+      mostAnswerBytes: maxAnswerBytes,
+    };
+    setMaxListeners(2 * MOST_AT_ONCE, this.closing.signal);
+  }
+
+  /** GET, or POST where there is a body. `read` gives undefined for an answer of another shape. */
+  async ask<T>(path: string, read: (answer: unknown) => T | undefined, body?: object): Promise<T> {
+    const text = body && JSON.stringify(body);
+    if (this.underWay < MOST_AT_ONCE) this.underWay++;
+    else await new Promise<void>((resolve) => this.waiting.push(resolve));
+    try {
+      const value = read(await this.withRetries(path, text));
+      if (value !== undefined) return value;
+      throw this.error(
+        'BAD_ANSWER',
+        path,
+        "the answer is not one of a schema registry: check the URL's path",
+      );
+    } finally {
+      const next = this.waiting.shift();
+      if (next === undefined) this.underWay--;
+      else next();
+    }
+  }
+
+  close(): void {
+    this.closing.abort(new SchemaRegistryError('CLOSED', 'the client of the schema registry is closed'));
+  }
+
+  private async withRetries(path: string, body: string | undefined): Promise<unknown> {
+    const { retries, retryBackoffMs } = this.#settings;
+    const { signal } = this.closing;
+    for (let tries = 0; ; tries++) {
+      try {
+        return await this.once(path, body);
+      } catch (error) {
+        signal.throwIfAborted();
+        const mayPass = error instanceof SchemaRegistryError && error.code === 'UNAVAILABLE';
+        if (!mayPass || tries === retries) throw error;
+      }
+      await pause(this.env, Math.min(retryBackoffMs * 2 ** Math.min(tries, 20), MOST_BACKOFF_MS), signal);
+    }
+  }
+
+  private async once(path: string, body: string | undefined): Promise<unknown> {
+    const { authorization, secrets } = await this.credentials(path);
+    const headers = {
+      Accept: `${MEDIA_TYPE}, application/json`,
+      ...(body === undefined ? {} : { 'Content-Type': MEDIA_TYPE }),
+      ...(authorization === undefined ? {} : { Authorization: authorization }),
+      ...this.#settings.headers,
+    };
+    const answer = await this.follow(path, headers, body);
+    const { status } = answer;
+    const said = jsonIn(answer);
+    if (status < 300) return said;
+    const { message, error_code: number } = isObject(said) ? said : {};
+    // Gateways repeat what they were sent.
+    const told = [...secrets, ...Object.values(this.#settings.headers)]
+      .filter((secret) => secret !== '')
+      .reduce((text, secret) => text.replaceAll(secret, '***'), typeof message === 'string' ? message : '');
+    const code = codeOf(status);
+    const remedy = code === 'UNAUTHORIZED' ? ': check the credentials' : '';
+    const text = `status ${status}${told === '' ? '' : ` (${reasonOf(told)})`}${remedy}`;
+    throw this.error(code, path, text, status, typeof number === 'number' ? number : undefined);
+  }
+
+  private async follow(
+    path: string,
+    headers: Record<string, string>,
+    body: string | undefined,
+  ): Promise<HttpAnswer> {
+    const method = body === undefined ? 'GET' : 'POST';
+    let url = new URL(this.#settings.url + path);
+    for (let redirects = 0; ; redirects++) {
+      const answer = await exchange(
+        this.env,
+        { method, url, headers, body },
+        this.#route,
+        this.closing.signal,
+      ).catch((error: unknown) => {
+        const isRefused = error instanceof TlsError && error.kind !== 'closed' && error.kind !== 'timeout';
+        const isNonsense = error instanceof MalformedError && !error.message.includes('was closed');
+        throw this.error(
+          isRefused ? 'REFUSED' : isNonsense ? 'BAD_ANSWER' : 'UNAVAILABLE',
+          path,
+          reasonOf(error),
+        );
+      });
+      const { status } = answer;
+      const location = status >= 300 && status < 400 ? answer.headers.get('location') : undefined;
+      if (location === undefined) return answer;
+      const next = URL.canParse(location, url.href) ? new URL(location, url) : undefined;
+      // Credentials, headers and the client's certificate are for the server that was named, and for no other.
+      if (next?.origin !== url.origin)
+        throw this.error('REFUSED', path, "it redirects to another server: give that one's URL", status);
+      if (redirects === MOST_REDIRECTS) throw this.error('REFUSED', path, 'it redirects without end', status);
+      url = next;
+    }
+  }
+
+  private async credentials(path: string): Promise<{ authorization?: string; secrets: string[] }> {
+    const { auth } = this.#settings;
+    if (auth === undefined) return { secrets: [] };
+    if ('token' in auth) {
+      const token = typeof auth.token === 'string' ? auth.token : await this.tokenOf(auth.token, path);
+      if (!fitsHeader(token)) throw invalid('auth.token has to give a text of printable ASCII');
+      return { authorization: `Bearer ${token}`, secrets: [token] };
+    }
+    const pair = Buffer.from(`${auth.username}:${auth.password}`).toString('base64');
+    return { authorization: `Basic ${pair}`, secrets: [pair, auth.password] };
+  }
+
+  private async tokenOf(provider: () => string | Promise<string>, path: string): Promise<string> {
+    const { timeoutMs } = this.#settings;
+    const late = new AbortController();
+    const timer = this.env.timers.after(timeoutMs, () =>
+      late.abort(new Error(`none within ${timeoutMs} ms`)),
+    );
+    try {
+      return await unlessAborted(
+        unlessAborted(Promise.resolve(provider()), late.signal),
+        this.closing.signal,
+      );
+    } catch (error) {
+      throw this.error('UNAVAILABLE', path, `auth.token gave no token: ${reasonOf(error)}`);
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  private error(
+    code: SchemaRegistryErrorCode,
+    path: string,
+    text: string,
+    status?: number,
+    errorCode?: number,
+  ) {
+    return new SchemaRegistryError(
+      code,
+      `schema registry ${this.#settings.url}${reasonOf(path)}: ${text}`,
+      status,
+      errorCode,
+    );
+  }
+}

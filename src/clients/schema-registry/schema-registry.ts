@@ -1,0 +1,202 @@
+import type { Env } from '../../env/env.ts';
+import { AnswerCache } from './answer-cache.ts';
+import {
+  isId,
+  isObject,
+  isSchemaType,
+  listIn,
+  type SchemaDefinition,
+  type SchemaType,
+  type StoredSchema,
+  type SubjectVersion,
+  schemaIn,
+  versionIn,
+} from './definitions.ts';
+import type { Compile, Source } from './format.ts';
+import { invalid, type SchemaRegistryOptions, settingsOf } from './options.ts';
+import { failure, SchemaRegistryError } from './registry-error.ts';
+import { Rest } from './rest.ts';
+import { type Decoded, type DecodedJson, type DecodeOptions, type EncodeOptions, Schema } from './schema.ts';
+import { schemaIdOf } from './wire-format.ts';
+
+/** A schema by its id, or by its subject; without a version, the latest. */
+export type SchemaChoice =
+  | { readonly id: number }
+  | { readonly subject: string; readonly version?: number | 'latest' | undefined };
+
+const MOST_REFERENCES = 500;
+
+/** Each with its library, when the first schema of its kind comes. */
+const COMPILERS: Readonly<Record<SchemaType, () => Promise<Compile>>> = {
+  AVRO: async () => (await import('./avro/avro-format.ts')).compileAvro,
+  PROTOBUF: async () => (await import('./protobuf/protobuf-format.ts')).compileProtobuf,
+  JSON: async () => (await import('./json/json-format.ts')).compileJsonSchema,
+};
+
+function subjectPath(subject: string): string {
+  // A URL takes dots for steps, however they are written; half a surrogate pair it cannot have at all.
+  if (typeof subject !== 'string' || /^\.{0,2}$|\p{Surrogate}/u.test(subject))
+    throw invalid('a subject is a text other than "", "." and ".."');
+  return `/subjects/${encodeURIComponent(subject)}`;
+}
+
+function versionPath(subject: string, version: number | 'latest'): string {
+  if (version !== 'latest' && !isId(version)) throw invalid("a version is a whole number, or 'latest'");
+  return `${subjectPath(subject)}/versions/${version}`;
+}
+
+function bodyOf({ type, schema, references = [] }: SchemaDefinition): object {
+  if (!isSchemaType(type)) throw invalid("the type of a schema is 'AVRO', 'PROTOBUF' or 'JSON'");
+  return {
+    schema: typeof schema === 'string' ? schema : JSON.stringify(schema),
+    // Registries that know Avro alone know neither key.
+    ...(type === 'AVRO' ? {} : { schemaType: type }),
+    ...(references.length === 0 ? {} : { references }),
+  };
+}
+
+/** A client of any registry with Confluent's REST API. It holds no connection and no timer between requests. */
+export class SchemaRegistry {
+  /** Without credentials. */
+  readonly url: string;
+  private readonly limits: { latestTtlMs: number; maxAnswerBytes: number; maxValues: number };
+  private readonly rest: Rest;
+  private readonly schemas: AnswerCache<{ schema: Schema; characters: number }>;
+  private readonly subjectVersions: AnswerCache<SubjectVersion>;
+  private readonly registered: AnswerCache<number>;
+
+  constructor(env: Env, options: SchemaRegistryOptions) {
+    const settings = settingsOf(options, env.log);
+    const { latestTtlMs, maxAnswerBytes, maxValues, cacheSize } = settings;
+    this.url = settings.url;
+    this.limits = { latestTtlMs, maxAnswerBytes, maxValues };
+    this.rest = new Rest(env, settings);
+    this.schemas = new AnswerCache(env.clock, settings, ({ characters }) => characters);
+    this.subjectVersions = new AnswerCache(env.clock, settings, ({ schema }) => schema.length);
+    this.registered = new AnswerCache(env.clock, { cacheSize, failureTtlMs: 0 }, () => 0);
+  }
+
+  /** A key or value in Confluent's wire format, by the schema that it names. */
+  async decode<T = unknown>(bytes: Uint8Array, options?: DecodeOptions): Promise<Decoded<T>> {
+    return (await this.schemaOf(bytes)).decode<T>(bytes, options);
+  }
+
+  /** As {@link decode}, to JSON text. */
+  async decodeJson(bytes: Uint8Array, options?: DecodeOptions): Promise<DecodedJson> {
+    return (await this.schemaOf(bytes)).decodeJson(bytes, options);
+  }
+
+  async encode(choice: SchemaChoice, value: unknown, options?: EncodeOptions): Promise<Buffer> {
+    return (await this.schema(choice)).encode(value, options);
+  }
+
+  /** As {@link encode}, from such text as {@link decodeJson} gives. */
+  async encodeJson(choice: SchemaChoice, json: string, options?: EncodeOptions): Promise<Buffer> {
+    return (await this.schema(choice)).encodeJson(json, options);
+  }
+
+  /** Fetched once, with all that it refers to. */
+  async schema(choice: SchemaChoice): Promise<Schema> {
+    if (!isObject(choice)) throw invalid('a schema is chosen by { id } or by { subject, version }');
+    const found = 'id' in choice ? undefined : await this.version(choice.subject, choice.version);
+    const id = 'id' in choice ? choice.id : found?.id;
+    if (!isId(id)) throw invalid('the id of a schema is a whole number from 0 to 2147483647');
+    const load = async () => this.compile(id, found ?? (await this.rest.ask(`/schemas/ids/${id}`, schemaIn)));
+    return (await this.schemas.get(String(id), load)).schema;
+  }
+
+  subjects(): Promise<string[]> {
+    return this.rest.ask('/subjects', (answer) =>
+      listIn(answer, (one) => (typeof one === 'string' ? one : undefined)),
+    );
+  }
+
+  async versions(subject: string): Promise<number[]> {
+    return this.rest.ask(`${subjectPath(subject)}/versions`, (answer) =>
+      listIn(answer, (one) => (isId(one) ? one : undefined)),
+    );
+  }
+
+  async version(subject: string, version: number | 'latest' = 'latest'): Promise<SubjectVersion> {
+    const ttlMs = version === 'latest' ? this.limits.latestTtlMs : Infinity;
+    return this.versionAt(versionPath(subject, version), ttlMs);
+  }
+
+  /** Makes the schema the subject's next version unless it is one already; resolves to its id. Asks once for each. */
+  async register(subject: string, definition: SchemaDefinition): Promise<number> {
+    const [path, body] = [`${subjectPath(subject)}/versions`, bodyOf(definition)];
+    return this.registered.get(`${path} ${JSON.stringify(body)}`, async () => {
+      const id = await this.rest.ask(
+        path,
+        (said) => (isObject(said) && isId(said.id) ? said.id : undefined),
+        body,
+      );
+      this.subjectVersions.forget(versionPath(subject, 'latest'));
+      return id;
+    });
+  }
+
+  /** The version of the subject that is this schema, for who may not register. */
+  async lookUp(subject: string, definition: SchemaDefinition): Promise<SubjectVersion> {
+    const [path, body] = [subjectPath(subject), bodyOf(definition)];
+    return this.subjectVersions.get(`${path} ${JSON.stringify(body)}`, () =>
+      this.rest.ask(path, versionIn, body),
+    );
+  }
+
+  /** Whether the schema may follow the latest version, by the subject's rule. */
+  async isCompatible(subject: string, definition: SchemaDefinition): Promise<boolean> {
+    const read = (said: unknown) =>
+      isObject(said) && typeof said.is_compatible === 'boolean' ? said.is_compatible : undefined;
+    return this.rest.ask(`/compatibility${versionPath(subject, 'latest')}`, read, bodyOf(definition));
+  }
+
+  /** Gives up the requests under way, and makes no more. */
+  close(): void {
+    this.rest.close();
+  }
+
+  private versionAt(path: string, ttlMs: number): Promise<SubjectVersion> {
+    return this.subjectVersions.get(path, () => this.rest.ask(path, versionIn), ttlMs);
+  }
+
+  private schemaOf(bytes: Uint8Array): Promise<Schema> {
+    const id = schemaIdOf(bytes);
+    if (id !== undefined) return this.schema({ id });
+    throw new SchemaRegistryError(
+      'INVALID_RECORD',
+      'the record does not begin with a zero and the id of a schema',
+    );
+  }
+
+  private async compile(id: number, stored: StoredSchema): Promise<{ schema: Schema; characters: number }> {
+    const { maxAnswerBytes, maxValues } = this.limits;
+    const what = `schema ${id} cannot be used`;
+    const referred: Source[] = [];
+    const seen = new Set<string>();
+    let characters = stored.schema.length;
+    const gather = async ({ references }: StoredSchema): Promise<void> => {
+      for (const { name, subject, version } of references) {
+        if (seen.has(name)) continue;
+        if (seen.add(name).size > MOST_REFERENCES)
+          throw failure('INVALID_SCHEMA', what, `it refers to more than ${MOST_REFERENCES} others`);
+        // Records outlive the versions that their schemas refer to.
+        const next = await (version === -1
+          ? this.version(subject)
+          : this.versionAt(`${versionPath(subject, version)}?deleted=true`, Infinity));
+        characters += next.schema.length;
+        if (characters > maxAnswerBytes)
+          throw failure('INVALID_SCHEMA', what, `with its references it is longer than maxAnswerBytes`);
+        await gather(next);
+        referred.push({ name, text: next.schema });
+      }
+    };
+    await gather(stored);
+    const compile = await COMPILERS[stored.type]();
+    try {
+      return { schema: new Schema(id, stored, compile(stored.schema, referred, maxValues)), characters };
+    } catch (error) {
+      throw failure('INVALID_SCHEMA', what, error);
+    }
+  }
+}

@@ -1,0 +1,91 @@
+import type { ByteReader } from '../../base/byte-reader.ts';
+import type { ByteWriter } from '../../base/byte-writer.ts';
+import type { SchemaReference, SchemaType, StoredSchema } from './definitions.ts';
+import type { Format } from './format.ts';
+import { failure } from './registry-error.ts';
+import { readerBehindHead, schemaIdOf, writerBehindHead } from './wire-format.ts';
+
+export interface EncodeOptions {
+  /** Protobuf: the name of the message, with or without its package. Default: the first of the file. */
+  readonly message?: string | undefined;
+  /** JSON Schema: whether the value is checked. Default true. */
+  readonly validate?: boolean | undefined;
+}
+
+export interface DecodeOptions {
+  /** JSON Schema: whether the value is checked. Default false. */
+  readonly validate?: boolean | undefined;
+}
+
+interface Origin {
+  readonly schemaId: number;
+  readonly type: SchemaType;
+  /** The full name of the Avro type or Protobuf message, or the title of the JSON Schema. */
+  readonly name: string | undefined;
+}
+
+export interface Decoded<T = unknown> extends Origin {
+  readonly value: T;
+}
+
+export interface DecodedJson extends Origin {
+  /** JSON text that has lost nothing: `encodeJson` makes the same value of it. */
+  readonly json: string;
+}
+
+/** A schema of a registry with all that it refers to: encodes and decodes without waiting. */
+export class Schema {
+  readonly id: number;
+  readonly type: SchemaType;
+  readonly text: string;
+  readonly references: readonly SchemaReference[];
+  /** Full names: of every message of a Protobuf file, of an Avro type that has one, or the title of a JSON Schema. */
+  readonly names: readonly string[];
+  private readonly format: Format;
+
+  constructor(id: number, stored: StoredSchema, format: Format) {
+    this.id = id;
+    this.type = stored.type;
+    this.text = stored.schema;
+    this.references = stored.references;
+    this.names = format.names;
+    this.format = format;
+  }
+
+  decode<T = unknown>(bytes: Uint8Array, options: DecodeOptions = {}): Decoded<T> {
+    const { name, value } = this.reading(bytes, (reader) => this.format.read(reader, options));
+    return { schemaId: this.id, type: this.type, name, value: value as T };
+  }
+
+  decodeJson(bytes: Uint8Array, options: DecodeOptions = {}): DecodedJson {
+    const { name, json } = this.reading(bytes, (reader) => this.format.readJson(reader, options));
+    return { schemaId: this.id, type: this.type, name, json };
+  }
+
+  encode(value: unknown, options: EncodeOptions = {}): Buffer {
+    return this.writing((writer) => this.format.write(writer, value, options));
+  }
+
+  encodeJson(json: string, options: EncodeOptions = {}): Buffer {
+    return this.writing((writer) => this.format.writeJson(writer, json, options));
+  }
+
+  private reading<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T {
+    try {
+      if (schemaIdOf(bytes) !== this.id) throw new Error('it does not begin with a zero and that id');
+      return read(readerBehindHead(bytes));
+    } catch (error) {
+      throw failure('INVALID_RECORD', `the record does not fit schema ${this.id}`, error);
+    }
+  }
+
+  private writing(write: (writer: ByteWriter) => void): Buffer {
+    const writer = writerBehindHead(this.id);
+    try {
+      write(writer);
+    } catch (error) {
+      throw failure('INVALID_VALUE', `the value does not fit schema ${this.id}`, error);
+    }
+    return writer.toBuffer();
+  }
+}

@@ -1,0 +1,23 @@
+import { ByteReader } from '../../base/byte-reader.ts';
+import { ByteWriter } from '../../base/byte-writer.ts';
+
+/** A zero, and the id in four bytes. */
+const HEAD_BYTES = 5;
+
+/** The id of the schema that a key or value names; undefined where it does not begin as Confluent's wire format does. */
+export function schemaIdOf(bytes: Uint8Array | null | undefined): number | undefined {
+  if (!(bytes instanceof Uint8Array) || bytes.length < HEAD_BYTES || bytes[0] !== 0) return undefined;
+  const id = [1, 2, 3, 4].reduce((sum, at) => (sum << 8) | (bytes[at] ?? 0), 0);
+  return id < 0 ? undefined : id;
+}
+
+export function readerBehindHead(bytes: Uint8Array): ByteReader {
+  return new ByteReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), HEAD_BYTES);
+}
+
+export function writerBehindHead(id: number): ByteWriter {
+  const writer = new ByteWriter();
+  writer.uint8(0);
+  writer.int32(id);
+  return writer;
+}

@@ -1,0 +1,101 @@
+import type { Env } from '../env/env.ts';
+import type { Connection } from '../env/net.ts';
+import type { Timer } from '../env/timers.ts';
+import type { TlsContext } from '../env/tls.ts';
+import { type HttpAnswer, HttpAnswerReader } from './http-answer.ts';
+
+export interface OutgoingRequest {
+  readonly method: string;
+  readonly url: URL;
+  /** Written as they are: the caller sees to it that they hold no line ends. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string | undefined;
+}
+
+/** How a server is reached, and how much of it is borne. */
+export interface Route {
+  /** For https. */
+  readonly tls: TlsContext | undefined;
+  readonly connectTimeoutMs: number;
+  /** For the whole answer. */
+  readonly readTimeoutMs: number;
+  readonly mostAnswerBytes?: number;
+}
+
+/** One request of HTTP/1.1 on a connection of its own, and its answer, whatever the status. */
+export async function exchange(
+  env: Env,
+  request: OutgoingRequest,
+  route: Route,
+  signal: AbortSignal,
+): Promise<HttpAnswer> {
+  const { url } = request;
+  const { tls, connectTimeoutMs: timeoutMs } = route;
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  signal.throwIfAborted();
+  let connection = await env.net.connect({ host, port: Number(url.port || (tls ? 443 : 80)), timeoutMs });
+  const destroy = () => connection.destroy();
+  signal.addEventListener('abort', destroy);
+  try {
+    signal.throwIfAborted();
+    if (tls !== undefined) connection = await tls.connect(connection, { host, verifies: 'host', timeoutMs });
+    return await converse(env, connection, requestText(request), route);
+  } finally {
+    signal.removeEventListener('abort', destroy);
+    destroy();
+  }
+}
+
+/** The wait between two tries, which an abort ends early. */
+export function pause({ timers }: Env, ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      timer.cancel();
+      signal.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = timers.after(ms, end);
+    signal.addEventListener('abort', end);
+  });
+}
+
+function requestText({ method, url, headers, body }: OutgoingRequest): string {
+  return [
+    `${method} ${url.pathname}${url.search} HTTP/1.1`,
+    `Host: ${url.host}`,
+    'User-Agent: streamkeeper',
+    'Connection: close',
+    ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
+    ...(body === undefined ? [] : [`Content-Length: ${Buffer.byteLength(body)}`]),
+    '',
+    body ?? '',
+  ].join('\r\n');
+}
+
+function converse(
+  { timers }: Env,
+  connection: Connection,
+  request: string,
+  { readTimeoutMs: timeoutMs, mostAnswerBytes }: Route,
+): Promise<HttpAnswer> {
+  const reader = new HttpAnswerReader(mostAnswerBytes);
+  let timer: Timer | undefined;
+  return new Promise<HttpAnswer>((resolve, reject) => {
+    timer = timers.after(timeoutMs, () =>
+      reject(new Error(`no whole answer has come within ${timeoutMs} ms`)),
+    );
+    const read = (step: () => HttpAnswer | undefined): void => {
+      try {
+        const answer = step();
+        if (answer !== undefined) resolve(answer);
+      } catch (error) {
+        reject(error);
+      }
+    };
+    connection.start({
+      data: (bytes) => read(() => reader.take(bytes)),
+      close: (error) => (error === undefined ? read(() => reader.end()) : reject(error)),
+    });
+    connection.write([Buffer.from(request)]);
+  }).finally(() => timer?.cancel());
+}
