@@ -168,6 +168,20 @@ scenario(
   },
 );
 
+scenario('an element leaves a list as often as it is subtracted', async ({ admin, zooKeeper }) => {
+  const name = 'leader.replication.throttled.replicas';
+  await callHandler(createTopicsHandler(admin), createTopics, 7, {
+    topics: [newTopic('t', { configs: [{ name, value: '0:1,1:1,0:1,2:1,2:1' }] })],
+    timeoutMs: 5000,
+  });
+  const configs = [{ name, configOperation: 3, value: '2:1,0:1,2:1,9:9' }];
+  await callHandler(incrementalAlterConfigsHandler(admin), incrementalAlter, 1, {
+    resources: [{ ...topicResource('t'), configs }],
+    validateOnly: false,
+  });
+  assert.equal(zooKeeper.data('/config/topics/t'), `{"version":1,"config":{"${name}":"1:1,0:1"}}`);
+});
+
 scenario('alterations that are refused leave nothing behind', async ({ admin, zooKeeper }) => {
   await callHandler(createTopicsHandler(admin), createTopics, 7, {
     topics: [newTopic('t')],

@@ -274,14 +274,21 @@ function changeList(
 ): string {
   const before = elements(old ?? definition.defaultText ?? '');
   const changed = change.split(',');
+  // A list of throttled replicas has up to a hundred thousand elements: it is not searched once for each change.
   if (verb === 'append') {
-    return [...before, ...changed.filter((element) => !before.includes(element))].join(',');
+    const present = new Set(before);
+    return [...before, ...changed.filter((element) => !present.has(element))].join(',');
   }
-  for (const element of changed) {
-    const at = before.indexOf(element);
-    if (at >= 0) before.splice(at, 1);
+  // An element goes as often as it is named, from the front.
+  const toGo = new Map<string, number>();
+  for (const element of changed) toGo.set(element, (toGo.get(element) ?? 0) + 1);
+  const kept: string[] = [];
+  for (const element of before) {
+    const count = toGo.get(element) ?? 0;
+    if (count === 0) kept.push(element);
+    else toGo.set(element, count - 1);
   }
-  return before.join(',');
+  return kept.join(',');
 }
 
 function elements(text: string): string[] {
