@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 
 const root = join(import.meta.dirname, '../../..');
@@ -55,10 +56,7 @@ export function runScript(
   });
 }
 
-/**
- * Runs a command in a thread of this process, which begins in a third of the time: for hundreds of command lines that do
- * no more than print.
- */
+/** Runs a command in a thread of this process, which begins sooner than a process does. */
 export function runInThread(command: string, args: readonly string[]): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const thread = new Worker(join(root, 'dist/bundle', `${command}.js`), {
@@ -81,4 +79,26 @@ export function runInThread(command: string, args: readonly string[]): Promise<C
     thread.once('exit', () => clearTimeout(limit));
     thread.stdin?.end();
   });
+}
+
+/**
+ * Runs a command with each of the lines in turn, all in one thread, which has to end by itself: for hundreds of command
+ * lines that do no more than print.
+ */
+export async function runLinesInThread(
+  command: string,
+  lines: readonly (readonly string[])[],
+): Promise<CommandResult[]> {
+  const bundleUrl = pathToFileURL(join(root, 'dist/bundle', `${command}.js`)).href;
+  const thread = new Worker(new URL('./command-lines-thread.js', import.meta.url), {
+    workerData: { bundleUrl, lines },
+  });
+  const results: CommandResult[] = [];
+  thread.on('message', (result: CommandResult) => results.push(result));
+  try {
+    await once(thread, 'exit', { signal: AbortSignal.timeout(120_000) });
+  } finally {
+    await thread.terminate();
+  }
+  return results;
 }

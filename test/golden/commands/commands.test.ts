@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, it } from 'node:test';
+import { before, describe, it } from 'node:test';
 import { type CommandAnswer, comparableLines } from '../../../tools/command-texts/texts.ts';
-import { launcher, runInThread } from '../../support/command.ts';
+import { type CommandResult, launcher, runLinesInThread } from '../../support/command.ts';
 
 const folder = join(import.meta.dirname, '../../../../test/golden/commands');
 
@@ -13,9 +13,15 @@ describe('commands answer as those of Apache', { concurrency: 2 }, () => {
     const command = file.replace('.json', '');
     const answers = JSON.parse(readFileSync(join(folder, file), 'utf8')) as CommandAnswer[];
     describe(command, () => {
-      for (const { args, exitCode, stdout, stderr } of answers) {
-        it(`${command} ${args.join(' ')}`, async () => {
-          const ours = await runInThread(command, args);
+      let results: CommandResult[] = [];
+      before(async () => {
+        const lines = answers.map(({ args }) => args);
+        results = await runLinesInThread(command, lines);
+      });
+      for (const [index, { args, exitCode, stdout, stderr }] of answers.entries()) {
+        it(`${command} ${args.join(' ')}`, () => {
+          const ours = results[index];
+          assert.ok(ours !== undefined, 'the thread ended before it came to this line');
           assert.deepEqual(
             { exitCode: ours.code, stdout: comparableLines(ours.stdout), stderr: comparableLines(ours.stderr) },
             { exitCode, stdout, stderr },
