@@ -15,10 +15,9 @@ const RELATIVE_IMPORT = /(\bfrom\s*|\bimport\s*\(?\s*)(['"])(\.{1,2}\/[^'"]+)\.t
 rmSync(EMITTED, { recursive: true, force: true });
 rmSync(TYPES, { recursive: true, force: true });
 const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
-const { status } = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.types.json', '--outDir', EMITTED], {
-  cwd: ROOT,
-  stdio: 'inherit',
-});
+// The build has checked the types, which takes twice as long as writing them down.
+const args = [compiler, '-p', 'tsconfig.types.json', '--noCheck', '--outDir', EMITTED];
+const { status } = spawnSync(process.execPath, args, { cwd: ROOT, stdio: 'inherit' });
 if (status !== 0) process.exit(1);
 
 const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
