@@ -212,6 +212,7 @@ describe('the packed package', { timeout: 240_000 }, () => {
         'config/zookeeper.properties',
         ...new Set(Object.values(manifest.bin)),
         'dist/bundle/*.js',
+        ...['icon.svg', 'index.html', 'page.css', 'page.js'].map((name) => `dist/page/${name}`),
         'dist/types/*.d.ts',
         'package.json',
       ].sort(),
