@@ -18,8 +18,10 @@ const PROCESS_TIMEOUT_MS = 10 * 60_000;
  * than most of them.
  */
 const FILES_TOGETHER = { unit: 12, scenario: 8, sim: 6 };
-/** Takes longest: it begins first, or all others wait for it in the end. */
-const FIRST = /docs.pages\.test\.js$/;
+/** Its tests wait for real timers and for other processes half of the time. */
+const WAITING_GROUP = 'integration';
+/** Take longest: they begin first, or all others wait for them in the end. */
+const FIRST = /docs.(pages|tutorials)\.test\.js$/;
 /** Files that took longest, named at the end: the whole is to stay short. */
 const SLOWEST = 8;
 
@@ -95,13 +97,25 @@ async function runFile(path, result) {
   await new Promise((resolve) => stream.on('end', resolve));
 }
 
-/** One queue for all groups, so that no core waits for the last file of each. Tells of a group when it is done. */
+/**
+ * One queue for all groups, so that no core waits for the last file of each. Each core has a worker that goes through it
+ * in order, and one for the files that wait, whose pauses the first fills. Tells of a group when it is done.
+ */
 async function runGroups(groups) {
   const queue = groups.flatMap((group) => group.files.map((path) => ({ group, path })));
-  queue.sort((a, b) => Number(FIRST.test(b.path)) - Number(FIRST.test(a.path)));
+  const take = (...wishes) => {
+    const index = wishes.map((wish) => queue.findIndex(wish)).find((found) => found >= 0);
+    return index === undefined ? undefined : queue.splice(index, 1)[0];
+  };
+  const takeNext = () => queue.shift();
+  const takeWaiting = () =>
+    take(
+      ({ path }) => FIRST.test(path),
+      ({ group }) => group.name === WAITING_GROUP,
+    );
   const startedMs = performance.now();
-  const work = async () => {
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+  const work = async (takeOne) => {
+    for (let next = takeOne(); next !== undefined; next = takeOne()) {
       const { group, path } = next;
       await runFile(path, group);
       if (++group.done < group.files.length) continue;
@@ -113,7 +127,8 @@ async function runGroups(groups) {
       );
     }
   };
-  await Promise.all(Array.from({ length: Math.max(2, availableParallelism()) }, work));
+  const cores = Array.from({ length: Math.max(2, availableParallelism()) });
+  await Promise.all(cores.flatMap(() => [work(takeWaiting), work(takeNext)]));
 }
 
 function describe(failure) {
@@ -123,6 +138,8 @@ function describe(failure) {
 }
 
 async function main(words) {
+  // No test leaves this machine, and with it each of a thousand processes would begin by parsing all root certificates.
+  delete process.env.NODE_EXTRA_CA_CERTS;
   step('build', 'node_modules/typescript/bin/tsc', '-p', 'tsconfig.json');
   step('bundle', 'tools/bundle.mjs');
   if (words.length === 0) step('page', 'node_modules/typescript/bin/tsc', '-p', 'src/console/page');

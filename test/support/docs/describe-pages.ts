@@ -27,7 +27,7 @@ export function describePages(what: string, isMeant: (page: string) => boolean):
   const pages = [...userPages].filter(([page]) => isMeant(page));
   // Stop scripts find all servers of a machine; only with /proc can they be kept to those of a page.
   const skip = existsSync('/proc/self/environ') ? false : 'needs /proc';
-  describe(what, { timeout: 280_000, skip, concurrency: 2 }, () => {
+  describe(what, { timeout: 540_000, skip, concurrency: 2 }, () => {
     const workspace = new Workspace('docs');
     let complaints = new Map<string, string>();
 
