@@ -1,0 +1,23 @@
+/**
+ * Installs what `npm run compat -- --quick` takes longest to get, so that this can be done while something else runs.
+ * A scenario installs what it finds missing, and it is the scenario that fails or is skipped where that cannot be done.
+ */
+import { Toolbox } from '../../tools/peers/toolbox.ts';
+
+const toolbox = new Toolbox();
+const installs: Record<string, () => Promise<unknown>> = {
+  "Apache's servers and tools": () => toolbox.apache(),
+  'the newest Kafka': () => toolbox.newKafkaServer(),
+  'the old Kafka': () => toolbox.oldKafka(),
+  'clients for Node': () => toolbox.node(),
+  'clients for Python': () => toolbox.python(),
+  'the client for Go': () => toolbox.goProgram(),
+  kcat: () => toolbox.kcat(),
+  Chromium: () => toolbox.chromium(),
+};
+
+await Promise.all(
+  Object.entries(installs).map(([name, install]) =>
+    install().catch((error) => console.error(`not installed ahead: ${name}: ${error}`)),
+  ),
+);
