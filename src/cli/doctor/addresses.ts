@@ -80,8 +80,3 @@ export async function checkAddresses(env: Env, addresses: readonly Address[]): P
     }),
   );
 }
-
-/** Whether an address means the machine of whoever uses it. */
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host.startsWith('127.') || host === '::1';
-}

@@ -1,3 +1,4 @@
+import { isLoopback } from '../../base/loopback.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import { Cluster } from '../../clients/kafka/cluster/cluster.ts';
 import type { BrokerNode, ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
@@ -8,7 +9,7 @@ import { AuthenticationError } from '../../clients/kafka/network/authentication-
 import type { Env } from '../../env/env.ts';
 import { apis } from '../../wire/kafka/apis.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../wire/kafka/messages/18-api-versions.ts';
-import { type Address, isLoopback, reach } from './addresses.ts';
+import { type Address, reach } from './addresses.ts';
 import { type Finding, shortList } from './finding.ts';
 
 const addressOf = ({ host, port }: BrokerNode) => `${host}:${port}`;

@@ -3,13 +3,11 @@ import { ErrorCode } from '../../wire/zookeeper/errors.ts';
 import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import type { TxnBody, TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { applyTxn, type TxnResult } from '../tree/apply-txn.ts';
-import type { PipelineMetrics } from './pipeline-metrics.ts';
 import { executeRead, type ReadContext } from './read-operations.ts';
 import { isWrite, type Request } from './request.ts';
 import { replyToRefused, replyToWrite } from './write-replies.ts';
 
 export interface CommitterOptions extends ReadContext {
-  readonly metrics: PipelineMetrics;
   monotonicMs(): number;
   /** A session's beginning (with its timeout) or end (undefined) has been applied. */
   sessionChanged(sessionId: bigint, timeoutMs: number | undefined): void;
@@ -31,6 +29,7 @@ export class Committer {
   /** Requests that wait, by session: the first of each list is pending, and only such sessions are here. */
   private readonly waiting = new Map<bigint, Request[]>();
   private waitingCount = 0;
+  private waitingWrites = 0;
 
   constructor(options: CommitterOptions) {
     this.options = options;
@@ -51,6 +50,7 @@ export class Committer {
     if (queue === undefined) this.waiting.set(request.sessionId, [request]);
     else this.queueBehind(queue, request);
     this.waitingCount++;
+    if (request.type !== OpCode.sync) this.waitingWrites++;
   }
 
   /** A read, or a request that was refused before it was proposed: answered at once if it need not wait. */
@@ -58,7 +58,7 @@ export class Committer {
     const queue = this.waiting.size === 0 ? undefined : this.waiting.get(request.sessionId);
     if (queue === undefined) {
       this.options.metrics.readCommitMs.add(0);
-      this.answerRead(request);
+      this.answerRead(request, request.receivedMs);
     } else {
       this.queueBehind(queue, request);
       this.waitingCount++;
@@ -73,8 +73,12 @@ export class Committer {
   /** Applies the next committed transaction; answers its request, if it came from here, and the reads behind it. */
   commit(entry: TxnEntry): void {
     const { header, body } = entry;
-    const { tree } = this.options;
+    const { tree, metrics } = this.options;
+    const startMs = this.options.monotonicMs();
+    metrics.writesWaiting.add(this.waitingWrites);
+    metrics.readsWaiting.add(this.waitingCount - this.waitingWrites);
     const result = applyTxn(tree, entry);
+    if (!result.error) this.countWritten(body);
     this.options.applied(header.zxid);
     if (body.type === OpCode.createSession) {
       this.options.sessionChanged(header.clientId, body.txn.timeOut);
@@ -83,14 +87,37 @@ export class Committer {
     }
     const queue = this.waiting.size === 0 ? undefined : this.waiting.get(header.clientId);
     const first = queue?.[0];
-    if (queue === undefined || first === undefined || !isFor(first, entry)) return;
-    const { metrics } = this.options;
+    if (queue === undefined || first === undefined || !isFor(first, entry)) {
+      const tookMs = this.since(startMs);
+      metrics.writeFinalMs.add(tookMs);
+      metrics.commitMs.add(tookMs);
+      return;
+    }
     metrics.pendingSessions.add(this.waiting.size);
-    metrics.writeCommitMs.add(Math.round(this.options.monotonicMs() - first.receivedMs));
+    metrics.writeCommitMs.add(Math.round(startMs - first.receivedMs));
     queue.shift();
     this.waitingCount--;
+    this.waitingWrites--;
     this.answerWrite(first, body, result);
-    this.answerReady(header.clientId, queue);
+    const writeMs = this.since(startMs);
+    const reads = this.answerReady(header.clientId, queue);
+    metrics.writeFinalMs.add(writeMs);
+    metrics.commitMs.add(reads === 0 ? writeMs : this.since(startMs));
+    metrics.readsAfterWrite.add(reads);
+    metrics.sessionsDrained.add(queue.length === 0 ? 1 : 0);
+  }
+
+  private since(startMs: number): number {
+    return Math.round(this.options.monotonicMs() - startMs);
+  }
+
+  private countWritten(body: TxnBody): void {
+    const { writtenBytes } = this.options.metrics;
+    if (body.type === OpCode.multi) for (const part of body.txns) this.countWritten(part);
+    else if (body.type === OpCode.delete || body.type === OpCode.deleteContainer)
+      writtenBytes.add(body.txn.path ?? '', 0);
+    else if (body.txn !== null && 'data' in body.txn)
+      writtenBytes.add(body.txn.path ?? '', body.txn.data?.length ?? 0);
   }
 
   /** A sync may be answered: everything that was committed before it has been applied. */
@@ -100,15 +127,19 @@ export class Committer {
     if (queue !== undefined) this.answerReady(request.sessionId, queue);
   }
 
-  private answerReady(sessionId: bigint, queue: Request[]): void {
+  /** Gives how many were answered. */
+  private answerReady(sessionId: bigint, queue: Request[]): number {
+    let answered = 0;
     for (let next = queue[0]; next !== undefined && next.isPending !== true; next = queue[0]) {
       queue.shift();
       this.waitingCount--;
-      const { metrics } = this.options;
-      metrics.readCommitMs.add(Math.round(this.options.monotonicMs() - next.receivedMs));
-      this.answerRead(next);
+      const nowMs = this.options.monotonicMs();
+      this.options.metrics.readCommitMs.add(Math.round(nowMs - next.receivedMs));
+      this.answerRead(next, nowMs);
+      answered++;
     }
     if (queue.length === 0) this.waiting.delete(sessionId);
+    return answered;
   }
 
   private answerWrite(request: Request, body: TxnBody, result: TxnResult): void {
@@ -124,7 +155,7 @@ export class Committer {
     this.options.finished(request);
   }
 
-  private answerRead(request: Request): void {
+  private answerRead(request: Request, startMs: number): void {
     assert(request.entry === undefined, 'a write is answered by its commit');
     const { client, refusal } = request;
     if (client !== undefined) {
@@ -140,6 +171,7 @@ export class Committer {
         client.respond(request, this.options.tree.lastProcessedZxid, reply);
       }
     }
+    this.options.metrics.readFinalMs.add(this.since(startMs));
     this.options.finished(request);
   }
 }

@@ -81,6 +81,7 @@ export class GroupCommit {
     for (const each of sinceMs) metrics.syncQueueMs.add(Math.round(startMs - each));
     try {
       for (const txn of group) log.append(txn);
+      metrics.syncProcessMs.add(Math.round(clock.monotonicMs() - startMs));
       log.sync().then(
         () => {
           const endMs = clock.monotonicMs();

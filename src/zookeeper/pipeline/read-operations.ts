@@ -9,6 +9,7 @@ import type { DataNode } from '../tree/data-node.ts';
 import type { DataTree } from '../tree/data-tree.ts';
 import type { Watches } from '../watch/watches.ts';
 import { type AccessControl, maskedAcl } from './access-control.ts';
+import type { PipelineMetrics } from './pipeline-metrics.ts';
 import type { Reply, Request, RequestClient } from './request.ts';
 
 /** What reads need: the applied tree, its watches, and who may read. */
@@ -16,7 +17,11 @@ export interface ReadContext {
   readonly tree: DataTree;
   readonly watches: Watches<RequestClient>;
   readonly access: AccessControl;
+  readonly metrics: PipelineMetrics;
 }
+
+/** What Apache adds to the bytes of every read for the stat. */
+const STAT_BYTES = 68;
 
 /** The body of a multi's answer, as a record. */
 export const MultiResponse: Pick<FieldType<readonly MultiResult[]>, 'write'> & FieldType<unknown> = {
@@ -145,6 +150,7 @@ function getData(context: ReadContext, request: Request, body: protocol.GetDataR
   const node = readable(context, request, path);
   if (isReply(node)) return node;
   if (body.watch && request.client !== undefined) context.watches.addData(path, request.client);
+  context.metrics.readBytes.add(path, STAT_BYTES + (node.data?.length ?? 0));
   return reply(protocol.GetDataResponse, { data: node.data, stat: context.tree.statOf(node) });
 }
 
@@ -156,6 +162,7 @@ function exists(context: ReadContext, request: Request, body: protocol.ExistsReq
   if (node !== undefined && !mayDo(context, request, node, Perms.READ)) return NOAUTH;
   if (body.watch && request.client !== undefined) context.watches.addData(path, request.client);
   if (node === undefined) return NONODE;
+  context.metrics.readBytes.add(path, STAT_BYTES);
   return reply(protocol.ExistsResponse, { stat: context.tree.statOf(node) });
 }
 
@@ -164,7 +171,7 @@ function getChildren(context: ReadContext, request: Request, body: protocol.GetC
   const node = readable(context, request, path);
   if (isReply(node)) return node;
   if (body.watch && request.client !== undefined) context.watches.addChildren(path, request.client);
-  return reply(protocol.GetChildrenResponse, { children: node.childNames() });
+  return reply(protocol.GetChildrenResponse, { children: readChildren(context, path, node) });
 }
 
 function getChildren2(context: ReadContext, request: Request, body: protocol.GetChildren2Request): Reply {
@@ -173,7 +180,15 @@ function getChildren2(context: ReadContext, request: Request, body: protocol.Get
   if (isReply(node)) return node;
   if (body.watch && request.client !== undefined) context.watches.addChildren(path, request.client);
   const stat = context.tree.statOf(node);
-  return reply(protocol.GetChildren2Response, { children: node.childNames(), stat });
+  return reply(protocol.GetChildren2Response, { children: readChildren(context, path, node), stat });
+}
+
+function readChildren({ metrics }: ReadContext, path: string, node: DataNode) {
+  const children = node.childNames();
+  let bytes = STAT_BYTES;
+  for (const name of children) bytes += name.length;
+  metrics.readBytes.add(path, bytes);
+  return children;
 }
 
 /** For READ or ADMIN; the hashes in digest entries only for ADMIN. */

@@ -285,7 +285,8 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     }
   }
 
-  private answerLogin(xid: number, { reply, failure, closes }: LoginOutcome): void {
+  private answerLogin(xid: number, { reply, failure, closes, ensemble }: LoginOutcome): void {
+    if (ensemble !== undefined) this.host.stats.ensembleAuth[ensemble]++;
     if (reply !== undefined) this.send(xid, 0, reply);
     if (failure === undefined) return;
     this.host.stats.authFailures++;

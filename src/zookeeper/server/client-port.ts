@@ -1,3 +1,4 @@
+import { isLoopback } from '../../base/loopback.ts';
 import type { RefusalLog } from '../../base/refusal-log.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection, Listener } from '../../env/net.ts';
@@ -119,6 +120,7 @@ export class ClientPort {
     this.countsByAddress.set(address, (this.countsByAddress.get(address) ?? 0) + 1);
     const { tls, isSecure, arrived } = this.options;
     if (tls === undefined) {
+      this.options.stats.plainConnections[isLoopback(address) ? 'local' : 'remote']++;
       arrived({ socket, subject: undefined, isOfSecurePort: isSecure });
     } else {
       void this.shakeHands(socket, tls).then(arrived, (error) => this.failed(socket, error));

@@ -37,6 +37,10 @@ function summary(name: string, values: Summary): Metric {
   return { kind: 'summary', name, summary: values };
 }
 
+function summariesByKey(name: string, all: Iterable<[key: string, values: Summary]>): Metric[] {
+  return Array.from(all, ([key, values]) => ({ kind: 'summary', name, summary: values, key }));
+}
+
 /** Everything that `mntr` and the metrics provider report; values of parts that this server has not are left out. */
 export function metricsOf({ core, process }: Monitored): Metric[] {
   const { role } = core;
@@ -76,6 +80,8 @@ function gauges(core: ServerCore): Metric[] {
     gauge('watch_count', core.watches.size),
     gauge('outstanding_tls_handshake', core.plainPort.handshakes + core.securePort.handshakes),
     gauge('auth_failed_count', stats.authFailures),
+    gauge('non_mtls_local_conn_count', stats.plainConnections.local),
+    gauge('non_mtls_remote_conn_count', stats.plainConnections.remote),
     gauge('min_latency', stats.latencyMs.min),
     gauge('max_latency', stats.latencyMs.max),
     gauge('approximate_data_size', tree.approximateDataBytes),
@@ -110,6 +116,14 @@ function counters(core: ServerCore): Metric[] {
     counter('snapshot_error_count', storage.metrics.snapshotErrors),
     counter('snapshot_rate_limited_count', stats.snapshotsRateLimited),
     counter('cnxn_closed_without_zk_server_running', stats.closedWithoutService),
+    counter('unrecoverable_error_count', stats.unrecoverableErrors),
+    ...Object.entries(stats.ensembleAuth).map(([outcome, count]) =>
+      counter(`ensemble_auth_${outcome}`, count),
+    ),
+    counter('prep_processor_request_queued', stats.pipeline.prepRequests),
+    counter('outstanding_changes_queued', stats.pipeline.changesQueued),
+    counter('outstanding_changes_removed', stats.pipeline.changesRemoved),
+    counter('request_commit_queued', stats.pipeline.writesWaiting.count),
     counter('sync_processor_request_queued', stats.pipeline.syncRequests),
     ...[...stats.quotaExceeded].map(
       ([key, value]): Metric => ({ kind: 'counter', name: 'quota_exceeded_error_per_namespace', key, value }),
@@ -149,6 +163,17 @@ function pipelineSummaries({ stats: { pipeline } }: ServerCore): Metric[] {
     summary('requests_in_session_queue', pipeline.sessionQueue),
     summary('pending_session_queue_size', pipeline.pendingSessions),
     summary('propagation_latency', pipeline.propagationMs),
+    summary('prep_processor_queue_time_ms', pipeline.prepQueueMs),
+    summary('sync_process_time', pipeline.syncProcessMs),
+    summary('write_commit_proc_req_queued', pipeline.writesWaiting),
+    summary('read_commit_proc_req_queued', pipeline.readsWaiting),
+    summary('commit_process_time', pipeline.commitMs),
+    summary('write_final_proc_time_ms', pipeline.writeFinalMs),
+    summary('read_final_proc_time_ms', pipeline.readFinalMs),
+    summary('reads_after_write_in_session_queue', pipeline.readsAfterWrite),
+    summary('session_queues_drained', pipeline.sessionsDrained),
+    ...summariesByKey('read_per_namespace', pipeline.readBytes.byNamespace),
+    ...summariesByKey('write_per_namespace', pipeline.writtenBytes.byNamespace),
   ];
 }
 
@@ -173,9 +198,7 @@ function zabMetrics({ stats }: ServerCore): Metric[] {
     summary('proposal_latency', zab.proposalMs),
     summary('proposal_ack_creation_latency', zab.ackCreationMs),
     summary('commit_propagation_latency', zab.commitMs),
-    ...[...zab.ackMs.entries()].map(
-      ([key, values]): Metric => ({ kind: 'summary', name: 'ack_latency', summary: values, key }),
-    ),
+    ...summariesByKey('ack_latency', zab.ackMs.entries()),
   ];
 }
 

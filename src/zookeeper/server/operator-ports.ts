@@ -1,8 +1,9 @@
 import type { Env } from '../../env/env.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
+import { openMetricsEndpoint } from '../../metrics/endpoint.ts';
 import type { MemberView } from './admin-commands.ts';
 import { AdminServer } from './admin-server.ts';
-import { createMetricsServer } from './prometheus.ts';
+import { observedServer } from './prometheus.ts';
 import type { ServerCore } from './server-core.ts';
 
 /** The ports for those who look after a server: AdminServer and metrics. */
@@ -21,7 +22,6 @@ export interface OperatorPortsOptions {
 }
 
 interface Port {
-  start(): Promise<void>;
   close(): Promise<void>;
   readonly port: number;
 }
@@ -33,19 +33,28 @@ interface Port {
 export async function openOperatorPorts(options: OperatorPortsOptions): Promise<OperatorPorts> {
   const { env, core } = options;
   const { config } = core;
-  const admin = config.adminEnabled ? new AdminServer(options) : undefined;
+  const startAdmin = async () => {
+    const server = new AdminServer(options);
+    await server.start();
+    return server;
+  };
+  const startMetrics = () =>
+    openMetricsEndpoint(env, {
+      host: config.metricsHost,
+      port: config.metricsPort,
+      process: config.metricsExportProcess ? options.process : undefined,
+      ...observedServer(options),
+    });
+  const admin = config.adminEnabled
+    ? await tryStart(env, startAdmin, 'the AdminServer', 'admin.serverPort, or admin.enableServer=false')
+    : undefined;
   const metrics =
-    config.metricsProvider === 'prometheus' ? createMetricsServer(env, config, options) : undefined;
-  const hasAdmin = await tryStart(
-    env,
-    admin,
-    'the AdminServer',
-    'admin.serverPort, or admin.enableServer=false',
-  );
-  const hasMetrics = await tryStart(env, metrics, 'the metrics provider', 'metricsProvider.httpPort');
+    config.metricsProvider === 'prometheus'
+      ? await tryStart(env, startMetrics, 'the metrics provider', 'metricsProvider.httpPort')
+      : undefined;
   return {
-    adminPort: hasAdmin ? admin?.port : undefined,
-    metricsPort: hasMetrics ? metrics?.port : undefined,
+    adminPort: admin?.port,
+    metricsPort: metrics?.port,
     async close() {
       await admin?.close();
       await metrics?.close();
@@ -53,15 +62,19 @@ export async function openOperatorPorts(options: OperatorPortsOptions): Promise<
   };
 }
 
-async function tryStart(env: Env, port: Port | undefined, what: string, remedy: string): Promise<boolean> {
-  if (port === undefined) return false;
+async function tryStart(
+  env: Env,
+  start: () => Promise<Port>,
+  what: string,
+  remedy: string,
+): Promise<Port | undefined> {
   try {
-    await port.start();
+    const port = await start();
     env.log.info(`${what} listens`, { port: port.port });
-    return true;
+    return port;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     env.log.warn(`${what} cannot listen: set another ${remedy}`, { reason });
-    return false;
+    return undefined;
   }
 }

@@ -135,7 +135,7 @@ export class OrderingServer implements ServerRole {
   }
 
   applied(zxid: number): void {
-    this.sessions.preparer.changes.applied(zxid);
+    this.sessions.applied(zxid);
   }
 
   sessionBegan(): void {

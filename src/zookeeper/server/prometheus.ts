@@ -1,106 +1,70 @@
-import type { Env } from '../../env/env.ts';
-import type { ProcessFacts } from '../../env/process-facts.ts';
-import { HttpServer } from '../../http/http-server.ts';
-import type { ZooKeeperServerConfig } from './config.ts';
-import { javaDouble, type Metric, type Monitored, metricsOf } from './monitor.ts';
+import { Summary } from '../../base/summary.ts';
+import { counter, gauge, type MetricFamily, summary } from '../../metrics/families.ts';
+import type { Observed } from '../../metrics/routes.ts';
+import { type Metric, type Monitored, metricsOf } from './monitor.ts';
 
-const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
-const QUANTILES = [0.5, 0.9, 0.99] as const;
+/**
+ * What Apache counts in parts that this server has not: a cache of responses, a cleaner of watchers, masters of observers,
+ * queues between threads. Nothing of it ever happens here, and dashboards are told so, as by a server of Apache's that
+ * has such a part switched off.
+ */
+const NEVER_COUNTED = [
+  'add_dead_watcher_stall_time',
+  'dead_watchers_cleared',
+  'dead_watchers_queued',
+  'quit_leading_due_to_disloyal_voter',
+  'response_packet_cache_hits',
+  'response_packet_cache_misses',
+  'response_packet_get_children_cache_hits',
+  'response_packet_get_children_cache_misses',
+];
+const NEVER_OBSERVED = [
+  'commit_commit_proc_req_queued',
+  'concurrent_request_processing_in_commit_processor',
+  'dead_watchers_cleaner_latency',
+  'learner_handler_qp_size',
+  'local_write_committed_time_ms',
+  'om_commit_process_time_ms',
+  'om_proposal_process_time_ms',
+  'prep_processor_queue_size',
+  'read_commit_proc_issued',
+  'reads_issued_from_session_queue',
+  'server_write_committed_time_ms',
+  'time_waiting_empty_pool_in_commit_processor_read_ms',
+  'write_batch_time_in_commit_processor',
+  'write_commit_proc_issued',
+];
 
-/** Metrics as Apache's PrometheusMetricsProvider exposes them: all values are doubles, names carry no prefix. */
-export function prometheusText(metrics: readonly Metric[]): string {
-  const families = new Map<string, string[]>();
+/** A server for the routes `/metrics` and `/ready`. */
+export function observedServer(monitored: Monitored): Observed {
+  const source = { metrics: () => families([...metricsOf(monitored), ...ofAbsentParts()]) };
+  return {
+    sources: () => [source],
+    whyNotReady() {
+      const mode = monitored.core.role?.mode;
+      if (mode === 'read-only') return 'ZooKeeper has no quorum and serves reads alone';
+      if (mode !== undefined) return undefined;
+      return monitored.core.isMember ? 'ZooKeeper has no leader' : 'ZooKeeper has stopped serving';
+    },
+  };
+}
+
+function ofAbsentParts(): Metric[] {
+  return [
+    ...NEVER_COUNTED.map((name): Metric => ({ kind: 'counter', name, value: 0 })),
+    ...NEVER_OBSERVED.map((name): Metric => ({ kind: 'summary', name, summary: new Summary() })),
+  ];
+}
+
+/** As Apache's PrometheusMetricsProvider has them: names carry no prefix, and are their own help. */
+function* families(metrics: readonly Metric[]): Iterable<MetricFamily> {
   for (const metric of metrics) {
     if (metric.kind === 'text') continue;
-    const lines = families.get(metric.name) ?? header(metric.name, metric.kind);
-    lines.push(...samples(metric));
-    families.set(metric.name, lines);
+    const { name, key } = metric;
+    const labels = key === undefined ? undefined : { key };
+    if (metric.kind === 'summary') {
+      const fractions = metric.summary.isDetailed ? [0.5, 0.9, 0.99] : [0.5];
+      yield summary(name, name, [{ summary: metric.summary, labels }], fractions);
+    } else yield (metric.kind === 'gauge' ? gauge : counter)(name, name, [{ value: metric.value, labels }]);
   }
-  return [...families.values()]
-    .flat()
-    .map((line) => `${line}\n`)
-    .join('');
-}
-
-function header(name: string, kind: string, help = name): string[] {
-  return [`# HELP ${name} ${help}`, `# TYPE ${name} ${kind}`];
-}
-
-function samples(metric: Exclude<Metric, { kind: 'text' }>): string[] {
-  if (metric.kind !== 'summary') {
-    const label = metric.key === undefined ? '' : `{key="${escaped(metric.key)}",}`;
-    return [`${metric.name}${label} ${javaDouble(metric.value)}`];
-  }
-  const { name, summary, key } = metric;
-  const own = key === undefined ? '' : `key="${escaped(key)}",`;
-  const label = key === undefined ? '' : `{${own}}`;
-  const quantiles = summary.isDetailed ? QUANTILES : [0.5];
-  return [
-    ...quantiles.map((fraction) => {
-      const value = summary.quantile(fraction);
-      return `${name}{${own}quantile="${fraction}",} ${value === undefined ? 'NaN' : javaDouble(value)}`;
-    }),
-    `${name}_count${label} ${javaDouble(summary.count)}`,
-    `${name}_sum${label} ${javaDouble(summary.sum)}`,
-  ];
-}
-
-function escaped(label: string): string {
-  return label.replace(/[\\"\n]/g, (char) => (char === '\n' ? '\\n' : `\\${char}`));
-}
-
-/** What Prometheus' own client tells of a process, under its names. */
-export function processText(process: ProcessFacts): string {
-  const usage = process.usage();
-  const values: [name: string, kind: string, help: string, value: number | undefined][] = [
-    [
-      'process_cpu_seconds_total',
-      'counter',
-      'Total user and system CPU time spent in seconds.',
-      usage.cpuSeconds,
-    ],
-    [
-      'process_start_time_seconds',
-      'gauge',
-      'Start time of the process since unix epoch in seconds.',
-      usage.startedAtMs / 1000,
-    ],
-    ['process_open_fds', 'gauge', 'Number of open file descriptors.', usage.openFiles],
-    ['process_max_fds', 'gauge', 'Maximum number of open file descriptors.', usage.maxFiles],
-    ['process_resident_memory_bytes', 'gauge', 'Resident memory size in bytes.', usage.residentBytes],
-    ['nodejs_heap_size_used_bytes', 'gauge', 'Process heap size used in bytes.', usage.heapUsedBytes],
-    ['nodejs_heap_size_total_bytes', 'gauge', 'Process heap size in bytes.', usage.heapTotalBytes],
-  ];
-  return values
-    .flatMap(([name, kind, help, value]) =>
-      value === undefined ? [] : [...header(name, kind, help), `${name} ${javaDouble(value)}`],
-    )
-    .map((line) => `${line}\n`)
-    .join('');
-}
-
-const IDLE_TIMEOUT_MS = 30_000;
-
-/** The HTTP server that Prometheus scrapes. */
-export function createMetricsServer(
-  env: Env,
-  config: ZooKeeperServerConfig,
-  monitored: Monitored,
-): HttpServer {
-  const { process } = monitored;
-  return new HttpServer({
-    env,
-    host: config.metricsHost,
-    port: config.metricsPort,
-    idleTimeoutMs: IDLE_TIMEOUT_MS,
-    answer: async ({ method, path }) => {
-      if (path !== '/metrics') return { status: 404, contentType: 'text/plain', body: 'Not Found\n' };
-      if (method !== 'GET' && method !== 'HEAD') {
-        return { status: 405, contentType: 'text/plain', body: 'Method Not Allowed\n' };
-      }
-      const own = prometheusText(metricsOf(monitored));
-      const ofProcess = process !== undefined && config.metricsExportProcess ? processText(process) : '';
-      return { status: 200, contentType: CONTENT_TYPE, body: own + ofProcess };
-    },
-  });
 }

@@ -50,6 +50,12 @@ export class ServerStats {
   sessionlessExpired = 0;
   sessionsRevalidated = 0;
   authFailures = 0;
+  /** Clients that named the ensemble: rightly, wrongly, or where there was nothing to compare. */
+  readonly ensembleAuth = { success: 0, fail: 0, skip: 0 };
+  /** Connections to a port without TLS, from this machine and from others. */
+  readonly plainConnections = { local: 0, remote: 0 };
+  /** Failures that ended the service. */
+  unrecoverableErrors = 0;
   handshakesFailed = 0;
   handshakesExceeded = 0;
   commits = 0;
@@ -119,6 +125,7 @@ export class ServerStats {
     this.updateLatencyMs.reset();
     this.connectionTokenDeficit.reset();
     this.quotaExceeded.clear();
+    Object.assign(this.ensembleAuth, { success: 0, fail: 0, skip: 0 });
     this.unavailableMs.reset();
     this.leaderUnavailableMs.reset();
     this.closedWithoutService = 0;

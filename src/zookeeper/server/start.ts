@@ -2,6 +2,7 @@ import type { Env } from '../../env/env.ts';
 import type { Listener } from '../../env/net.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
 import type { Timer } from '../../env/timers.ts';
+import type { Observed } from '../../metrics/routes.ts';
 import { storedLimitBytes } from '../../wire/jute/limits.ts';
 import { TREE_PACE, type TreePace } from '../persistence/snapshot-writer.ts';
 import { Store } from '../persistence/store.ts';
@@ -12,6 +13,7 @@ import { completeConfig, type ZooKeeperServerConfig, type ZooKeeperServerOptions
 import type { EnsembleConfig } from './ensemble-config.ts';
 import { FourLetterWords } from './four-letter-words.ts';
 import { openOperatorPorts } from './operator-ports.ts';
+import { observedServer } from './prometheus.ts';
 import { QuorumPeer } from './quorum-peer.ts';
 import { loadSecurity, type ServerSecurity } from './security/load-security.ts';
 import { ServerCore } from './server-core.ts';
@@ -36,6 +38,8 @@ export interface RunningZooKeeperServer extends AsyncDisposable {
   /** The ports of the AdminServer and of the metrics provider; undefined where they do not run. */
   readonly adminPort: number | undefined;
   readonly metricsPort: number | undefined;
+  /** @internal For an endpoint that it shares with other servers. */
+  readonly observed: Observed;
   /** Resolves with the reason if the log can no longer be written, which ends service; pending until then. */
   readonly failure: Promise<unknown>;
   /** Stops serving and lets go of the data directory. Sessions live on in the data until they time out. */
@@ -121,6 +125,7 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
   const securePort = config.secureClientPort === undefined ? undefined : core.securePort.port;
   if (securePort !== undefined) env.log.info('listening for clients by TLS', { port: securePort });
   core.process = hooks.process;
+  void failure.then(() => core.stats.unrecoverableErrors++);
   const ports = await openOperatorPorts({ env, core, process: hooks.process, ensemble: server.ensemble });
   let closing: Promise<void> | undefined;
   const purging = startPurging(env, config, store);
@@ -149,6 +154,7 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
     tree,
     adminPort: ports.adminPort,
     metricsPort: ports.metricsPort,
+    observed: observedServer({ core, process: hooks.process }),
     get mode() {
       return core.role?.mode;
     },

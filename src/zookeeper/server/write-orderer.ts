@@ -137,8 +137,12 @@ export class WriteOrderer implements SessionOverview {
     const { clock } = this.host.env;
     const { pipeline } = this.host.stats;
     const startMs = clock.monotonicMs();
+    const changesBefore = this.preparer.changes.size;
     const txn = this.preparer.prepare(request, { wallMs: clock.nowMs(), monotonicMs: request.receivedMs });
     const tookMs = Math.round(clock.monotonicMs() - startMs);
+    pipeline.prepRequests++;
+    pipeline.prepQueueMs.add(Math.round(startMs - request.receivedMs));
+    pipeline.changesQueued += this.preparer.changes.size - changesBefore;
     pipeline.prepMs.add(tookMs);
     if (request.type === OpCode.closeSession) pipeline.closeSessionPrepMs.add(tookMs);
     return txn;
@@ -146,7 +150,18 @@ export class WriteOrderer implements SessionOverview {
 
   /** See {@link Preparer.prepareRemoval}. */
   prepareRemoval(request: Request): EncodedTxn | undefined {
-    return this.preparer.prepareRemoval(request, this.host.env.clock.nowMs());
+    const changesBefore = this.preparer.changes.size;
+    const txn = this.preparer.prepareRemoval(request, this.host.env.clock.nowMs());
+    this.host.stats.pipeline.changesQueued += this.preparer.changes.size - changesBefore;
+    return txn;
+  }
+
+  /** Everything up to `zxid` is in the tree now. */
+  applied(zxid: number): void {
+    const { changes } = this.preparer;
+    const before = changes.size;
+    changes.applied(zxid);
+    this.host.stats.pipeline.changesRemoved += before - changes.size;
   }
 
   /** A transaction that does nothing but report an error, for a request that became none. */

@@ -31,8 +31,9 @@ export function childName(path: string): string {
 
 /** The first component of a path: what per-namespace counters are kept by. */
 export function topNamespace(path: string): string | undefined {
-  const parts = path.split('/');
-  return parts.length > 1 && parts[1] !== '' ? parts[1] : undefined;
+  const start = path.indexOf('/') + 1;
+  const end = path.indexOf('/', start);
+  return (start > 0 && path.slice(start, end < 0 ? path.length : end)) || undefined;
 }
 
 const DOT = 0x2e;

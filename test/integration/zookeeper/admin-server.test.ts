@@ -155,12 +155,25 @@ describe('the AdminServer', { timeout: 60_000 }, () => {
     for (const line of text.trimEnd().split('\n')) {
       assert.match(
         line,
-        /^(# (HELP|TYPE) .*|[a-z_]+(\{(key|quantile)="[^"]*",\})? (NaN|-?\d+(\.\d+)?(e[+-]?\d+)?))$/,
+        /^(# (HELP|TYPE) .*|[a-z_0-9]+(\{((key|quantile)="[^"]*",?)+\})? (Na[Nn]|-?\d+(\.\d+)?(e[+-]?\d+)?))$/,
       );
     }
-    assert.match(text, /^znode_count \d+\.0$/m);
-    assert.match(text, /^quota_count_limit_per_namespace\{key="q",\} 3\.0$/m);
-    assert.match(text, /^updatelatency\{quantile="0\.99",\} \d+\.0$/m);
+    assert.match(text, /^znode_count \d+$/m);
+    assert.match(text, /^quota_count_limit_per_namespace\{key="q"\} 3$/m);
+    assert.match(text, /^updatelatency\{quantile="0\.99"\} \d+$/m);
+    // As in the recording of Apache's server, after the same requests.
+    assert.match(text, /^write_per_namespace_sum\{key="a"\} 8$/m);
+    assert.match(text, /^read_per_namespace\{key="a",quantile="0\.5"\} 71$/m);
+    assert.match(text, /^non_mtls_local_conn_count [1-9]/m);
+    const count = (name: string) => Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1]);
+    assert.ok(count('outstanding_changes_queued') > 0);
+    assert.equal(count('outstanding_changes_removed'), count('outstanding_changes_queued'));
+  });
+
+  it('tells on the port of metrics that it lives and is ready', async () => {
+    for (const path of ['health', 'ready']) {
+      assert.equal((await fetch(`http://127.0.0.1:${server.metricsPort}/${path}`)).status, 200);
+    }
   });
 
   for (const [what, bytes, status] of [

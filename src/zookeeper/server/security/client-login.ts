@@ -19,6 +19,8 @@ export interface LoginRules {
 }
 
 export interface LoginOutcome {
+  /** What came of the name that the client has for the ensemble. */
+  readonly ensemble?: 'success' | 'fail' | 'skip';
   /** Undefined where there is no answer. */
   readonly reply: Reply | undefined;
   /** For the log, where it has failed. */
@@ -49,17 +51,20 @@ export class ClientLogin {
   }
 
   auth(scheme: string, auth: Buffer): LoginOutcome {
-    const { access } = this.rules;
+    const { access, config } = this.rules;
     const isTooMany = !this.isAdmitted && ++this.attempts > MAX_ATTEMPTS_OUTSIDE;
     const proven = isTooMany ? undefined : access.authenticate(scheme, auth, this.client);
+    const isOfEnsemble = scheme === 'ensemble' && access.serves(scheme);
     if (proven !== undefined) {
       this.add(proven);
-      return { reply: { error: ErrorCode.OK } };
+      if (!isOfEnsemble) return { reply: { error: ErrorCode.OK } };
+      const wasCompared = auth.length > 0 && config.ensembleNames !== undefined;
+      return { reply: { error: ErrorCode.OK }, ensemble: wasCompared ? 'success' : 'skip' };
     }
-    // Who has met the wrong ensemble is to try another server, not to give up.
-    const isAstray = scheme === 'ensemble' && access.serves(scheme);
     const failure = { scheme: access.serves(scheme) ? scheme : shownName(scheme) };
-    return { reply: isAstray ? undefined : { error: ErrorCode.AUTHFAILED }, failure, closes: true };
+    // Who has met the wrong ensemble is to try another server, not to give up.
+    if (isOfEnsemble) return { reply: undefined, failure, closes: true, ensemble: 'fail' };
+    return { reply: { error: ErrorCode.AUTHFAILED }, failure, closes: true };
   }
 
   sasl(token: Buffer | null): LoginOutcome {
