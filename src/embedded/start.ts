@@ -6,6 +6,7 @@ import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
 import { type Broker, startBroker } from '../kafka/server/broker.ts';
 import { loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
 import type { MetricsEndpoint } from '../metrics/endpoint.ts';
+import type { MetricSource } from '../metrics/families.ts';
 import type { Observed } from '../metrics/routes.ts';
 import { serverConfigOf } from '../zookeeper/server/config-file.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
@@ -13,6 +14,13 @@ import { refuseSecured } from './secured-mark.ts';
 import type { Securing } from './security/securing.ts';
 import type { ClusterSecurity, JoinOptions, SecurityOptions } from './security/security-types.ts';
 import { StartError } from './start-error.ts';
+
+export interface MetricsOptions {
+  port?: number;
+  host?: string;
+  /** Shown beside the servers: what `createClientMetrics` of `streamkeeper/clients` gives. */
+  clients?: MetricSource;
+}
 
 export interface StartOptions {
   /**
@@ -32,7 +40,7 @@ export interface StartOptions {
    * Serves `/metrics`, `/health` and `/ready` of both servers: see docs/metrics.md. On 127.0.0.1 and, without a port, on 9404
    * or, if that is taken, a free one. Default false.
    */
-  metrics?: boolean | { port?: number; host?: string };
+  metrics?: boolean | MetricsOptions;
   /** What is logged to standard error. Default `warn`. */
   logLevel?: 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** Called when a server has failed and cannot go on. */
@@ -134,7 +142,10 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
   try {
     if (options.metrics) {
       const { serveMetrics } = await import('./metrics.ts');
-      const address = options.metrics === true ? {} : options.metrics;
+      const address: MetricsOptions = options.metrics === true ? {} : options.metrics;
+      const { clients } = address;
+      if (clients !== undefined)
+        place.observed.push({ sources: () => [clients], whyNotReady: () => undefined });
       metrics = await serveMetrics(env, address, place.observed, () => broker !== undefined);
     }
     if (outside === undefined) zookeeper = await startKeeper(place, options);
@@ -213,7 +224,7 @@ function makeDirectory(env: Env, directory: string): void {
 }
 
 async function startKeeper(
-  { env, directory, host, securing }: Place,
+  { env, directory, host, securing, observed }: Place,
   options: StartOptions,
 ): Promise<RunningZooKeeperServer> {
   const given = options.zookeeper;
@@ -235,6 +246,7 @@ async function startKeeper(
       throw portTaken(error, port, host, '--zookeeper-port');
     },
   );
+  observed.push(server.observed);
   void server.failure.then((reason) => options.onFatal?.(`ZooKeeper: ${String(reason)}`));
   return server;
 }

@@ -57,6 +57,8 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'clients/kafkajs': ['wire/kafka', 'security', 'clients/kafka'],
   'clients/schema-registry': ['http', 'security/tls/ssl-options.ts'],
   // Where users get clients that run in their process: composition roots.
+  'clients/metrics': ['clients', 'metrics'],
+  'clients/metrics/index.ts': ['clients/metrics', 'env/node'],
   'clients/index.ts': ['clients'],
   'clients/kafka/index.ts': ['clients/kafka', 'wire/kafka', 'security/tls/ssl-options.ts', 'env/node'],
   'clients/kafkajs/kafkajs.ts': ['clients/kafkajs', 'wire/kafka', 'env/node'],

@@ -229,7 +229,7 @@ export type { Deserializer, Serde, SerdeContext, Serializer } from './serde.ts';
 export { bytesSerde, float64Serde, int32Serde, int64Serde, jsonSerde, stringSerde } from './serde.ts';
 export type { AcknowledgeType } from './share/acknowledge-type.ts';
 export type { RecordPosition } from './share/leases.ts';
-export type { ShareCommitOptions, SharePollOptions } from './share/share-consumer.ts';
+export type { ShareCommitOptions, ShareConsumerMetrics, SharePollOptions } from './share/share-consumer.ts';
 export { ShareConsumer } from './share/share-consumer.ts';
 export type { AcknowledgementResult, ShareConsumerOptions } from './share/share-options.ts';
 export type { AcknowledgeTrace, AcquireTrace, ShareTraceAttributes } from './share/share-traces.ts';

@@ -73,3 +73,4 @@ export async function zooKeeperSecurity(
 export function connectZooKeeper(options: ZooKeeperClientOptions): Promise<ZooKeeperClient> {
   return ZooKeeperClient.connect(createNodeEnv({ logLevel: 'warn' }), options);
 }
+export type { ZooKeeperClientMetrics } from './session-counts.ts';

@@ -28,6 +28,7 @@ import {
 } from './multi-operations.ts';
 import { Chroot, checkPath } from './path.ts';
 import { Session, type SessionEvent, type SessionState } from './session.ts';
+import { SessionCounts, type ZooKeeperClientMetrics } from './session-counts.ts';
 import { EVENT_OF_KIND, KINDS_OF_TYPE, type Watch, type WatcherTypeName, type WatchKind } from './watches.ts';
 import { isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
 
@@ -74,6 +75,7 @@ export type ZooKeeperOperations = Omit<
 export class ZooKeeperClient {
   private readonly session: Session;
   private readonly chroot: Chroot;
+  private readonly counts = new SessionCounts();
   private readonly connectedWaiters = new Set<{ resolve(): void; reject(error: Error): void }>();
   private readonly onEvent: (event: SessionEvent) => void;
   private readonly sessionListeners = new Set<(event: SessionEvent) => void>();
@@ -508,6 +510,10 @@ export class ZooKeeperClient {
     }));
   }
 
+  metrics(): ZooKeeperClientMetrics {
+    return this.counts.snapshot(this.state);
+  }
+
   private serverPath(path: string): string {
     checkPath(path);
     return this.chroot.toServer(path);
@@ -537,6 +543,7 @@ export class ZooKeeperClient {
     return new Promise((resolve, reject) => {
       const { type, write, read, absent, onReply } = make();
       const body = write === undefined ? undefined : encoded(path, write);
+      this.counts.requests++;
       this.session.submit({
         type,
         path,
@@ -553,6 +560,7 @@ export class ZooKeeperClient {
   }
 
   private changed(event: SessionEvent): void {
+    this.counts.changed(event);
     if (event !== 'disconnected') this.settleConnected(event);
     for (const listener of [this.onEvent, ...this.sessionListeners])
       callApart(this.env, () => listener(event));

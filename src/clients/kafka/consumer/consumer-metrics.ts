@@ -2,6 +2,8 @@ import type { AssignedPartition } from './assigned-partition.ts';
 
 /** What a consumer has done so far, and how far it is behind. */
 export interface ConsumerMetrics {
+  readonly clientId: string;
+  readonly isClosed: boolean;
   /** Handed out. */
   readonly records: number;
   /** Fetched, as they came over the network. */
@@ -46,7 +48,10 @@ export class ClientMetrics {
     if (tookMs > this.maxFetchMs) this.maxFetchMs = tookMs;
   }
 
-  snapshot(partitions: Iterable<AssignedPartition>, readCommitted: boolean): ConsumerMetrics {
+  snapshot(
+    partitions: Iterable<AssignedPartition>,
+    readCommitted: boolean,
+  ): Omit<ConsumerMetrics, 'clientId' | 'isClosed'> {
     const { records, bytes, fetches, rebalances, commits } = this;
     const assigned = [...partitions];
     return {

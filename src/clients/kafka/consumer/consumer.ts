@@ -391,10 +391,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   metrics(): ConsumerMetrics {
-    return this.counters.snapshot(
-      this.subscription.partitions,
-      this.settings.isolationLevel === 'read_committed',
-    );
+    const readCommitted = this.settings.isolationLevel === 'read_committed';
+    const counts = this.counters.snapshot(this.subscription.partitions, readCommitted);
+    return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...counts };
   }
 
   /** Commits what was dealt with where that is automatic, leaves the group, and ends all reading. */

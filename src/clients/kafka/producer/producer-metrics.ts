@@ -2,6 +2,8 @@ import type { ProducerBatch } from './producer-batch.ts';
 
 /** Counts since the producer was made. */
 export interface ProducerMetricsSnapshot {
+  readonly clientId: string;
+  readonly isClosed: boolean;
   /** Records that were sent, acknowledged, and failed. */
   readonly recordsSent: number;
   readonly recordsAcknowledged: number;
@@ -67,7 +69,7 @@ export class ProducerMetrics {
     this.batchesSplit++;
   }
 
-  snapshot(bufferedBytes: number): ProducerMetricsSnapshot {
+  snapshot(bufferedBytes: number): Omit<ProducerMetricsSnapshot, 'clientId' | 'isClosed'> {
     return {
       recordsSent: this.recordsSent,
       recordsAcknowledged: this.recordsAcknowledged,

@@ -276,7 +276,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   metrics(): ProducerMetricsSnapshot {
-    return this.counts.snapshot(this.accumulator.bufferedBytes);
+    const counts = this.counts.snapshot(this.accumulator.bufferedBytes);
+    return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...counts };
   }
 
   /** Sends what is left, then closes. No record is taken any more. */

@@ -33,6 +33,19 @@ import { ShareTraces } from './share-traces.ts';
 import { checkSubscriptionLater } from './subscription-check.ts';
 import { WaitingLocks } from './waiting-locks.ts';
 
+/** Counts since the share consumer was made. */
+export interface ShareConsumerMetrics {
+  readonly clientId: string;
+  readonly isClosed: boolean;
+  /** Handed out. */
+  readonly records: number;
+  /** Fetched, as they came over the network. */
+  readonly bytes: number;
+  /** Of records, and those of them that did not take effect. */
+  readonly acknowledgementsSent: number;
+  readonly acknowledgementsFailed: number;
+}
+
 export interface SharePollOptions {
   /** How long to wait for records. Default 1 s. */
   readonly timeoutMs?: number;
@@ -67,7 +80,7 @@ const LONG_MS = 0x7fff_ffff;
  *     consumer.subscribe('jobs');
  *     for await (const record of consumer) await work(record);
  *
- * One call at a time asks for records. Every method but `close` rejects or throws CLOSED afterwards.
+ * One call at a time asks for records. Every method but `close` and `metrics` rejects or throws CLOSED afterwards.
  */
 export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   /** What the brokers call this member. */
@@ -83,6 +96,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly waitingLocks: WaitingLocks<K, V>;
   private readonly bell: Bell;
   private readonly traces: ShareTraces;
+  private readonly counts = { records: 0, bytes: 0, acknowledgementsSent: 0, acknowledgementsFailed: 0 };
   private topics: readonly string[] = [];
   private errors: KafkaError[] = [];
   private isPolling = false;
@@ -251,6 +265,10 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return results.filter(({ offsets }) => offsets.length > 0);
   }
 
+  metrics(): ShareConsumerMetrics {
+    return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...this.counts };
+  }
+
   /**
    * Sends the acknowledgements that were made, gives back all other records, and leaves the group. What no broker hears
    * of in `timeoutMs` (default 30 s) runs out by itself there.
@@ -316,7 +334,9 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   private takeRecords(max: number): ConsumerRecord<K, V>[] {
     if (this.leases.hasRenewals) return this.leases.takeRenewed();
-    return this.inbox.take(max, this.nowMs, (record, origin) => this.leases.give(record, origin));
+    const records = this.inbox.take(max, this.nowMs, (record, origin) => this.leases.give(record, origin));
+    this.counts.records += records.length;
+    return records;
   }
 
   private finishPrevious(): void {
@@ -353,6 +373,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private async report(acknowledgements: Acknowledgements): Promise<void> {
     const result = await resultOf(acknowledgements);
     if (result.offsets.length === 0) return;
+    this.counts.acknowledgementsSent += result.offsets.length;
+    if (result.error !== undefined) this.counts.acknowledgementsFailed += result.offsets.length;
     this.traces.acknowledged(result);
     const { onAcknowledged } = this.settings;
     if (onAcknowledged !== undefined) {
@@ -375,6 +397,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private acquired({ bytes, ranges, askedAtMs, ...origin }: AcquiredBatch): Acknowledgements[] {
     const { partition, nodeId, generation } = origin;
     const { items, verdicts } = readAcquired(partition, bytes, ranges, this.settings);
+    this.counts.bytes += bytes.length;
     this.traces.acquired(partition.topic, partition.partition, items.length);
     this.inbox.put(origin, items, askedAtMs + this.lockTimeoutMs);
     this.waitingLocks.watch();

@@ -1,0 +1,82 @@
+/** The names that jmx_exporter without rules gives the MBeans of Java's clients: domain, type, attribute. */
+import type { Sample } from '../../metrics/families.ts';
+import type { ConsumerMetrics, PartitionMetrics } from '../kafka/consumer/consumer-metrics.ts';
+import type { ProducerMetricsSnapshot } from '../kafka/producer/producer-metrics.ts';
+import type { ShareConsumerMetrics } from '../kafka/share/share-consumer.ts';
+import type { ZooKeeperClientMetrics } from '../zookeeper/session-counts.ts';
+
+/** A family, and how its values come of what a client tells. Names that end in `_total` are counters. */
+export type ClientFamily<M> = readonly [name: string, help: string, read: (metrics: M) => number | Sample[]];
+
+const ratio = (part: number, whole: number): number => (whole === 0 ? Number.NaN : part / whole);
+
+const P = 'kafka_producer_producer_metrics_';
+export const OF_PRODUCERS: readonly ClientFamily<ProducerMetricsSnapshot>[] = [
+  [`${P}record_send_total`, 'Records sent.', (m) => m.recordsSent],
+  [`${P}record_error_total`, 'Records that failed.', (m) => m.recordsFailed],
+  [`${P}record_retry_total`, 'Records sent again.', (m) => m.recordsRetried],
+  [`${P}batch_split_total`, 'Batches that were too large and were split.', (m) => m.batchesSplit],
+  [`${P}outgoing_byte_total`, 'Bytes of batches sent.', (m) => m.bytesSent],
+  [`${P}request_total`, 'Produce requests.', (m) => m.requests],
+  [`${P}request_latency_avg`, 'Mean time of a request, in ms.', (m) => m.requestLatencyMs.average],
+  [`${P}request_latency_max`, 'Longest time of a request, in ms.', (m) => m.requestLatencyMs.max],
+  [`${P}batch_size_avg`, 'Mean bytes of a batch.', (m) => ratio(m.bytesSent, m.batchesSent)],
+  [`${P}records_per_request_avg`, 'Mean records of a request.', (m) => ratio(m.recordsSent, m.requests)],
+  [
+    `${P}compression_rate_avg`,
+    'Packed bytes by plain ones.',
+    (m) => ratio(m.bytesSent, m.uncompressedBytesSent),
+  ],
+  ['streamkeeper_producer_buffered_bytes', 'Bytes of the buffer that are taken.', (m) => m.bufferedBytes],
+];
+
+const byPartition =
+  (key: keyof Omit<PartitionMetrics, 'topic'>) =>
+  ({ partitions }: ConsumerMetrics): Sample[] =>
+    partitions.flatMap(({ topic, partition, [key]: value }) =>
+      value === undefined ? [] : [{ value, labels: { topic, partition: String(partition) } }],
+    );
+
+function extreme(samples: readonly Sample[], pick: (a: number, b: number) => number): number {
+  return samples.reduce((known, { value }) => pick(known, value), samples[0]?.value ?? Number.NaN);
+}
+
+const F = 'kafka_consumer_consumer_fetch_manager_metrics_';
+const C = 'kafka_consumer_consumer_coordinator_metrics_';
+export const OF_CONSUMERS: readonly ClientFamily<ConsumerMetrics>[] = [
+  [`${F}records_consumed_total`, 'Records handed out.', (m) => m.records],
+  [`${F}bytes_consumed_total`, 'Bytes fetched.', (m) => m.bytes],
+  [`${F}fetch_total`, 'Fetch requests.', (m) => m.fetches],
+  [`${F}fetch_latency_avg`, 'Mean time of a fetch, in ms.', (m) => m.fetchLatencyMs.average],
+  [`${F}fetch_latency_max`, 'Longest time of a fetch, in ms.', (m) => m.fetchLatencyMs.max],
+  [`${F}fetch_size_avg`, 'Mean bytes of a fetch.', (m) => ratio(m.bytes, m.fetches)],
+  [`${F}records_lag`, 'Records behind the position.', byPartition('lag')],
+  [`${F}records_lag_max`, 'The largest lag of a partition.', (m) => extreme(byPartition('lag')(m), Math.max)],
+  [`${F}records_lead`, 'Records before the position.', byPartition('lead')],
+  [
+    `${F}records_lead_min`,
+    'The least lead of a partition.',
+    (m) => extreme(byPartition('lead')(m), Math.min),
+  ],
+  [`${F}preferred_read_replica`, 'The follower that is read from.', byPartition('preferredReplica')],
+  [`${C}assigned_partitions`, 'Partitions that are read.', (m) => m.partitions.length],
+  [`${C}rebalance_total`, 'Rebalances.', (m) => m.rebalances],
+  [`${C}commit_total`, 'Commits of offsets.', (m) => m.commits],
+  ['streamkeeper_consumer_buffered_bytes', 'Bytes that wait to be handed out.', (m) => m.bufferedBytes],
+];
+
+const S = 'kafka_consumer_consumer_share_fetch_manager_metrics_';
+export const OF_SHARE_CONSUMERS: readonly ClientFamily<ShareConsumerMetrics>[] = [
+  [`${S}records_consumed_total`, 'Records handed out.', (m) => m.records],
+  [`${S}bytes_consumed_total`, 'Bytes fetched.', (m) => m.bytes],
+  [`${S}acknowledgements_send_total`, 'Acknowledgements of records.', (m) => m.acknowledgementsSent],
+  [`${S}acknowledgements_error_total`, 'Acknowledgements that failed.', (m) => m.acknowledgementsFailed],
+];
+
+/** Java's client of ZooKeeper has no metrics. */
+export const OF_ZOOKEEPER_CLIENTS: readonly ClientFamily<ZooKeeperClientMetrics>[] = [
+  ['zookeeper_client_connected', '1 while a server has the session.', (m) => Number(m.isConnected)],
+  ['zookeeper_client_requests_total', 'Operations asked for.', (m) => m.requests],
+  ['zookeeper_client_connects_total', 'Times that a server accepted the session.', (m) => m.connects],
+  ['zookeeper_client_disconnects_total', 'Connections lost.', (m) => m.disconnects],
+];
