@@ -1,5 +1,6 @@
 import { dirname, join, resolve } from 'node:path';
 import { splitFlags, systemProperties } from '../base/system-properties.ts';
+import { fourLetterWord } from '../clients/zookeeper/four-letter-word.ts';
 import type { ZooKeeperSecurity } from '../clients/zookeeper/security.ts';
 import type { Env } from '../env/env.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
@@ -10,7 +11,6 @@ import { completeConfig } from '../zookeeper/server/config.ts';
 import { loadServerConfig, type ServerConfigFile } from '../zookeeper/server/config-file.ts';
 import { SERVER_VERSION } from '../zookeeper/server/version.ts';
 import { CliError, runCommand } from './failure.ts';
-import { fourLetterWord } from './four-letter-word.ts';
 import { type Environment, readEnvironment } from './java-flags.ts';
 import { waitUntil } from './wait-until.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from './zookeeper-foreground.ts';

@@ -2,6 +2,7 @@
 export type { Env } from '../env/env.ts';
 /** The environment that the servers and clients of the other entry points ask for. */
 export { createNodeEnv, type NodeEnvOptions } from '../env/node/create-node-env.ts';
+export type { ConsoleStartOptions } from './console-types.ts';
 export type {
   ClusterSecurity,
   InitialAcl,

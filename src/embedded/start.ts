@@ -10,6 +10,7 @@ import type { MetricSource } from '../metrics/families.ts';
 import type { Observed } from '../metrics/routes.ts';
 import { serverConfigOf } from '../zookeeper/server/config-file.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
+import type { ConsoleStartOptions } from './console-types.ts';
 import { refuseSecured } from './secured-mark.ts';
 import type { Securing } from './security/securing.ts';
 import type { ClusterSecurity, JoinOptions, SecurityOptions } from './security/security-types.ts';
@@ -41,6 +42,8 @@ export interface StartOptions {
    * or, if that is taken, a free one. Default false.
    */
   metrics?: boolean | MetricsOptions;
+  /** Serves the console for browsers: see docs/console.md. Default false. */
+  console?: boolean | ConsoleStartOptions;
   /** What is logged to standard error. Default `warn`. */
   logLevel?: 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'silent';
   /** Called when a server has failed and cannot go on. */
@@ -59,6 +62,10 @@ export interface Servers extends AsyncDisposable {
   readonly metricsUrl?: string;
   /** What clients of secured servers need. */
   readonly security?: ClusterSecurity;
+  /** The address of the console, where one was asked for. */
+  readonly consoleUrl?: string;
+  /** Where the console needs a token. A function, so that whoever prints the servers prints no secret. */
+  consoleToken?(): string;
   /** Stops the broker, then ZooKeeper, cleanly. */
   close(): Promise<void>;
 }
@@ -152,15 +159,35 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
     broker = await startKafka(place, options, zookeeperConnect);
     const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
-    return running(broker, zookeeper, metrics, {
+    const servers = running(broker, zookeeper, metrics, {
       zookeeperConnect,
       directory: inMemory ? undefined : directory,
       ...secured,
     });
+    return options.console ? await withConsole(real, servers, options) : servers;
   } catch (error) {
     await closeAll(broker, zookeeper, metrics);
     throw error;
   }
+}
+
+async function withConsole(env: Env, servers: Servers, options: StartOptions): Promise<Servers> {
+  const { startOwnConsole } = await import('./console.ts');
+  const { kafka, zookeeper = {}, console: given } = options;
+  const settings = texts({ ...kafka?.config, ...('connect' in zookeeper ? {} : zookeeper.config) });
+  const behind = { settings, takesFreePorts: kafka?.port === 0, ...servers };
+  const {
+    url,
+    token,
+    close: closeConsole,
+  } = await startOwnConsole(env, typeof given === 'object' ? given : {}, behind);
+  let closing: Promise<void> | undefined;
+  const close = () => {
+    closing ??= closeConsole().finally(servers.close);
+    return closing;
+  };
+  const guarded = token === undefined ? {} : { consoleToken: () => token };
+  return { ...servers, ...guarded, consoleUrl: url, close, [Symbol.asyncDispose]: close };
 }
 
 async function closeAll(

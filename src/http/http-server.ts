@@ -40,8 +40,10 @@ export interface HttpServerOptions {
   readonly host: string;
   /** 0 takes a free one. */
   readonly port: number;
-  /** A connection ends after this, unless its answer has no length. */
+  /** A connection ends after this, unless its answer has no length: then when nothing of it was taken for so long. */
   readonly idleTimeoutMs: number;
+  /** A shorter time for the head of a request. */
+  readonly headTimeoutMs?: number;
   /** In the place of the network's, for TLS. */
   readonly listen?: Net['listen'];
   /** Rejections become status 500 and are logged. */
@@ -111,7 +113,7 @@ export class HttpServer {
 class HttpConnection {
   private readonly socket: Connection;
   private readonly options: HttpServerOptions;
-  private readonly timer: Timer;
+  private timer: Timer | undefined;
   private readonly ended = new AbortController();
   private head = Buffer.alloc(0);
   /** What has come behind the head; undefined before that, and when nobody wants it any more. */
@@ -124,12 +126,12 @@ class HttpConnection {
   constructor(socket: Connection, options: HttpServerOptions, closed: () => void) {
     this.socket = socket;
     this.options = options;
-    this.timer = options.env.timers.after(options.idleTimeoutMs, () => this.destroy());
+    this.endAfter(options.headTimeoutMs ?? options.idleTimeoutMs);
     socket.start({
       data: (bytes) => (this.isAnswering ? this.receivedBody(bytes) : this.receivedHead(bytes)),
       drain: () => this.wake(),
       close: () => {
-        this.timer.cancel();
+        this.timer?.cancel();
         this.ended.abort();
         this.wake();
         closed();
@@ -143,6 +145,11 @@ class HttpConnection {
 
   private get isClosed(): boolean {
     return this.ended.signal.aborted;
+  }
+
+  private endAfter(ms: number): void {
+    this.timer?.cancel();
+    if (!this.isClosed) this.timer = this.options.env.timers.after(ms, () => this.destroy());
   }
 
   private wait(): Promise<void> {
@@ -166,6 +173,7 @@ class HttpConnection {
       void this.send({ status: head, contentType: 'text/plain', body: `${REASONS[head]}\n` }, true);
       return;
     }
+    if (this.options.headTimeoutMs !== undefined) this.endAfter(this.options.idleTimeoutMs);
     this.body = [];
     this.receivedBody(this.head.subarray(end + 4));
     const { remoteHost, tls } = this.socket;
@@ -242,14 +250,20 @@ class HttpConnection {
   }
 
   private async stream(chunks: AsyncIterable<Buffer>, isChunked: boolean): Promise<void> {
-    if (isChunked) this.timer.cancel();
+    const { idleTimeoutMs } = this.options;
+    if (isChunked) this.timer?.cancel();
     try {
       for await (const chunk of chunks) {
         if (this.isClosed) return;
         if (chunk.length === 0 || this.socket.write(isChunked ? framed(chunk) : [chunk])) continue;
+        if (isChunked) this.endAfter(idleTimeoutMs);
         await this.wait();
+        if (this.isClosed) return;
+        if (isChunked) this.timer?.cancel();
       }
-      if (isChunked) this.socket.write(framed(Buffer.alloc(0)));
+      if (!isChunked) return;
+      this.socket.write(framed(Buffer.alloc(0)));
+      this.endAfter(idleTimeoutMs);
     } catch (error) {
       // The status is out already: an answer that ends too early is all that can be said.
       if (!this.isClosed) this.options.env.log.error('an answer over HTTP could not be completed', { error });
@@ -273,7 +287,10 @@ function parseHead(text: string): Head | number {
   for (const line of lines) {
     const colon = line.indexOf(':');
     if (colon <= 0) return 400;
-    headers.set(line.slice(0, colon).trim().toLowerCase(), line.slice(colon + 1).trim());
+    const name = line.slice(0, colon).trim().toLowerCase();
+    // A proxy in front may have believed the other one.
+    if (headers.has(name) && (name === 'host' || name === 'content-length')) return 400;
+    headers.set(name, line.slice(colon + 1).trim());
   }
   const [, method = '', target = '/'] = match;
   try {

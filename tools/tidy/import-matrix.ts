@@ -94,6 +94,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'env/node',
     'env/memory',
     'metrics',
+    'console/server',
   ],
   cli: [
     'zookeeper/server',

@@ -5,10 +5,10 @@ import { type ClusterOptions, clusterSettings } from '../../clients/kafka/cluste
 import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
 import { KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { parseConnectString } from '../../clients/zookeeper/connect-string.ts';
+import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
 import { ZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
 import { kafkaOpts } from '../client-settings.ts';
-import { fourLetterWord } from '../four-letter-word.ts';
 import { type ConnectionFlags, clientProperties, tellNotes } from '../verbs/connection.ts';
 import { EXIT, type VerbContext } from '../verbs/verb.ts';
 import { securityOfVerb } from '../zookeeper-access.ts';

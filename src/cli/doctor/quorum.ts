@@ -1,7 +1,7 @@
+import { parseMonitor, parseServer, type ServerFacts } from '../../clients/zookeeper/four-letter-answers.ts';
+import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import type { ZooKeeperSecurity } from '../../clients/zookeeper/security.ts';
 import type { Env } from '../../env/env.ts';
-import { fourLetterWord } from '../four-letter-word.ts';
-import { parseMonitor, parseServer, type ServerFacts } from '../verbs/four-letter-answers.ts';
 import { type Address, reach } from './addresses.ts';
 import type { Finding } from './finding.ts';
 

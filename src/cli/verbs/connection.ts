@@ -23,8 +23,12 @@ export interface ConnectionFlags extends CommonFlags {
 }
 
 /** The settings of a client under Apache's names, from a file, the environment and flags. */
-export function clientProperties(env: Env, flags: ConnectionFlags): Map<string, string> {
-  const properties = new Map([['bootstrap.servers', DEFAULT_BOOTSTRAP_SERVERS]]);
+export function clientProperties(
+  env: Env,
+  flags: ConnectionFlags,
+  otherwise = DEFAULT_BOOTSTRAP_SERVERS,
+): Map<string, string> {
+  const properties = new Map([['bootstrap.servers', otherwise]]);
   const { commandConfig } = flags;
   if (commandConfig !== undefined) {
     if (env.disk.stat(commandConfig)?.kind !== 'file') {

@@ -1,30 +1,74 @@
 import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
+import type { ClusterAddresses } from '../../console/server/clusters.ts';
 import { startConsole } from '../../console/server/console-server.ts';
+import { isLoopback, makeToken } from '../../console/server/guard.ts';
 import { closeOnSignal } from '../../env/node/processes.ts';
 import { kafkaOpts } from '../client-settings.ts';
+import { CliError } from '../failure.ts';
 import { securityOfVerb } from '../zookeeper-access.ts';
 import { type ConnectionFlags, clientProperties, tellNotes } from './connection.ts';
+import { givenToken, tellConsole } from './console-token.ts';
+import { registeredBrokers } from './registered-brokers.ts';
 import { EXIT, type VerbContext } from './verb.ts';
 
 interface ConsoleFlags extends ConnectionFlags {
   readonly zookeeper?: string;
   readonly zookeeperConfig?: string;
+  readonly host: string;
   readonly port: number;
+  readonly tokenFile?: string;
   readonly readOnly?: boolean;
 }
 
 /** `console`: serves until it is told to end. */
-export async function serveConsole({ env, output, flags }: VerbContext<ConsoleFlags>): Promise<number> {
-  const { options: kafka, notes } = parseAdminConfig(clientProperties(env, flags), kafkaOpts());
-  tellNotes(output, notes);
-  const connectString = flags.zookeeper ?? process.env['ZOOKEEPER_CONNECT'];
+export async function serveConsole(context: VerbContext<ConsoleFlags>): Promise<number> {
+  const { env, output, flags } = context;
+  const { host, port, readOnly: isReadOnly } = flags;
+  const given = givenToken(env, flags.tokenFile);
+  const { kafka, zookeeper, isSecured } = await clustersOf(context);
+  // The other users of this machine must not get by the console what they have no credentials for.
+  const made = given === undefined && (isSecured || !isLoopback(host)) ? makeToken(env) : undefined;
+  const token = given ?? made;
+  const { url, close } = await startConsole(env, { host, port, token, isReadOnly, kafka, zookeeper }).catch(
+    (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EADDRINUSE') throw new CliError(error.message);
+      throw new CliError(
+        `port ${port} on ${host} is taken: stop the program there, or choose another with --port`,
+      );
+    },
+  );
+  closeOnSignal(close, (error) => output.error('FATAL', String(error)));
+  const { tokenFile, lines } = tellConsole(env, url, made);
+  output.result({ url, tokenFile }, () => output.line(lines.join('\n')));
+  return EXIT.ok;
+}
+
+async function clustersOf({
+  env,
+  output,
+  flags,
+}: VerbContext<ConsoleFlags>): Promise<ClusterAddresses & { isSecured: boolean }> {
+  const connectString = flags.zookeeper ?? (process.env['ZOOKEEPER_CONNECT'] || undefined);
   const zookeeper =
     connectString === undefined
       ? undefined
       : { connectString, security: await securityOfVerb(env, flags.zookeeperConfig) };
-  const { port, readOnly: isReadOnly } = flags;
-  const { url, close } = await startConsole(env, { host: '127.0.0.1', port, isReadOnly, kafka, zookeeper });
-  closeOnSignal(close, (error) => output.error('FATAL', String(error)));
-  output.result({ url }, () => output.line(`Console    ${url}`));
-  return EXIT.ok;
+  const properties = clientProperties(env, flags, zookeeper && '');
+  const protocol = properties.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT';
+  const { logIn, shakeHands } = zookeeper?.security ?? {};
+  const isSecured = protocol !== 'PLAINTEXT' || logIn !== undefined || shakeHands !== undefined;
+  if (zookeeper !== undefined && properties.get('bootstrap.servers') === '') {
+    const brokers = await registeredBrokers(env, zookeeper, protocol);
+    if (brokers.length === 0) {
+      output.remark(
+        `No broker with ${protocol} is registered in ${connectString}: ZooKeeper alone is shown.`,
+      );
+      return { zookeeper, isSecured };
+    }
+    properties.set('bootstrap.servers', brokers.join(','));
+  }
+  const { options, notes } = parseAdminConfig(properties, kafkaOpts());
+  tellNotes(output, notes);
+  const kafka = flags.timeout === undefined ? options : { ...options, apiTimeoutMs: flags.timeout };
+  return { kafka, zookeeper, isSecured };
 }

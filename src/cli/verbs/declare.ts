@@ -18,6 +18,8 @@ const ZOOKEEPER_CONFIG = [
   "properties of ZooKeeper's client: TLS, the JAAS file",
 ] as const;
 
+const TOKEN_FILE = "the console's token (else STREAMKEEPER_CONSOLE_TOKEN, or made where one is needed)";
+
 function zookeeper(command: Command): Command {
   return command
     .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, with a chroot if there is one')
@@ -61,6 +63,11 @@ export function declareStart(program: Command): void {
       collected,
     )
     .option('--secure-from <directory>', 'with --zookeeper-connect: join secured servers by their files')
+    .option('--no-console', 'serve no console for browsers')
+    .option('--console-port <port>', 'port of the console (default: 8080, or a free one)', orUsage(parsePort))
+    .option('--console-host <address>', 'interface of the console (default: 127.0.0.1)')
+    .option('--console-read-only', 'the console refuses every change')
+    .option('--console-token-file <file>', TOKEN_FILE)
     .option('--override <key=value>', 'a key of server.properties', orUsage(collectOverride))
     .option('--zookeeper-override <key=value>', 'a key of zoo.cfg', orUsage(collectOverride))
     .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
@@ -226,6 +233,8 @@ export function declareConsole(program: Command): void {
     .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, with a chroot if there is one')
     .option(...ZOOKEEPER_CONFIG)
     .option('--port <port>', 'port of the console; 0 takes a free one', orUsage(parsePort), 8080)
+    .option('--host <address>', 'interface to bind; any but loopback needs a token', '127.0.0.1')
+    .option('--token-file <file>', TOKEN_FILE)
     .option('--read-only', 'refuse every change')
     .action(action(async () => (await import('./console.ts')).serveConsole));
 }

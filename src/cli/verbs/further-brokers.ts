@@ -93,6 +93,7 @@ function argumentsOf(index: number, port: string, options: FurtherBrokersOptions
     ...['--zookeeper-connect', zookeeperConnect],
     ...['--kafka-port', port],
     ...['--host', host],
+    '--no-console',
     ...(directory === undefined ? ['--memory'] : ['--data', directory]),
     ...(secured === undefined ? [] : ['--secure-from', secured.directory]),
     ...(secured?.hosts ?? []).flatMap((name) => ['--certificate-host', name]),

@@ -6,10 +6,11 @@ import { reportStandstills } from '../standstills.ts';
 import { settingsForSeveral } from './broker-settings.ts';
 import { FurtherBrokers } from './further-brokers.ts';
 import type { Output } from './output.ts';
+import { consoleOfFlags, consoleReport, type StartConsoleFlags } from './start-console.ts';
 import { type SecureFlags, securityFacts, securityLines, securityOfFlags } from './start-secure.ts';
 import { type CommonFlags, EXIT, type VerbContext } from './verb.ts';
 
-interface StartFlags extends CommonFlags, SecureFlags {
+interface StartFlags extends CommonFlags, SecureFlags, StartConsoleFlags {
   readonly zookeeperPort: number;
   readonly kafkaPort: number;
   readonly brokers: number;
@@ -25,6 +26,7 @@ interface StartFlags extends CommonFlags, SecureFlags {
 export async function startServers({ env, output, flags }: VerbContext<StartFlags>): Promise<number> {
   tuneEngineForServer();
   const config = { ...settingsForSeveral(flags.brokers), ...flags.override };
+  const ofConsole = consoleOfFlags(env, flags);
   const servers: Servers = await start({
     zookeeper:
       flags.zookeeperConnect === undefined
@@ -34,6 +36,7 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
     storage: flags.memory === true ? 'memory' : { directory: flags.data },
     host: flags.host,
     security: securityOfFlags(flags),
+    console: ofConsole,
     logLevel: flags.logLevel,
     onFatal: (reason) => {
       output.error('FATAL', reason);
@@ -50,14 +53,16 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
   reportStandstills(createNodeEnv({ logLevel: flags.logLevel }));
   const { zookeeperConnect, directory, security } = servers;
   const bootstrapServers = [servers.bootstrapServers, ...(further?.bootstrapServers ?? [])].join(',');
+  const told = consoleReport(env, servers, ofConsole);
   const readyAfterMs = Math.round(env.clock.monotonicMs());
   const facts = { zookeeperConnect, bootstrapServers, directory: directory ?? null, readyAfterMs };
-  output.result({ ...facts, ...(security && { security: securityFacts(security) }) }, () => {
+  output.result({ ...facts, ...told.facts, ...(security && { security: securityFacts(security) }) }, () => {
     output.line(`ZooKeeper  ${zookeeperConnect}`);
     output.line(`Kafka      ${bootstrapServers}`);
     output.line(`Data       ${directory ?? 'in memory'}`);
     const addresses = { kafka: servers.bootstrapServers, zookeeper: zookeeperConnect };
     for (const line of security ? securityLines(security, addresses) : []) output.line(line);
+    for (const line of told.lines) output.line(line);
     output.line(`Ready in ${(readyAfterMs / 1000).toFixed(2)} s`);
   });
   return EXIT.ok;

@@ -1,11 +1,11 @@
 import { parseConnectString } from '../../clients/zookeeper/connect-string.ts';
+import { parseMonitor, parseServer } from '../../clients/zookeeper/four-letter-answers.ts';
+import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import { deleteSubtree, visitSubtree } from '../../clients/zookeeper/subtree.ts';
 import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
 import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
-import { fourLetterWord } from '../four-letter-word.ts';
 import { securityOfVerb } from '../zookeeper-access.ts';
 import { clientEnv } from './connection.ts';
-import { parseMonitor, parseServer } from './four-letter-answers.ts';
 import { type CommonFlags, EXIT, UsageError, type VerbContext } from './verb.ts';
 
 interface ZooKeeperFlags extends CommonFlags {

@@ -18,6 +18,7 @@ export interface ClusterAddresses {
 export class Clusters {
   private readonly env: Env;
   private readonly addresses: ClusterAddresses;
+  private isClosed = false;
   private sharedAdmin: Admin | undefined;
   private session: Promise<ZooKeeperClient> | undefined;
 
@@ -28,6 +29,7 @@ export class Clusters {
 
   /** For clients of a call's own. */
   kafkaOptions(): ClusterOptions {
+    this.refuseClosed();
     const { kafka } = this.addresses;
     if (kafka === undefined)
       throw new ConsoleError('NO_KAFKA', 'this console knows no brokers: start it with -b');
@@ -41,6 +43,7 @@ export class Clusters {
 
   /** With a new session when the last one has ended. */
   async zookeeper(): Promise<ZooKeeperClient> {
+    this.refuseClosed();
     const { zookeeper } = this.addresses;
     if (zookeeper === undefined)
       throw new ConsoleError('NO_ZOOKEEPER', 'this console knows no ZooKeeper: start it with -z');
@@ -59,7 +62,13 @@ export class Clusters {
     return session;
   }
 
+  /** A call that outlives the console must not open a client that nobody would close. */
+  private refuseClosed(): void {
+    if (this.isClosed) throw new ConsoleError('CLOSED', 'the console has ended', 503);
+  }
+
   async close(): Promise<void> {
+    this.isClosed = true;
     // Whoever waited for a session that never came has been told.
     const client = await this.session?.catch(() => undefined);
     await Promise.all([this.sharedAdmin?.close(), client?.close()]);

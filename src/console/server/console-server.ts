@@ -1,13 +1,15 @@
 import type { Env } from '../../env/env.ts';
 import { readBuilt } from '../../env/node/package-file.ts';
 import { type HttpRequest, type HttpResponse, HttpServer } from '../../http/http-server.ts';
-import { Clusters } from './clusters.ts';
 import { ConsoleError, failureOf } from './console-error.ts';
 import type { ConsoleOptions } from './console-options.ts';
-import { Dispatcher, json } from './dispatcher.ts';
-import { admit, isLoopback, SAFE_HEADERS } from './guard.ts';
+import type { Dispatcher } from './dispatcher.ts';
+import { admit, checkToken, SAFE_HEADERS } from './guard.ts';
+import { json } from './json-answer.ts';
 
 const LONGEST_CALL_MS = 120_000;
+/** Connections are counted, and whoever has one need not have shown a token. */
+const LONGEST_HEAD_MS = 10_000;
 
 const FILES = new Map([
   ['/', { name: 'index.html', contentType: 'text/html; charset=utf-8' }],
@@ -22,27 +24,33 @@ export interface RunningConsole {
   close(): Promise<void>;
 }
 
-/** Resolves when it listens; the clusters need not be up. */
+/** Resolves when it listens; the clusters need not be up. Clients and areas are loaded when somebody comes. */
 export async function startConsole(env: Env, options: ConsoleOptions): Promise<RunningConsole> {
   const { host, port, token } = options;
-  if (token === undefined && !isLoopback(host))
-    throw new ConsoleError('NO_TOKEN', `a console on ${host} needs a token`);
-  const closing = new AbortController();
-  const clusters = new Clusters(env, options);
-  const dispatcher = new Dispatcher({ env, options, clusters, closing: closing.signal });
+  checkToken(host, token);
+  let loading: Promise<Dispatcher> | undefined;
+  const dispatcher = () => {
+    loading ??= import('./dispatcher.ts').then((late) => new late.Dispatcher(env, options));
+    return loading;
+  };
 
   const route = async (request: HttpRequest): Promise<HttpResponse> => {
     const { method, path } = request;
     if (path.startsWith('/api/')) {
       admit(request, token);
-      return dispatcher.call(path.slice('/api/'.length), request);
+      return (await dispatcher()).call(path.slice('/api/'.length), request);
     }
+    // HEAD would use up the ticket.
+    if (method === 'GET' && path.startsWith('/download/'))
+      return (await dispatcher()).download(path.slice('/download/'.length), request);
     if (method !== 'GET' && method !== 'HEAD')
       throw new ConsoleError('BAD_REQUEST', 'only GET is served here', 405);
-    if (path.startsWith('/download/')) return dispatcher.download(path.slice('/download/'.length), request);
     const file = FILES.get(path);
     if (file === undefined) throw new ConsoleError('NOT_FOUND', 'there is no such page', 404);
-    return { status: 200, contentType: file.contentType, body: await readBuilt(`page/${file.name}`) };
+    const body = await readBuilt(`page/${file.name}`);
+    // While the browser is busy with the page. The first call hears of a failure.
+    dispatcher().catch(() => undefined);
+    return { status: 200, contentType: file.contentType, body };
   };
 
   const answer = async (request: HttpRequest): Promise<HttpResponse> => {
@@ -57,14 +65,15 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
     return { ...response, headers: { ...SAFE_HEADERS, ...response.headers } };
   };
 
-  const server = new HttpServer({ env, host, port, idleTimeoutMs: LONGEST_CALL_MS, answer });
+  const limits = { idleTimeoutMs: LONGEST_CALL_MS, headTimeoutMs: LONGEST_HEAD_MS };
+  const server = new HttpServer({ env, host, port, answer, ...limits });
   await server.start();
+  const shown = host === '0.0.0.0' || host === '::' ? env.net.hostname() : host;
   return {
-    url: `http://${host.includes(':') ? `[${host}]` : host}:${server.port}/`,
+    url: `http://${shown.includes(':') ? `[${shown}]` : shown}:${server.port}/`,
     async close() {
-      closing.abort();
       await server.close();
-      await clusters.close();
+      await (await loading)?.close();
     },
   };
 }

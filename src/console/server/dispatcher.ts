@@ -1,14 +1,20 @@
 import * as v from 'valibot';
+import type { Env } from '../../env/env.ts';
 import type { HttpRequest, HttpResponse } from '../../http/http-server.ts';
 import { allCalls } from '../api/all-calls.ts';
 import type { Call, Calls, Failure } from '../api/call.ts';
 import { allHandlers } from './all-handlers.ts';
+import { Clusters } from './clusters.ts';
 import { ConsoleError, failureOf } from './console-error.ts';
+import type { ConsoleOptions } from './console-options.ts';
 import { Downloads } from './downloads.ts';
 import type { AreaParts, Download } from './handlers.ts';
+import { json } from './json-answer.ts';
 
 /** A record or a node of some megabytes, in Base64. */
 const MOST_BODY_BYTES = 16 * 1024 * 1024;
+const MOST_BYTES_OF_ALL_BODIES = 4 * MOST_BODY_BYTES;
+const SMALL_BODY_BYTES = 64 * 1024;
 /** Each may have a consumer of its own, with its buffers. */
 const MOST_STREAMS = 32;
 
@@ -20,9 +26,12 @@ export class Dispatcher {
   private readonly calls = new Map(Object.entries(allCalls as Calls));
   private readonly handlers: ReadonlyMap<string, AnyHandler>;
   private readonly downloads: Downloads;
+  private readonly closing = new AbortController();
   private streams = 0;
+  private bodyBytes = 0;
 
-  constructor(parts: AreaParts) {
+  constructor(env: Env, options: ConsoleOptions) {
+    const parts = { env, options, clusters: new Clusters(env, options), closing: this.closing.signal };
     this.parts = parts;
     this.handlers = new Map(Object.entries(allHandlers(parts)) as [string, AnyHandler][]);
     this.downloads = new Downloads(parts.env);
@@ -38,6 +47,7 @@ export class Dispatcher {
         'this console is read-only: start it without that to change things',
         403,
       );
+    this.countBody(request);
     const input = await inputOf(call, request);
     const { signal } = request;
     if (call.kind === 'stream') {
@@ -53,6 +63,22 @@ export class Dispatcher {
   download(ticket: string, { signal }: HttpRequest): HttpResponse {
     this.countStream(signal);
     return this.downloads.take(ticket, signal);
+  }
+
+  close(): Promise<void> {
+    this.closing.abort();
+    return this.parts.clusters.close();
+  }
+
+  private countBody({ headers, signal }: HttpRequest): void {
+    signal.throwIfAborted();
+    const bytes = Number(headers.get('content-length'));
+    // Small calls go on whatever others do; what is too large is refused when it is read.
+    if (!(bytes > SMALL_BODY_BYTES && bytes <= MOST_BODY_BYTES)) return;
+    if (this.bodyBytes + bytes > MOST_BYTES_OF_ALL_BODIES)
+      throw new ConsoleError('BUSY', 'too many large requests are under way: try again', 429);
+    this.bodyBytes += bytes;
+    signal.addEventListener('abort', () => (this.bodyBytes -= bytes), { once: true });
   }
 
   private countStream(signal: AbortSignal): void {
@@ -73,10 +99,6 @@ export class Dispatcher {
       yield line({ error: { code: failure.code, message: failure.message } satisfies Failure });
     }
   }
-}
-
-export function json(status: number, value: unknown): HttpResponse {
-  return { status, contentType: 'application/json', body: JSON.stringify(value) };
 }
 
 async function inputOf(call: Call, request: HttpRequest): Promise<unknown> {

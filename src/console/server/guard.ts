@@ -1,6 +1,9 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
+import type { Env } from '../../env/env.ts';
 import type { HttpRequest } from '../../http/http-server.ts';
 import { ConsoleError } from './console-error.ts';
+
+export const DEFAULT_CONSOLE_PORT = 8080;
 
 /** The page loads nothing but its own files, and no text can become markup or a script in it. */
 export const SAFE_HEADERS = {
@@ -16,6 +19,18 @@ export const SAFE_HEADERS = {
 
 export function isLoopback(host: string): boolean {
   return /^(?:localhost|127(?:\.\d{1,3}){3}|::1|\[::1\])$/i.test(host);
+}
+
+export function makeToken({ random }: Pick<Env, 'random'>): string {
+  return random.bytes(24).toString('base64url');
+}
+
+/** Throws where a console must not start. Nothing delays a guess, so a token has to be long; it stands in an address as it is. */
+export function checkToken(host: string, token: string | undefined): void {
+  if (token === undefined) {
+    if (!isLoopback(host)) throw new ConsoleError('NO_TOKEN', `a console on ${host} needs a token`);
+  } else if (!/^[\w.~+/=-]{16,512}$/.test(token))
+    throw new ConsoleError('BAD_TOKEN', 'a token has 16 to 512 letters, digits and signs of _.~+/=-');
 }
 
 /** Throws for a call of another site's page, or of somebody without the token. */

@@ -5,9 +5,9 @@ import { checkController, compareVersions } from '../../../../src/cli/doctor/bro
 import { fragileTopics, missingBrokers } from '../../../../src/cli/doctor/partitions.ts';
 import { judgeQuorum, type ServerAnswer } from '../../../../src/cli/doctor/quorum.ts';
 import { establishedAtMs, judgeClock } from '../../../../src/cli/doctor/zookeeper-view.ts';
-import { parseMonitor, parseServer } from '../../../../src/cli/verbs/four-letter-answers.ts';
 import { troubleOf } from '../../../../src/clients/kafka/admin/partition-trouble.ts';
 import { ClusterMetadata } from '../../../../src/clients/kafka/cluster/cluster-metadata.ts';
+import { parseMonitor, parseServer } from '../../../../src/clients/zookeeper/four-letter-answers.ts';
 
 const SRVR = `Zookeeper version: 3.9.5-abc, built on 2024-03-01
 Latency min/avg/max: 0/0.5/3

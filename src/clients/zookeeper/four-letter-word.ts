@@ -1,6 +1,6 @@
-import { openConnection, type ZooKeeperSecurity } from '../clients/zookeeper/security.ts';
-import type { Env } from '../env/env.ts';
-import { TlsError } from '../env/tls.ts';
+import type { Env } from '../../env/env.ts';
+import { TlsError } from '../../env/tls.ts';
+import { openConnection, type ZooKeeperSecurity } from './security.ts';
 
 const LIMIT_MS = 5000;
 /** How a port with TLS begins its answer to what is none. */

@@ -1,0 +1,35 @@
+/** How the token of a console comes in and goes out: never on a command line, nor where a log might be. */
+import { join } from 'node:path';
+import type { Env } from '../../env/env.ts';
+import { makeScratchDirectory } from '../../env/node/scratch-directory.ts';
+import { replaceFile } from '../../storage/replace-file.ts';
+import { UsageError } from './verb.ts';
+
+const VARIABLE = 'STREAMKEEPER_CONSOLE_TOKEN';
+
+export function givenToken({ disk }: Env, file: string | undefined): string | undefined {
+  if (file === undefined) return process.env[VARIABLE] || undefined;
+  if (disk.stat(file)?.kind !== 'file')
+    throw new UsageError(`${file}: no such file: name a file with the console's token in it`);
+  return disk.readFile(file).toString().trim();
+}
+
+export interface ToldConsole {
+  /** Where a token lies that was made at random. */
+  readonly tokenFile: string | undefined;
+  readonly lines: readonly string[];
+}
+
+/** Writes a token that was `made` into `directory`, or into one that goes with the process. */
+export function tellConsole(
+  env: Env,
+  url: string,
+  made: string | undefined,
+  directory?: string,
+): ToldConsole {
+  if (made === undefined) return { tokenFile: undefined, lines: [`Console    ${url}`] };
+  const tokenFile = join(directory ?? makeScratchDirectory('streamkeeper-'), 'console.token');
+  replaceFile(env.disk, tokenFile, Buffer.from(`${made}\n`), 0o600);
+  const address = process.stdout.isTTY ? `${url}#token=${made}` : url;
+  return { tokenFile, lines: [`Console    ${address}`, `Token      in ${tokenFile}`] };
+}

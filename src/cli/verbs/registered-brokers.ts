@@ -1,0 +1,32 @@
+import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+import type { Env } from '../../env/env.ts';
+import { brokerIdPath, brokerIdsPath, decodeBrokerId } from '../../kafka/zk/znodes/broker-id.ts';
+
+const PATIENCE_MS = 10_000;
+
+/** `host:port` of each broker in ZooKeeper that has a listener of `protocol`. */
+export async function registeredBrokers(
+  env: Env,
+  options: ZooKeeperClientOptions,
+  protocol: string,
+): Promise<string[]> {
+  await using client = await ZooKeeperClient.connect(env, {
+    connectTimeoutMs: PATIENCE_MS,
+    readOnly: true,
+    ...options,
+  });
+  const found: string[] = [];
+  for (const id of (await client.getChildren(brokerIdsPath).catch(unlessMissing)) ?? []) {
+    const node = await client.getData(brokerIdPath(Number(id))).catch(unlessMissing);
+    const endpoints = node === undefined ? [] : decodeBrokerId(Number(id), node.data).endpoints;
+    const { host, port } = endpoints.find(({ securityProtocol }) => securityProtocol === protocol) ?? {};
+    if (host !== undefined) found.push(`${host.includes(':') ? `[${host}]` : host}:${port}`);
+  }
+  return found;
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!isZooKeeperError(error, 'NONODE')) throw error;
+}

@@ -1,0 +1,26 @@
+/** The console of `start`: its flags, and what it says. */
+import type { ConsoleStartOptions, Servers } from '../../embedded/index.ts';
+import type { Env } from '../../env/env.ts';
+import { givenToken, tellConsole } from './console-token.ts';
+
+export interface StartConsoleFlags {
+  readonly console: boolean;
+  readonly consolePort?: number;
+  readonly consoleHost?: string;
+  readonly consoleReadOnly?: boolean;
+  readonly consoleTokenFile?: string;
+}
+
+export function consoleOfFlags(env: Env, flags: StartConsoleFlags): ConsoleStartOptions | false {
+  const { consolePort: port, consoleHost: host, consoleReadOnly: readOnly } = flags;
+  return flags.console && { port, host, readOnly, token: givenToken(env, flags.consoleTokenFile) };
+}
+
+/** `facts` are for `--json`. */
+export function consoleReport(env: Env, servers: Servers, asked: ConsoleStartOptions | false) {
+  const { consoleUrl, directory } = servers;
+  if (asked === false || consoleUrl === undefined) return { facts: {}, lines: [] };
+  const made = asked.token === undefined ? servers.consoleToken?.() : undefined;
+  const { tokenFile, lines } = tellConsole(env, consoleUrl, made, directory);
+  return { facts: { consoleUrl, consoleTokenFile: tokenFile }, lines };
+}

@@ -1,0 +1,48 @@
+import { type RunningConsole, startConsole } from '../console/server/console-server.ts';
+import { DEFAULT_CONSOLE_PORT, isLoopback, makeToken } from '../console/server/guard.ts';
+import type { Env } from '../env/env.ts';
+import type { ConsoleStartOptions } from './console-types.ts';
+import type { ClusterSecurity } from './security/security-types.ts';
+import { StartError } from './start-error.ts';
+
+/** The servers that a console is put in front of. */
+interface Behind {
+  readonly bootstrapServers: string;
+  readonly zookeeperConnect: string;
+  readonly security?: ClusterSecurity | undefined;
+  /** What was given of server.properties and zoo.cfg. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** Who has the broker take any free port runs beside others, and wants no well-known one taken. */
+  readonly takesFreePorts: boolean;
+}
+
+const KEEPS_OUT = /ssl|sasl|auth|secur|\.acl/i;
+
+export async function startOwnConsole(
+  env: Env,
+  given: ConsoleStartOptions,
+  { bootstrapServers, zookeeperConnect, security, settings, takesFreePorts }: Behind,
+): Promise<RunningConsole & { readonly token: string | undefined }> {
+  const { host = '127.0.0.1', readOnly: isReadOnly } = given;
+  const isGuarded =
+    security !== undefined ||
+    Object.entries(settings).some(([key, value]) => KEEPS_OUT.test(key.endsWith('listeners') ? value : key));
+  const token = given.token ?? (isGuarded || !isLoopback(host) ? makeToken(env) : undefined);
+  const kafka = { bootstrapServers, ...security?.user('admin').options };
+  const zookeeper = security?.zookeeper() ?? { connectString: zookeeperConnect };
+  const listen = async (port: number) => ({
+    token,
+    ...(await startConsole(env, { host, port, token, isReadOnly, kafka, zookeeper })),
+  });
+  const port = given.port ?? (takesFreePorts ? 0 : DEFAULT_CONSOLE_PORT);
+  try {
+    return await listen(port);
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code !== 'EADDRINUSE' && code !== 'EACCES') throw new StartError(`the console: ${message}`);
+    if (given.port === undefined) return listen(0);
+    throw new StartError(
+      `port ${port} on ${host} is ${code === 'EACCES' ? 'not allowed' : 'taken'}: choose another with --console-port`,
+    );
+  }
+}
