@@ -1,9 +1,11 @@
 import { aboutCalls } from './about.ts';
 import { configCalls } from './configs.ts';
+import { overviewCalls } from './overview.ts';
 import { topicCalls } from './topics.ts';
 
 export const allCalls = {
   ...aboutCalls,
+  ...overviewCalls,
   ...configCalls,
   ...topicCalls,
 };

@@ -1,25 +1,40 @@
-import { useEffect, useState } from 'preact/hooks';
-import type { About } from '../api/about.ts';
-import { href, useAddress } from './address.ts';
-import { allViews } from './all-views.ts';
-import { AboutContext, useRead } from './hooks.ts';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { Frame } from './frame.tsx';
+import { useRead } from './hooks.ts';
 import { language, setLanguage, texts } from './language.ts';
+import { currentToken, keepToken, TOKEN_REFUSED } from './token.ts';
+import { Field } from './ui/forms.tsx';
 import { Loaded } from './ui/notices.tsx';
-import type { View } from './view.ts';
 
 const t = texts({
-  otherLanguage: ['中文', 'English'],
-  readOnly: ['read-only', '只读'],
+  needsToken: ['This console needs its token', '此控制台需要令牌'],
+  token: ['Token', '令牌'],
+  where: [
+    'It is in the file that the command named when it started. A token that was made at random is new at each start.',
+    '令牌在命令启动时给出的文件中。随机生成的令牌在每次启动时都会改变。',
+  ],
+  refused: ['The last token was refused.', '上一个令牌被拒绝。'],
+  enter: ['Open', '打开'],
 });
 
 export function App() {
+  const [needsToken, setNeedsToken] = useState(false);
+  useLayoutEffect(() => {
+    const refused = () => setNeedsToken(true);
+    addEventListener(TOKEN_REFUSED, refused);
+    return () => removeEventListener(TOKEN_REFUSED, refused);
+  }, []);
+  return needsToken ? <TokenForm onGiven={() => setNeedsToken(false)} /> : <Admitted />;
+}
+
+function Admitted() {
   const about = useRead('about', {});
   const [shown, setShown] = useState(language());
   const switchLanguage = () => {
     setLanguage(shown === 'en' ? 'zh' : 'en');
     setShown(language());
   };
-  useEffect(() => {
+  useLayoutEffect(() => {
     document.documentElement.lang = shown;
   }, [shown]);
   return (
@@ -29,38 +44,30 @@ export function App() {
   );
 }
 
-function isServed({ needs }: View, about: About): boolean {
+function TokenForm({ onGiven }: { onGiven(): void }) {
   return (
-    needs === undefined || (needs === 'kafka' ? about.bootstrapServers : about.zookeeperConnect) !== null
-  );
-}
-
-function Frame({ about, onLanguage }: { about: About; onLanguage: () => void }) {
-  const address = useAddress();
-  const views = allViews.filter((view) => isServed(view, about));
-  const view = views.find(({ name }) => name === address.view) ?? views[0];
-  return (
-    <AboutContext.Provider value={about}>
-      <header class="top">
-        <a class="brand" href="#/">
-          <img src="icon.svg" alt="" width="22" height="22" />
-          Streamkeeper
-        </a>
-        <nav>
-          {views
-            .filter(({ within }) => within === undefined)
-            .map(({ name, title }) => (
-              <a key={name} href={href(name)} aria-current={name === (view?.within ?? view?.name) && 'page'}>
-                {title()}
-              </a>
-            ))}
-        </nav>
-        {about.isReadOnly && <span class="badge">{t.readOnly}</span>}
-        <button type="button" class="quiet" onClick={onLanguage}>
-          {t.otherLanguage}
+    <main class="door">
+      <form
+        class="card stack"
+        onSubmit={(event) => {
+          event.preventDefault();
+          keepToken(`${new FormData(event.currentTarget).get('token')}`);
+          onGiven();
+        }}
+      >
+        <h1>{t.needsToken}</h1>
+        {currentToken() !== null && (
+          <p class="notice bad" role="alert">
+            {t.refused}
+          </p>
+        )}
+        <Field label={t.token} hint={t.where}>
+          <input name="token" type="password" autocomplete="off" required ref={(input) => input?.focus()} />
+        </Field>
+        <button type="submit" class="primary">
+          {t.enter}
         </button>
-      </header>
-      <main>{view && <view.Page key={view.name} query={address.query} />}</main>
-    </AboutContext.Provider>
+      </form>
+    </main>
   );
 }

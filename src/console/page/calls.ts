@@ -1,7 +1,7 @@
 import type { AllCalls } from '../api/all-calls.ts';
 import type { CallKind, Failure, Given, Sent } from '../api/call.ts';
 import { texts } from './language.ts';
-import { currentToken } from './token.ts';
+import { currentToken, TOKEN_REFUSED } from './token.ts';
 
 export type NameOf<Kind extends CallKind> = {
   [Name in keyof AllCalls]: AllCalls[Name]['kind'] extends Kind ? Name : never;
@@ -38,6 +38,7 @@ async function post(name: string, input: unknown, signal: AbortSignal | null): P
   const body = JSON.stringify(input);
   const response = await fetch(`api/${name}`, { method: 'POST', headers, body, signal }).catch(unreachable);
   if (response.ok) return response;
+  if (response.status === 401) dispatchEvent(new Event(TOKEN_REFUSED));
   if (response.headers.get('Content-Type') !== 'application/json')
     throw new CallError({ code: `HTTP_${response.status}`, message: response.statusText });
   throw new CallError(((await response.json()) as { error: Failure }).error);

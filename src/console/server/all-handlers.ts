@@ -1,12 +1,14 @@
 import type { AllCalls } from '../api/all-calls.ts';
 import { aboutHandlers } from './areas/about.ts';
 import { configHandlers } from './areas/configs.ts';
+import { overviewHandlers } from './areas/overview.ts';
 import { topicHandlers } from './areas/topics.ts';
 import type { AreaParts, Handlers } from './handlers.ts';
 
 export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
   return {
     ...aboutHandlers(parts),
+    ...overviewHandlers(parts),
     ...configHandlers(parts),
     ...topicHandlers(parts),
   };

@@ -1,0 +1,107 @@
+import * as v from 'valibot';
+import { change, type Failure, read } from './call.ts';
+import { wireName } from './lists.ts';
+
+export interface BrokerSummary {
+  readonly id: number;
+  readonly address: string;
+  readonly rack: string | null;
+  readonly leaders: number;
+  readonly replicas: number;
+}
+
+export interface TroubledPartition {
+  readonly topic: string;
+  readonly partition: number;
+  /** Negative while it is offline. */
+  readonly leader: number;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+}
+
+/** A member of the quorum of a cluster without ZooKeeper. */
+export interface RaftMember {
+  readonly id: number;
+  readonly role: 'leader' | 'follower' | 'observer';
+  readonly logEndOffset: number;
+  readonly lag: number;
+}
+
+export interface Overview {
+  readonly clusterId: string | null;
+  /** Null while there is none, and where KRaft's quorum may not be seen. */
+  readonly controllerId: number | null;
+  readonly brokers: readonly BrokerSummary[];
+  /** Brokers that have replicas and do not serve. */
+  readonly missingBrokers: readonly number[];
+  readonly topics: number;
+  readonly partitions: number;
+  readonly offline: number;
+  readonly underReplicated: number;
+  /** The first ones, those that are offline in front. */
+  readonly troubled: readonly TroubledPartition[];
+  /** Null in ZooKeeper mode. */
+  readonly raft: readonly RaftMember[] | Failure | null;
+}
+
+export interface Rates {
+  readonly atMs: number;
+  readonly recordsPerSecond: number;
+  readonly bytesPerSecond: number;
+}
+
+export interface Throughput {
+  readonly rates: readonly Rates[];
+  readonly sizes: readonly { readonly id: number; readonly bytes: number }[];
+  /** Why some offsets or sizes are left out. */
+  readonly failure: Failure | null;
+}
+
+export interface KeeperServer {
+  readonly address: string;
+  /** Null where it does not answer, serves nobody or does not allow `srvr`. */
+  readonly facts: {
+    readonly mode: string;
+    readonly version: string;
+    readonly zxid: string;
+    readonly nodes: number;
+    readonly connections: number;
+  } | null;
+}
+
+/** A line of `/zookeeper/config`. */
+export interface KeeperMember {
+  readonly id: string;
+  readonly address: string;
+  readonly isObserver: boolean;
+  readonly clientAddress: string | null;
+}
+
+export interface LogDirectory {
+  readonly path: string;
+  readonly failure: Failure | null;
+  readonly replicas: number;
+  readonly bytes: number;
+  readonly usableBytes: number | null;
+  readonly totalBytes: number | null;
+}
+
+export interface Logger {
+  readonly name: string;
+  readonly level: string;
+}
+
+export const LOG_LEVELS = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'] as const;
+
+const nothing = v.strictObject({});
+const id = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(0x7fff_ffff));
+
+export const overviewCalls = {
+  overview: read(nothing).gives<Overview>(),
+  throughput: read(nothing).gives<Throughput>(),
+  keeperServers: read(nothing).gives<readonly KeeperServer[]>(),
+  keeperMembers: read(nothing).gives<readonly KeeperMember[]>(),
+  brokerLogDirectories: read(v.strictObject({ id })).gives<readonly LogDirectory[]>(),
+  brokerLoggers: read(v.strictObject({ id })).gives<readonly Logger[]>(),
+  setLogLevel: change(v.strictObject({ id, name: wireName, level: v.picklist(LOG_LEVELS) })).gives(),
+};

@@ -1,0 +1,152 @@
+import type { BrokerSummary, Overview, Throughput, TroubledPartition } from '../../../api/overview.ts';
+import { href } from '../../address.ts';
+import { useAbout, useRead } from '../../hooks.ts';
+import { Chart } from '../../ui/chart.tsx';
+import { bytes, count, NONE } from '../../ui/format.ts';
+import { Facts, Heading } from '../../ui/layout.tsx';
+import { Loaded, Trouble } from '../../ui/notices.tsx';
+import { type Column, Table } from '../../ui/table.tsx';
+import { Text } from '../../ui/text.tsx';
+import { Keepers, Raft } from './quorums.tsx';
+import { t } from './texts.ts';
+import { ZnodeLink } from './znode-link.tsx';
+
+export function OverviewPage() {
+  const { bootstrapServers, zookeeperConnect } = useAbout();
+  return (
+    <>
+      <Heading title={t.overview} />
+      {bootstrapServers !== null && <Kafka />}
+      {zookeeperConnect !== null && <Keepers />}
+    </>
+  );
+}
+
+function Kafka() {
+  const reading = useRead('overview', {}, { everyMs: 5000 });
+  return <Loaded reading={reading}>{(overview) => <Cluster overview={overview} />}</Loaded>;
+}
+
+/** Offsets and sizes are asked for only now: in a large cluster they would hold up the rest. */
+function Cluster({ overview }: { overview: Overview }) {
+  const { data, failure } = useRead('throughput', {}, { everyMs: 2000 });
+  const { clusterId, controllerId, missingBrokers, raft } = overview;
+  const hasZnodes = useAbout().zookeeperConnect !== null && raft === null;
+  const alarming = (value: number, tone: string) => (
+    <span class={value > 0 ? tone : 'good'}>{count(value)}</span>
+  );
+  const points = (of: 'recordsPerSecond' | 'bytesPerSecond') =>
+    (data?.rates ?? []).map((rates) => ({ atMs: rates.atMs, value: rates[of] }));
+  const controller = (
+    <>
+      {controllerId ?? (raft === null ? <span class="bad">{t.none}</span> : NONE)}{' '}
+      {hasZnodes && <ZnodeLink path="/controller" />}
+    </>
+  );
+  const topics = <a href={href('topics')}>{count(overview.topics)}</a>;
+  const id = <Text>{clusterId ?? NONE}</Text>;
+  return (
+    <>
+      <div class="card">
+        <Facts
+          facts={[
+            [t.brokers, count(overview.brokers.length)],
+            [t.topics, topics],
+            [t.partitions, count(overview.partitions)],
+            [t.offline, alarming(overview.offline, 'bad')],
+            [t.underReplicated, alarming(overview.underReplicated, 'warn')],
+            [t.controller, controller],
+            [t.cluster, id],
+          ]}
+        />
+      </div>
+      {missingBrokers.length > 0 && <p class="notice bad">{t.missing(missingBrokers.join(', '))}</p>}
+      <div class="cards">
+        <Chart title={t.recordsIn} points={points('recordsPerSecond')} format={count} />
+        <Chart title={t.bytesIn} points={points('bytesPerSecond')} format={bytes} />
+      </div>
+      <Trouble failure={failure ?? data?.failure ?? undefined} />
+      <Brokers overview={overview} sizes={data?.sizes ?? []} hasZnodes={hasZnodes} />
+      {overview.troubled.length > 0 && <Troubled overview={overview} />}
+      {raft !== null && <Raft members={raft} />}
+    </>
+  );
+}
+
+function Brokers({
+  overview,
+  sizes,
+  hasZnodes,
+}: {
+  overview: Overview;
+  sizes: Throughput['sizes'];
+  hasZnodes: boolean;
+}) {
+  const columns: Column<BrokerSummary>[] = [
+    {
+      title: t.broker,
+      cell: ({ id }) => (
+        <>
+          <a href={href('broker', { id })}>{`${t.broker}\u00a0${id}`}</a>{' '}
+          {id === overview.controllerId && <span class="badge good">{t.controller}</span>}
+        </>
+      ),
+    },
+    { title: t.address, cell: ({ address }) => <Text>{address}</Text> },
+    { title: t.rack, cell: ({ rack }) => <Text>{rack ?? NONE}</Text> },
+    { title: t.leaders, isNumber: true, cell: ({ leaders }) => count(leaders) },
+    { title: t.replicas, isNumber: true, cell: ({ replicas }) => count(replicas) },
+    { title: t.size, isNumber: true, cell: ({ id }) => bytes(sizes.find((size) => size.id === id)?.bytes) },
+  ];
+  if (hasZnodes)
+    columns.push({ title: t.znode, cell: ({ id }) => <ZnodeLink path={`/brokers/ids/${id}`} /> });
+  return (
+    <section class="stack">
+      <h2>{t.brokers}</h2>
+      <Table
+        label={t.brokers}
+        columns={columns}
+        rows={overview.brokers}
+        keyOf={({ id }) => id}
+        empty={t.noBrokers}
+      />
+    </section>
+  );
+}
+
+function Troubled({ overview: { troubled, offline, underReplicated } }: { overview: Overview }) {
+  const columns: Column<TroubledPartition>[] = [
+    {
+      title: t.topic,
+      cell: ({ topic }) => (
+        <a href={href('topic', { name: topic, tab: 'partitions' })}>
+          <Text>{topic}</Text>
+        </a>
+      ),
+    },
+    { title: t.partition, isNumber: true, cell: ({ partition }) => partition },
+    {
+      title: t.state,
+      cell: ({ leader }) => (
+        <span class={leader < 0 ? 'badge bad' : 'badge warn'}>
+          {leader < 0 ? t.offline : t.underReplicated}
+        </span>
+      ),
+    },
+    { title: t.replicas, cell: ({ replicas }) => replicas.join(', ') },
+    { title: t.inSync, cell: ({ isr }) => isr.join(', ') || NONE },
+  ];
+  return (
+    <section class="stack">
+      <h2>{t.troubled}</h2>
+      <Table
+        label={t.troubled}
+        columns={columns}
+        rows={troubled}
+        keyOf={(row) => `${row.topic}-${row.partition}`}
+        empty=""
+      />
+      {offline + underReplicated > troubled.length && <p class="faint">{t.firstOnly(troubled.length)}</p>}
+    </section>
+  );
+}

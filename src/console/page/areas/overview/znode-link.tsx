@@ -1,0 +1,9 @@
+import { href } from '../../address.ts';
+
+export function ZnodeLink({ path }: { path: string }) {
+  return (
+    <a class="mono" href={href('znodes', { path })}>
+      {path}
+    </a>
+  );
+}

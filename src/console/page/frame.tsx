@@ -1,0 +1,150 @@
+import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks';
+import type { About } from '../api/about.ts';
+import { type Address, href, useAddress } from './address.ts';
+import { allViews } from './all-views.ts';
+import { failureOf } from './calls.ts';
+import { AboutContext } from './hooks.ts';
+import { texts } from './language.ts';
+import { currentTheme, setTheme, THEMES } from './theme.ts';
+import { Heading } from './ui/layout.tsx';
+import { Trouble } from './ui/notices.tsx';
+import type { View } from './view.ts';
+
+const t = texts({
+  otherLanguage: ['中文', 'English'],
+  readOnly: ['read-only', '只读'],
+  skip: ['Skip to content', '跳到正文'],
+  theme: ['Theme', '主题配色'],
+  system: ['System', '跟随系统'],
+  light: ['Light', '浅色'],
+  dark: ['Dark', '深色'],
+  unknown: ['There is no such page', '没有这个页面'],
+  kafka: ['This console knows no brokers: start it with -b.', '此控制台未连接 Broker：请使用 -b 启动。'],
+  zookeeper: [
+    'This console knows no ZooKeeper: start it with -z.',
+    '此控制台未连接 ZooKeeper：请使用 -z 启动。',
+  ],
+  home: ['To the overview', '返回概览'],
+  broken: ['This page has failed', '此页面出错了'],
+});
+
+function isServed({ needs }: View, about: About): boolean {
+  return (
+    needs === undefined || (needs === 'kafka' ? about.bootstrapServers : about.zookeeperConnect) !== null
+  );
+}
+
+export function Frame({ about, onLanguage }: { about: About; onLanguage(): void }) {
+  const address = useAddress();
+  const view = address.view === '' ? allViews[0] : allViews.find(({ name }) => name === address.view);
+  const cluster = about.bootstrapServers ?? about.zookeeperConnect ?? '';
+  const { name, id, path } = address.query;
+  const title = [
+    (name ?? id ?? path)?.slice(0, 200).replace(/\p{C}/gu, '\ufffd'),
+    view?.title(),
+    cluster,
+    'Streamkeeper',
+  ];
+  useLayoutEffect(() => {
+    document.title = title.filter(Boolean).join(' · ');
+  });
+  const main = useRef<HTMLElement>(null);
+  const before = useRef(view);
+  useLayoutEffect(() => {
+    if (before.current === view) return;
+    before.current = view;
+    scrollTo(0, 0);
+    if (!main.current?.contains(document.activeElement)) main.current?.focus({ preventScroll: true });
+  }, [view]);
+  useEffect(() => {
+    addEventListener('keydown', searchBySlash);
+    return () => removeEventListener('keydown', searchBySlash);
+  }, []);
+  return (
+    <AboutContext.Provider value={about}>
+      <button type="button" class="skip" onClick={() => main.current?.focus()}>
+        {t.skip}
+      </button>
+      <header class="top">
+        <a class="brand" href="#/">
+          <img src="icon.svg" alt="" width="22" height="22" />
+          Streamkeeper
+        </a>
+        <nav>
+          {allViews
+            .filter((each) => each.within === undefined && isServed(each, about))
+            .map((each) => (
+              <a
+                key={each.name}
+                href={href(each.name)}
+                aria-current={each.name === (view?.within ?? view?.name) && 'page'}
+              >
+                {each.title()}
+              </a>
+            ))}
+        </nav>
+        <span class="whose mono faint" title={cluster}>
+          {cluster}
+        </span>
+        {about.isReadOnly && <span class="badge">{t.readOnly}</span>}
+        <select
+          aria-label={t.theme}
+          value={currentTheme()}
+          onChange={(event) => setTheme(event.currentTarget.value)}
+        >
+          {THEMES.map((theme) => (
+            <option key={theme} value={theme}>
+              {t[theme]}
+            </option>
+          ))}
+        </select>
+        <button type="button" class="quiet" onClick={onLanguage}>
+          {t.otherLanguage}
+        </button>
+      </header>
+      <main ref={main} tabIndex={-1}>
+        {view && isServed(view, about) ? (
+          <Guarded key={view.name} view={view} address={address} />
+        ) : (
+          <Unknown needs={view?.needs} />
+        )}
+      </main>
+    </AboutContext.Provider>
+  );
+}
+
+function searchBySlash(event: KeyboardEvent): void {
+  if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (event.target instanceof Element && event.target.closest('input, textarea, select, dialog')) return;
+  const search = document.querySelector<HTMLInputElement>('main input[type=search]');
+  if (search === null) return;
+  event.preventDefault();
+  search.focus();
+  search.select();
+}
+
+function Unknown({ needs }: { needs: View['needs'] }) {
+  return (
+    <>
+      <Heading title={t.unknown} />
+      <p>
+        {needs && t[needs]} <a href="#/">{t.home}</a>
+      </p>
+    </>
+  );
+}
+
+/** A view that throws leaves the menu standing. */
+function Guarded({ view, address }: { view: View; address: Address }) {
+  const [error, retry] = useErrorBoundary((thrown) => reportError(thrown));
+  useEffect(() => {
+    if (error) retry();
+  }, [address]);
+  if (!error) return <view.Page query={address.query} />;
+  return (
+    <>
+      <Heading title={t.broken} />
+      <Trouble failure={failureOf(error)} onRetry={retry} />
+    </>
+  );
+}

@@ -1,0 +1,48 @@
+import { byText } from '../../api/lists.ts';
+import type { overviewCalls } from '../../api/overview.ts';
+import { ConsoleError } from '../console-error.ts';
+import type { AreaParts, Handlers } from '../handlers.ts';
+import { told } from './overview-words.ts';
+
+type Calls = Pick<typeof overviewCalls, 'brokerLogDirectories' | 'brokerLoggers' | 'setLogLevel'>;
+
+export function brokerHandlers({ clusters }: AreaParts): Handlers<Calls> {
+  /** The client would wait for a broker that is not there until its time is up. */
+  const adminFor = async (id: number, signal: AbortSignal) => {
+    const admin = clusters.admin();
+    const { brokers } = await admin.describeCluster({ signal });
+    if (brokers.some((broker) => broker.id === id)) return admin;
+    throw new ConsoleError('NO_BROKER', `no broker ${id} serves in this cluster`, 404);
+  };
+  return {
+    async brokerLogDirectories({ id }, signal) {
+      const found = await (await adminFor(id, signal)).describeLogDirs([id], { signal });
+      return (found.get(id) ?? []).map(
+        ({ path, error, replicas, usableBytes = null, totalBytes = null }) => ({
+          path,
+          failure: error === undefined ? null : told(error),
+          replicas: replicas.length,
+          bytes: replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+          usableBytes,
+          totalBytes,
+        }),
+      );
+    },
+    async brokerLoggers({ id }, signal) {
+      const admin = await adminFor(id, signal);
+      const [described] = (await admin.describeConfigs([loggersOf(id)], { signal })).values();
+      return (described?.entries ?? [])
+        .map(({ name, value }) => ({ name, level: value ?? '' }))
+        .sort((a, b) => byText(a.name, b.name));
+    },
+    async setLogLevel({ id, name, level }, signal) {
+      const changes = [{ name, operation: 'SET', value: level } as const];
+      await (await adminFor(id, signal)).incrementalAlterConfigs([{ ...loggersOf(id), changes }], { signal });
+      return null;
+    },
+  };
+}
+
+function loggersOf(id: number) {
+  return { type: 'BROKER_LOGGER', name: `${id}` } as const;
+}

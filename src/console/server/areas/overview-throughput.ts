@@ -1,0 +1,117 @@
+import type { Admin } from '../../../clients/kafka/admin/admin.ts';
+import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
+import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import type { Env } from '../../../env/env.ts';
+import type { Rates, Throughput } from '../../api/overview.ts';
+import { told } from './overview-words.ts';
+
+const LEAST_PAUSE_MS = 900;
+/** However large the cluster and however many look, sampling takes a tenth of the time at most. */
+const PAUSE_PER_WORK = 9;
+const LONGEST_PAUSE_MS = 30_000;
+/** Nobody has looked: a rate over such a time would say little. */
+const GAP_MS = 2 * LONGEST_PAUSE_MS;
+const MOST_RATES = 150;
+const PATIENCE_MS = 3000;
+
+/** Ends and sizes of the leaders' logs, by partition. */
+interface Sample extends Pick<Throughput, 'sizes' | 'failure'> {
+  readonly atMs: number;
+  readonly offsets: ReadonlyMap<string, number>;
+  readonly bytes: ReadonlyMap<string, number>;
+}
+
+/** What comes into users' topics, from what every broker tells: no metrics are needed. It has no timer: who looks drives it. */
+export class ThroughputSampler {
+  private readonly clock: Env['clock'];
+  private last: Sample | undefined;
+  private rates: readonly Rates[] = [];
+  private answer: Promise<Throughput> | undefined;
+  private nextAtMs = 0;
+
+  constructor(clock: Env['clock']) {
+    this.clock = clock;
+  }
+
+  look(admin: Admin, signal: AbortSignal): Promise<Throughput> {
+    const beganMs = this.clock.monotonicMs();
+    if (this.answer !== undefined && beganMs < this.nextAtMs) return this.answer;
+    this.nextAtMs = Number.POSITIVE_INFINITY;
+    this.answer = this.sample(admin, signal)
+      .then((sample) => this.add(sample))
+      .finally(() => {
+        const nowMs = this.clock.monotonicMs();
+        const pauseMs = Math.max(LEAST_PAUSE_MS, (nowMs - beganMs) * PAUSE_PER_WORK);
+        this.nextAtMs = nowMs + Math.min(LONGEST_PAUSE_MS, pauseMs);
+      });
+    return this.answer;
+  }
+
+  private add(sample: Sample): Throughput {
+    const { last } = this;
+    this.last = sample;
+    if (last === undefined || sample.atMs - last.atMs > GAP_MS) this.rates = [];
+    else {
+      const seconds = (sample.atMs - last.atMs) / 1000;
+      const rates = {
+        atMs: sample.atMs,
+        recordsPerSecond: growth(last.offsets, sample.offsets) / seconds,
+        bytesPerSecond: growth(last.bytes, sample.bytes) / seconds,
+      };
+      this.rates = [...this.rates, rates].slice(-MOST_RATES);
+    }
+    return { rates: this.rates, sizes: sample.sizes, failure: sample.failure };
+  }
+
+  private async sample(admin: Admin, signal: AbortSignal): Promise<Sample> {
+    const [{ brokers }, topics] = await Promise.all([
+      admin.describeCluster({ signal }),
+      admin.listTopics({ signal }),
+    ]);
+    const led = [...topics].flatMap(([topic, { partitions }]) =>
+      partitions.flatMap(({ partition, leader }) =>
+        leader < 0 ? [] : [{ topic, partition, leader, at: 'latest' as const }],
+      ),
+    );
+    const atMs = this.clock.monotonicMs();
+    const options = { signal, timeoutMs: PATIENCE_MS };
+    const [ends, directories] = await Promise.all([
+      admin.listOffsets(led, options).settled(),
+      admin
+        .describeLogDirs(
+          brokers.map(({ id }) => id),
+          options,
+        )
+        .settled(),
+    ]);
+    const leaders = new Map(led.map((each) => [partitionKey(each), each.leader]));
+    const [offsets, bytes] = [new Map<string, number>(), new Map<string, number>()];
+    const sizes: { id: number; bytes: number }[] = [];
+    let error: KafkaError | undefined;
+    for (const [key, end] of ends) {
+      if (end instanceof KafkaError) error ??= end;
+      else offsets.set(key, end.offset);
+    }
+    for (const [id, found] of directories) {
+      if (found instanceof KafkaError) {
+        error ??= found;
+        continue;
+      }
+      const replicas = found.flatMap((directory) => directory.replicas);
+      sizes.push({ id, bytes: replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) });
+      for (const replica of replicas) {
+        const key = partitionKey(replica);
+        // Replicas of a partition differ in size: a new leader's is not compared with the old one's.
+        if (leaders.get(key) === id && !replica.isFuture) bytes.set(`${key}@${id}`, replica.sizeBytes);
+      }
+    }
+    return { atMs, offsets, bytes, sizes, failure: error === undefined ? null : told(error) };
+  }
+}
+
+/** Partition by partition, so that one that was cut, deleted or not heard of takes nothing from the others. */
+function growth(before: ReadonlyMap<string, number>, now: ReadonlyMap<string, number>): number {
+  let sum = 0;
+  for (const [key, value] of now) sum += Math.max(0, value - (before.get(key) ?? value));
+  return sum;
+}

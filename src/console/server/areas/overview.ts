@@ -1,0 +1,92 @@
+import type { Admin } from '../../../clients/kafka/admin/admin.ts';
+import { troubleOf } from '../../../clients/kafka/admin/partition-trouble.ts';
+import { isKafkaError, KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import type { Overview, overviewCalls, RaftMember, TroubledPartition } from '../../api/overview.ts';
+import type { AreaParts, Handlers } from '../handlers.ts';
+import { brokerHandlers } from './overview-broker.ts';
+import { keeperHandlers } from './overview-keepers.ts';
+import { ThroughputSampler } from './overview-throughput.ts';
+import { addressOf, told } from './overview-words.ts';
+
+const MOST_TROUBLED = 50;
+/** A quorum without a leader must not keep the rest from being shown. */
+const QUORUM_PATIENCE_MS = 3000;
+
+export function overviewHandlers(parts: AreaParts): Handlers<typeof overviewCalls> {
+  const { env, clusters, closing } = parts;
+  const sampler = new ThroughputSampler(env.clock);
+  return {
+    overview: (_, signal) => overviewOf(clusters.admin(), signal),
+    // All who look share a sample, so no page's leaving may end it.
+    throughput: () => sampler.look(clusters.admin(), closing),
+    ...keeperHandlers(parts),
+    ...brokerHandlers(parts),
+  };
+}
+
+async function overviewOf(admin: Admin, signal: AbortSignal): Promise<Overview> {
+  const [{ clusterId, controllerId, brokers }, topics, raft] = await Promise.all([
+    admin.describeCluster({ signal }),
+    admin.listTopics({ includeInternal: true, signal }),
+    raftOf(admin, signal),
+  ]);
+  const [leaders, copies] = [new Map<number, number>(), new Map<number, number>()];
+  const offline: TroubledPartition[] = [];
+  const underReplicated: TroubledPartition[] = [];
+  let partitions = 0;
+  for (const [topic, description] of topics) {
+    partitions += description.partitions.length;
+    for (const each of description.partitions) {
+      const { partition, leader, replicas, isr } = each;
+      leaders.set(leader, (leaders.get(leader) ?? 0) + 1);
+      for (const id of replicas) copies.set(id, (copies.get(id) ?? 0) + 1);
+      const worst = troubleOf(each, 0).at(-1);
+      if (worst !== undefined)
+        (worst === 'offline' ? offline : underReplicated).push({ topic, partition, leader, replicas, isr });
+    }
+  }
+  // With KRaft the brokers name any of themselves.
+  const ofRaft = raft === null || 'code' in raft ? undefined : raft.find(({ role }) => role === 'leader')?.id;
+  return {
+    clusterId,
+    controllerId: ofRaft ?? (raft === null && controllerId >= 0 ? controllerId : null),
+    brokers: brokers.map((broker) => ({
+      id: broker.id,
+      address: addressOf(broker),
+      rack: broker.rack ?? null,
+      leaders: leaders.get(broker.id) ?? 0,
+      replicas: copies.get(broker.id) ?? 0,
+    })),
+    missingBrokers: [...copies.keys()].filter((id) => !brokers.some((broker) => broker.id === id)),
+    topics: topics.size,
+    partitions,
+    offline: offline.length,
+    underReplicated: underReplicated.length,
+    troubled: [...offline, ...underReplicated].slice(0, MOST_TROUBLED),
+    raft,
+  };
+}
+
+async function raftOf(admin: Admin, signal: AbortSignal): Promise<Overview['raft']> {
+  try {
+    const { leaderId, voters, observers } = await admin.describeMetadataQuorum({
+      signal,
+      timeoutMs: QUORUM_PATIENCE_MS,
+    });
+    const end = voters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? 0;
+    const member = ({ replicaId: id, logEndOffset }: (typeof voters)[number], role: RaftMember['role']) => ({
+      id,
+      role,
+      logEndOffset,
+      lag: Math.max(0, end - logEndOffset),
+    });
+    return [
+      ...voters.map((voter) => member(voter, voter.replicaId === leaderId ? 'leader' : 'follower')),
+      ...observers.map((observer) => member(observer, 'observer')),
+    ];
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    const failure = told(error);
+    return isKafkaError(error, 'UNSUPPORTED') ? null : failure;
+  }
+}
