@@ -3,6 +3,7 @@ import { brokerAloneScenario } from './scenarios/broker-alone.ts';
 import { clientScenarios } from './scenarios/clients.ts';
 import { compactionScenarios } from './scenarios/compaction.ts';
 import { consoleScenarios } from './scenarios/console.ts';
+import { consoleFrameScenarios } from './scenarios/console-frame.ts';
 import { diskScenarios } from './scenarios/disk.ts';
 import { documentationScenarios } from './scenarios/documentation.ts';
 import { exactlyOnceKillsScenarios } from './scenarios/exactly-once-kills.ts';
@@ -106,6 +107,7 @@ export const allScenarios: readonly Scenario[] = [
   tokensMixedScenario,
   securedStartScenario,
   ...consoleScenarios,
+  ...consoleFrameScenarios,
   mainJobScenario,
   ...documentationScenarios,
 ];

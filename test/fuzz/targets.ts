@@ -1,5 +1,6 @@
 import { electionMessages } from './election-messages.ts';
 import type { FuzzTarget } from './fuzz-target.ts';
+import { httpRequests } from './http-requests.ts';
 import { kafkaLogins } from './kafka-logins.ts';
 import { kafkaMessages } from './kafka-messages.ts';
 import { saslMessages } from './sasl.ts';
@@ -15,6 +16,7 @@ export const fuzzTargets: readonly (() => FuzzTarget)[] = [
   electionMessages,
   zooKeeperLogins,
   zooKeeperPorts,
+  httpRequests,
   saslMessages,
   tlsHandshakes,
   tlsStores,

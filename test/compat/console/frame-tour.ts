@@ -4,11 +4,21 @@ import type { Tour } from './tour.ts';
 export const frameTour: Tour = {
   name: 'frame',
   async run({ page, open, look }) {
-    await open('');
+    await open('nowhere');
+    await page.getByRole('heading', { name: 'There is no such page' }).waitFor();
+    await page.keyboard.press('Tab');
+    await page.getByRole('button', { name: 'Skip to content' }).and(page.locator(':focus')).press('Enter');
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await page.getByRole('table', { name: 'Brokers' }).waitFor();
+    await page.locator('main:focus').waitFor();
+    assert.match(await page.title(), /^Overview · .+ · Streamkeeper$/);
+    await page.getByLabel('Theme').selectOption('dark');
+    await page.locator('html[data-theme=dark]').waitFor();
+    await page.getByLabel('Theme').selectOption('system');
     await page.getByRole('button', { name: '中文' }).click();
-    await page.locator('html[lang=zh]').waitFor();
+    await page.locator('html[lang=zh] table').first().waitFor();
     await look('frame-chinese');
     await page.getByRole('button', { name: 'English' }).click();
-    assert.match(await page.title(), /Streamkeeper/);
   },
 };

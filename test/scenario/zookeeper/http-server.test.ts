@@ -1,37 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Connection } from '../../../src/env/net.ts';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import { type HttpResponse, HttpServer } from '../../../src/http/http-server.ts';
+import { RawHttpClient } from '../../support/raw-http-client.ts';
 
 const IDLE_MS = 30_000;
 
-class Client {
-  text = '';
-  isClosed = false;
-  readonly connection: Connection;
-
-  constructor(connection: Connection) {
-    this.connection = connection;
-    connection.start({
-      data: (bytes) => {
-        this.text += bytes.toString('latin1');
-      },
-      close: () => {
-        this.isClosed = true;
-      },
-    });
-  }
-
-  send(text: string): void {
-    this.connection.write([Buffer.from(text, 'latin1')]);
-  }
-}
-
 async function withHttp(
   answer: () => Promise<HttpResponse>,
-  story: (connect: () => Promise<Client>, sim: Simulation) => Promise<void>,
+  story: (connect: () => Promise<RawHttpClient>, sim: Simulation) => Promise<void>,
 ): Promise<void> {
   const sim = new Simulation({ seed: 1 });
   const { env } = sim.host('server');
@@ -39,7 +17,10 @@ async function withHttp(
   const server = new HttpServer({ env, host: '0.0.0.0', port: 80, idleTimeoutMs: IDLE_MS, answer });
   await sim.run(async () => {
     await server.start();
-    await story(async () => new Client(await clientHost.env.net.connect({ host: 'server', port: 80 })), sim);
+    await story(
+      async () => new RawHttpClient(await clientHost.env.net.connect({ host: 'server', port: 80 })),
+      sim,
+    );
     await server.close();
   });
 }
@@ -72,7 +53,7 @@ describe('the HTTP server', () => {
 
   it('has so many connections and no more', async () => {
     await withHttp(ok, async (connect, sim) => {
-      const clients: Client[] = [];
+      const clients: RawHttpClient[] = [];
       for (let i = 0; i < 300; i++) clients.push(await connect());
       await sim.advance(1000);
       assert.equal(clients.filter(({ isClosed }) => !isClosed).length, 256);
@@ -124,6 +105,67 @@ describe('the HTTP server', () => {
         assert.equal(client.text.length - client.text.indexOf('\r\n\r\n') - 4, body.length);
       },
     );
+  });
+
+  it('keeps an answer without length open through any silence, and ends it by an empty chunk', async () => {
+    let goOn = () => {};
+    async function* chunks() {
+      yield Buffer.from('first');
+      await new Promise<void>((resolve) => {
+        goOn = resolve;
+      });
+      yield Buffer.alloc(0);
+      yield Buffer.from('and the second');
+    }
+    await withHttp(
+      async () => ({ status: 200, body: { chunks: chunks() } }),
+      async (connect, sim) => {
+        const client = await connect();
+        client.send(REQUEST);
+        await sim.advance(10 * IDLE_MS);
+        goOn();
+        await sim.advance(1000);
+        assert.match(client.text, /chunked\r\n.*\r\n\r\n5\r\nfirst\r\ne\r\nand the second\r\n0\r\n\r\n$/s);
+      },
+    );
+  });
+
+  it('gives up an endless answer of which nothing is taken', async () => {
+    let hasEnded = false;
+    async function* chunks() {
+      try {
+        for (;;) yield Buffer.alloc(64 * 1024);
+      } finally {
+        hasEnded = true;
+      }
+    }
+    await withHttp(
+      async () => ({ status: 200, body: { chunks: chunks() } }),
+      async (connect, sim) => {
+        const client = await connect();
+        client.connection.pause();
+        client.send(REQUEST);
+        await sim.advance(IDLE_MS - 1000);
+        assert.ok(!hasEnded);
+        await sim.advance(5000);
+        assert.ok(hasEnded);
+      },
+    );
+  });
+
+  it('refuses a head that is too long, or has two hosts or lengths', async () => {
+    await withHttp(ok, async (connect, sim) => {
+      for (const [status, lines] of [
+        [431, `X: ${'y'.repeat(20_000)}`],
+        [400, 'Host: a\r\nhost: b'],
+        [400, 'Content-Length: 1\r\nContent-Length: 2'],
+      ]) {
+        const client = await connect();
+        client.send(`GET / HTTP/1.1\r\n${lines}\r\n\r\n`);
+        await sim.advance(1000);
+        assert.ok(client.text.startsWith(`HTTP/1.1 ${status} `), client.text);
+      }
+    });
   });
 
   it('survives any bytes', async () => {

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { createProducer } from '../../../src/clients/kafka/index.ts';
+import type { Tour } from './tour.ts';
+
+export const overviewTour: Tour = {
+  name: 'overview',
+  async run({ page, open, look, bootstrapServers, zookeeperConnect }) {
+    await using producer = createProducer({ bootstrapServers });
+    await producer.send({ topic: 'overview-load', value: 'first' });
+    await open('overview');
+    const brokers = page.getByRole('table', { name: 'Brokers' });
+    await brokers.getByText(/^[\d.,]+ \w*B$/).waitFor();
+    await Promise.all(
+      Array.from({ length: 500 }, () => producer.send({ topic: 'overview-load', value: 'more' })),
+    );
+    await page.locator('.chart strong').first().getByText(/[1-9]/).waitFor();
+    if (zookeeperConnect === undefined)
+      await page.getByRole('table', { name: 'Quorum of KRaft' }).getByText('leader').waitFor();
+    else {
+      await page.getByRole('table', { name: 'ZooKeeper' }).getByText('standalone').waitFor();
+      const link = await page.getByRole('link', { name: '/controller' }).getAttribute('href');
+      assert.equal(link, '#/znodes?path=%2Fcontroller');
+    }
+    await look('overview');
+
+    await brokers.getByRole('link').first().click();
+    await page.getByRole('table', { name: 'Configuration' }).waitFor();
+    assert.match(await page.title(), /^\d+ · Broker · /);
+    await page.keyboard.press('/');
+    await page.keyboard.type('log.dirs');
+    assert.equal(await page.getByRole('searchbox').inputValue(), 'log.dirs');
+    await page.getByRole('link', { name: 'Log directories' }).click();
+    await page.getByRole('table', { name: 'Log directories' }).waitFor();
+    await page.getByRole('link', { name: 'Log levels' }).click();
+    const logger = page.getByRole('table', { name: 'Log levels' }).getByRole('row').nth(1);
+    await logger.getByRole('button', { name: 'Edit' }).click();
+    await page.getByRole('dialog').getByRole('combobox').selectOption('ERROR');
+    await page.getByRole('button', { name: 'Save' }).click();
+    await logger.getByRole('cell', { name: 'ERROR', exact: true }).waitFor();
+    await look('broker');
+  },
+};

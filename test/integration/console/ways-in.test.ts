@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, it } from 'node:test';
+import { inspect } from 'node:util';
+import { type StartOptions, start } from '../../../src/embedded/index.ts';
+import { Daemon } from '../../../tools/peers/process.ts';
+import { Workspace } from '../../../tools/workspace.ts';
+import { launcher } from '../../support/command.ts';
+import { ConsoleCaller } from '../../support/console.ts';
+
+const FREE = { zookeeper: { port: 0 }, kafka: { port: 0 }, storage: 'memory' } satisfies StartOptions;
+
+const open = await start({ ...FREE, console: { readOnly: true } });
+const workspace = new Workspace('console');
+after(async () => {
+  await open.close();
+  workspace.remove();
+});
+const { consoleUrl = '' } = open;
+
+it('an embedded console serves its page and the servers beside it', async () => {
+  assert.match(await (await fetch(consoleUrl)).text(), /page\.js/);
+  const caller = new ConsoleCaller(consoleUrl);
+  assert.equal((await caller.call('overview', {})).brokers[0]?.address, open.bootstrapServers);
+  assert.equal((await caller.call('about', {})).isReadOnly, true);
+});
+
+it('a port that was asked for and is taken ends the start', async () => {
+  const port = Number(new URL(consoleUrl).port);
+  await assert.rejects(start({ ...FREE, console: { port } }), /is taken: choose another with --console-port/);
+});
+
+it('the console of secured servers acts as admin, for who has its token', async () => {
+  await using servers = await start({ ...FREE, security: true, console: true });
+  const [url = '', token = ''] = [servers.consoleUrl, servers.consoleToken?.()];
+  assert.ok(!inspect(servers, { depth: 9 }).includes(token));
+  await assert.rejects(new ConsoleCaller(url).call('overview', {}), { code: 'NO_TOKEN' });
+  const caller = new ConsoleCaller(url, token);
+  assert.equal((await caller.call('brokerLogDirectories', { id: 0 })).length, 1);
+  assert.equal((await caller.call('keeperServers', {}))[0]?.facts?.mode, 'standalone');
+});
+
+async function withCommand(args: readonly string[], use: (daemon: Daemon, logFile: string) => Promise<void>) {
+  const logFile = join(workspace.path, `${args[0]}.log`);
+  const daemon = new Daemon(process.execPath, [launcher('streamkeeper'), ...args], { logFile });
+  await use(daemon, logFile).finally(() => daemon.stop());
+}
+
+it('security by overrides brings a token, which goes to a private file and not to the log', () => {
+  const ports = ['--zookeeper-port', '0', '--kafka-port', '0'];
+  const acls = ['--override', 'authorizer.class.name=kafka.security.authorizer.AclAuthorizer'];
+  return withCommand(['start', '--memory', ...ports, ...acls], async (daemon, logFile) => {
+    const [, url = '', file = ''] = await daemon.shows(/^Console +(\S+)\nToken +in (.+)\n/m, 60_000);
+    const token = readFileSync(file, 'utf8').trim();
+    assert.equal(statSync(file).mode & 0o777, 0o600);
+    await assert.rejects(new ConsoleCaller(url).call('about', {}), { code: 'NO_TOKEN' });
+    assert.equal((await new ConsoleCaller(url, token).call('about', {})).isReadOnly, false);
+    assert.ok(!readFileSync(logFile, 'utf8').includes(token));
+  });
+});
+
+it('the verb finds the brokers in ZooKeeper', () =>
+  withCommand(['console', '--port', '0', '-z', open.zookeeperConnect], async (daemon) => {
+    const [, url = ''] = await daemon.shows(/^Console +(\S+)\n/m, 60_000);
+    assert.equal((await new ConsoleCaller(url).call('about', {})).bootstrapServers, open.bootstrapServers);
+  }));
