@@ -82,7 +82,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'kafka/api': ['wire/kafka', 'security', 'kafka', '!kafka/server'],
   'kafka/server': ['wire/kafka', 'storage', 'security', 'kafka', 'clients', 'metrics'],
   kafka: [],
-  'console/api': [],
+  'console/api': ['wire/kafka/acl.ts'],
   'console/page': ['console/api'],
   'console/server': ['console/api', 'http', 'clients', 'wire', 'kafka/zk', 'env/node'],
   embedded: [

@@ -1,10 +1,10 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
-import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
+import { findGroups, isMissing } from '../../clients/kafka/admin/find-groups.ts';
 import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
+import { offsetsAt } from '../../clients/kafka/admin/offsets-at.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
-import { findGroups, isMissing } from './find-groups.ts';
 import { reportItems } from './items.ts';
 import { parseTime } from './record-range.ts';
 import { EXIT, UsageError, type VerbContext } from './verb.ts';
@@ -74,7 +74,11 @@ export async function resetGroup(context: Context): Promise<number> {
     throw new UsageError(`group ${groupId} has committed nothing: name topics with --topic`);
   }
   const offsets = await offsetsAt(admin, partitions, target, signal);
-  const committed = [...offsets.values()];
+  const committed = Array.from(offsets.values(), ({ topic, partition, offset }) => ({
+    topic,
+    partition,
+    offset,
+  }));
   if (flags.dryRun !== true) {
     const starts = committed.map(({ topic, partition, offset }) => ({
       topic,
@@ -147,33 +151,4 @@ async function namedPartitions(
     const chosen = list === undefined ? all : list.split(',').map(Number);
     return chosen.map((partition) => ({ topic, partition }));
   });
-}
-
-async function offsetsAt(
-  admin: Admin,
-  partitions: readonly TopicPartition[],
-  target: OffsetSpec | number,
-  signal: AbortSignal,
-): Promise<Map<string, TopicPartition & { readonly offset: number }>> {
-  const query = (at: OffsetSpec) =>
-    admin.listOffsets(
-      partitions.map(({ topic, partition }) => ({ topic, partition, at })),
-      { signal },
-    );
-  const ends = await query('latest');
-  const begins = typeof target === 'number' ? await query('earliest') : undefined;
-  const found = typeof target === 'number' ? undefined : await query(target);
-  return new Map(
-    partitions.map(({ topic, partition }) => {
-      const key = partitionKey({ topic, partition });
-      const end = ends.get(key)?.offset ?? 0;
-      // Beyond the log there is nothing to begin at; after the last record of a time the end is meant.
-      const wanted =
-        typeof target === 'number'
-          ? Math.max(target, begins?.get(key)?.offset ?? 0)
-          : found?.get(key)?.offset;
-      const offset = wanted === undefined || wanted < 0 ? end : Math.min(wanted, end);
-      return [key, { topic, partition, offset }];
-    }),
-  );
 }

@@ -1,11 +1,15 @@
 import { aboutCalls } from './about.ts';
+import { accessCalls } from './access.ts';
 import { configCalls } from './configs.ts';
+import { groupCalls } from './groups.ts';
 import { overviewCalls } from './overview.ts';
 import { topicCalls } from './topics.ts';
 
 export const allCalls = {
   ...aboutCalls,
   ...overviewCalls,
+  ...accessCalls,
+  ...groupCalls,
   ...configCalls,
   ...topicCalls,
 };

@@ -1,3 +1,6 @@
+import { accessView } from './areas/access/access.tsx';
+import { groupView } from './areas/groups/group.tsx';
+import { groupsView } from './areas/groups/groups.tsx';
 import { overviewViews } from './areas/overview/views.ts';
 import { topicView } from './areas/topics/topic.tsx';
 import { topicsView } from './areas/topics/topics.tsx';
@@ -8,7 +11,8 @@ export const allViews: readonly View[] = [
   ...overviewViews,
   topicsView,
   topicView,
-  // groups
-  // access
+  groupsView,
+  groupView,
+  accessView,
   // znodes
 ];

@@ -21,11 +21,14 @@ export interface Reading<T> {
   reload(): void;
 }
 
-/** Calls when the input changes, and with `everyMs` again and again while the page is looked at. */
+/**
+ * Calls when the input changes, and with `everyMs` again and again while the page is looked at. With `keepsLast` the data of
+ * the input before stays until the answer comes: for a list that is searched or paged.
+ */
 export function useRead<Name extends NameOf<'read'>>(
   name: Name,
   input: Input<Name>,
-  { everyMs }: { readonly everyMs?: number } = {},
+  { everyMs, keepsLast = false }: { readonly everyMs?: number; readonly keepsLast?: boolean } = {},
 ): Reading<Output<Name>> {
   const key = JSON.stringify([name, input]);
   const [state, setState] = useState<{ key?: string; data?: Output<Name> | undefined; failure?: Failure }>(
@@ -53,7 +56,7 @@ export function useRead<Name extends NameOf<'read'>>(
       clearTimeout(timer);
     };
   }, [key, round, everyMs]);
-  const { data, failure } = state.key === key ? state : {};
+  const { data, failure } = state.key === key || keepsLast ? state : {};
   return { data, failure, reload: () => setRound((count) => count + 1) };
 }
 

@@ -1,6 +1,8 @@
 import type { AllCalls } from '../api/all-calls.ts';
 import { aboutHandlers } from './areas/about.ts';
+import { accessHandlers } from './areas/access.ts';
 import { configHandlers } from './areas/configs.ts';
+import { groupHandlers } from './areas/groups.ts';
 import { overviewHandlers } from './areas/overview.ts';
 import { topicHandlers } from './areas/topics.ts';
 import type { AreaParts, Handlers } from './handlers.ts';
@@ -9,6 +11,8 @@ export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
   return {
     ...aboutHandlers(parts),
     ...overviewHandlers(parts),
+    ...accessHandlers(parts),
+    ...groupHandlers(parts),
     ...configHandlers(parts),
     ...topicHandlers(parts),
   };

@@ -1,18 +1,21 @@
+import { accessTour } from './access-tour.ts';
 import { frameTour } from './frame-tour.ts';
+import { groupsTour } from './groups-tour.ts';
 import { overviewTour } from './overview-tour.ts';
+import { topicsTour } from './topics-tour.ts';
 import type { Tour } from './tour.ts';
 
 export const allTours: readonly Tour[] = [
   frameTour,
   overviewTour,
 
-  // topics
+  topicsTour,
 
   // records
 
-  // groups
+  groupsTour,
 
-  // access
+  accessTour,
 
   // znodes
 ];

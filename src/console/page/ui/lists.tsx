@@ -15,7 +15,7 @@ export function listAt(view: string, query: Address['query']) {
   };
 }
 
-type List = ReturnType<typeof listAt>;
+export type List = ReturnType<typeof listAt>;
 
 /** Asks when the typing pauses. */
 export function SearchBox({ label, list }: { label: string; list: List }) {

@@ -8,7 +8,7 @@ import type { PartitionRow, TopicRow } from '../../api/topics.ts';
 import { ConsoleError } from '../console-error.ts';
 
 /** A broker that is silent costs its own figures, not the page. */
-const FIGURES_WITHIN_MS = 3000;
+export const FIGURES_WITHIN_MS = 3000;
 
 export function unlessFailed<V>(outcome: V | KafkaError | undefined): V | undefined {
   return outcome instanceof KafkaError ? undefined : outcome;

@@ -10,7 +10,7 @@ import { Troubles } from './troubles.tsx';
 
 export function Partitions({ name, query }: { name: string; query: Address['query'] }) {
   const list = listAt('topic', query);
-  const reading = useRead('topicPartitions', { name, from: list.from }, { everyMs: 5000 });
+  const reading = useRead('topicPartitions', { name, from: list.from }, { everyMs: 5000, keepsLast: true });
   const columns: Column<PartitionRow>[] = [
     { title: t.partition, cell: (row) => row.partition },
     {

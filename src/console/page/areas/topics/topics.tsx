@@ -19,7 +19,11 @@ function Topics({ query }: Pick<Address, 'query'>) {
   const { search, from } = list;
   const sort = TOPIC_ORDERS.find((order) => order === query.sort) ?? 'name';
   const [withInternal, isDescending] = [query.internal === 'yes', query.order === 'down'];
-  const reading = useRead('topics', { search, from, withInternal, sort, isDescending }, { everyMs: 5000 });
+  const reading = useRead(
+    'topics',
+    { search, from, withInternal, sort, isDescending },
+    { everyMs: 5000, keepsLast: true },
+  );
   const onSort = (by: string) => {
     const goesDown = by === sort ? !isDescending : by !== 'name';
     list.set({ sort: by, order: goesDown ? 'down' : undefined });

@@ -1,9 +1,6 @@
-import type { Admin } from '../../clients/kafka/admin/admin.ts';
-import type {
-  ConsumerGroupDescription,
-  ShareGroupDescription,
-} from '../../clients/kafka/admin/group-description.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../kafka-error.ts';
+import type { Admin } from './admin.ts';
+import type { ConsumerGroupDescription, ShareGroupDescription } from './group-description.ts';
 
 export type FoundGroup = ConsumerGroupDescription | (ShareGroupDescription & { readonly type: 'Share' });
 

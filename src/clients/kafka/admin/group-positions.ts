@@ -1,0 +1,75 @@
+import type { TopicPartition } from '../cluster/cluster-metadata.ts';
+import { KafkaError } from '../kafka-error.ts';
+import type { Admin } from './admin.ts';
+import type { CallOptions } from './call-options.ts';
+import type { MemberIdentity } from './group-description.ts';
+import { partitionKey } from './item-results.ts';
+
+/** A group of any kind whose members read partitions. */
+interface Readers {
+  readonly groupId: string;
+  readonly members: readonly (MemberIdentity & { readonly assignment: readonly TopicPartition[] })[];
+}
+
+/** Where a group stands in each partition, and who reads it. */
+export async function consumerPartitions(admin: Admin, group: Readers, options: CallOptions) {
+  const { groupId, members } = group;
+  const committed = (await admin.listConsumerGroupOffsets([groupId], options)).get(groupId);
+  const rows = await partitionRows(admin, [...(committed?.values() ?? [])], members, options);
+  return rows.map(({ topic, partition, end, readers: [owner] }) => {
+    const offset = committed?.get(partitionKey({ topic, partition }))?.offset ?? null;
+    const lag = end === null || offset === null ? null : Math.max(0, end - offset);
+    return {
+      topic,
+      partition,
+      committed: offset,
+      end,
+      lag,
+      member: owner?.memberId ?? null,
+      host: owner?.clientHost ?? null,
+    };
+  });
+}
+
+/** The lag is the broker's: records behind the start may be done with already. */
+export async function sharePartitions(admin: Admin, group: Readers, options: CallOptions) {
+  const { groupId, members } = group;
+  const starts = (await admin.listShareGroupOffsets([groupId], { includeUnread: true, ...options })).get(
+    groupId,
+  );
+  const rows = await partitionRows(admin, [...(starts?.values() ?? [])], members, options);
+  return rows.map(({ topic, partition, end, readers }) => {
+    const { startOffset = -1, lag = null } = starts?.get(partitionKey({ topic, partition })) ?? {};
+    const start = startOffset < 0 ? null : startOffset;
+    return { topic, partition, start, end, lag, members: readers.map(({ memberId }) => memberId) };
+  });
+}
+
+/** The partitions that have an offset or a member, in order, with their ends and who reads them. */
+async function partitionRows<Member extends { readonly assignment: readonly TopicPartition[] }>(
+  admin: Admin,
+  withOffsets: readonly TopicPartition[],
+  members: readonly Member[],
+  options: CallOptions,
+) {
+  const rows = new Map<string, TopicPartition & { readers: Member[] }>();
+  const rowOf = ({ topic, partition }: TopicPartition) => {
+    const key = partitionKey({ topic, partition });
+    const row = rows.get(key) ?? { topic, partition, readers: [] };
+    rows.set(key, row);
+    return row;
+  };
+  for (const partition of withOffsets) rowOf(partition);
+  for (const member of members)
+    for (const partition of member.assignment) rowOf(partition).readers.push(member);
+  const queries = Array.from(rows.values(), ({ topic, partition }) => ({
+    topic,
+    partition,
+    at: 'latest' as const,
+  }));
+  const ends = await admin.listOffsets(queries, options).settled();
+  return Array.from(rows, ([key, row]) => {
+    const found = ends.get(key);
+    return { end: found === undefined || found instanceof KafkaError ? null : found.offset, ...row };
+  }).sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}

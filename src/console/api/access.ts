@@ -1,0 +1,80 @@
+import * as v from 'valibot';
+import {
+  concrete,
+  OPERATIONS,
+  PATTERN_TYPES,
+  PERMISSION_TYPES,
+  RESOURCE_TYPES,
+} from '../../wire/kafka/acl.ts';
+import { change, read } from './call.ts';
+import { listed, type Paged, whole, wireName, wireText } from './lists.ts';
+
+export { CLUSTER_NAME, OPERATIONS_ON, OPERATIONS_ON_NEW_GROUPS } from '../../wire/kafka/acl.ts';
+
+export const ACL_RESOURCES = concrete(RESOURCE_TYPES);
+export const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const;
+export const QUOTA_ENTITIES = ['user', 'client-id', 'ip'] as const;
+
+/** No word of it stands for several, so that as a filter it matches one binding. */
+const acl = v.strictObject({
+  resourceType: v.picklist(ACL_RESOURCES),
+  resourceName: wireName,
+  patternType: v.picklist(concrete(PATTERN_TYPES)),
+  principal: wireName,
+  host: wireName,
+  operation: v.picklist([...concrete(OPERATIONS), 'TWO_PHASE_COMMIT']),
+  permissionType: v.picklist(concrete(PERMISSION_TYPES)),
+});
+
+export type AclInput = v.InferInput<typeof acl>;
+/** Newer brokers may have words that are not known here. */
+export type AclRow = Readonly<Record<keyof AclInput, string>>;
+
+export interface UserRow {
+  readonly user: string;
+  readonly mechanism: string;
+  readonly iterations: number;
+}
+
+/** Null is the default of all that have none of their own. */
+const entityName = v.optional(v.nullable(wireText));
+const entity = v.pipe(
+  v.strictObject({ user: entityName, 'client-id': entityName, ip: entityName }),
+  v.check((parts) => Object.keys(parts).length > 0, 'name a user, a client id or an address'),
+);
+
+export interface QuotaRow {
+  readonly entity: v.InferInput<typeof entity>;
+  readonly key: string;
+  readonly value: number;
+}
+
+const credential = { user: wireName, mechanism: v.picklist(MECHANISMS) };
+/** In the place of the usual messages, which quote what was given. */
+const NO_PASSWORD = 'give a text of 1 to 1024 characters';
+
+export const accessCalls = {
+  acls: read(v.strictObject({ ...listed, resourceType: v.optional(v.picklist(ACL_RESOURCES)) })).gives<
+    Paged<AclRow>
+  >(),
+  createAcl: change(acl).gives(),
+  deleteAcl: change(acl).gives(),
+  users: read(v.strictObject(listed)).gives<Paged<UserRow>>(),
+  setPassword: change(
+    v.strictObject({
+      ...credential,
+      password: v.pipe(v.string(NO_PASSWORD), v.nonEmpty(NO_PASSWORD), v.maxLength(1024, NO_PASSWORD)),
+      iterations: v.optional(whole(4096, 16_384), 4096),
+    }),
+  ).gives(),
+  deleteCredential: change(v.strictObject(credential)).gives(),
+  quotas: read(v.strictObject(listed)).gives<Paged<QuotaRow>>(),
+  /** Null removes it. */
+  setQuota: change(
+    v.strictObject({
+      entity,
+      key: wireName,
+      value: v.nullable(v.pipe(v.number(), v.finite(), v.gtValue(0))),
+    }),
+  ).gives(),
+};

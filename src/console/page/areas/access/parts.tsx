@@ -1,0 +1,80 @@
+import type { ComponentChildren } from 'preact';
+import type { Paged } from '../../../api/lists.ts';
+import type { Reading } from '../../hooks.ts';
+import { Field } from '../../ui/forms.tsx';
+import { type List, ListPager, SearchBox } from '../../ui/lists.tsx';
+import { Loaded } from '../../ui/notices.tsx';
+import { type Column, Table } from '../../ui/table.tsx';
+import { t } from './texts.ts';
+
+/** Brokers hear of a change a moment after it is answered. */
+export const REFRESH = { everyMs: 2000, keepsLast: true };
+
+const REASONS = new Map<string | undefined, 'noAuthorizer' | 'notServed' | 'notAllowed'>([
+  ['SECURITY_DISABLED', 'noAuthorizer'],
+  ['UNSUPPORTED', 'notServed'],
+  ['UNSUPPORTED_VERSION', 'notServed'],
+  ['CLUSTER_AUTHORIZATION_FAILED', 'notAllowed'],
+]);
+
+interface ServedProps<Row> {
+  readonly label: string;
+  readonly list: List;
+  readonly reading: Reading<Paged<Row>>;
+  readonly columns: readonly Column<Row>[];
+  readonly empty: string;
+  readonly filter?: ComponentChildren;
+  /** What adds a row. */
+  readonly children: ComponentChildren;
+}
+
+/** A list with its search, or why the cluster has none. */
+export function Served<Row>({ label, list, reading, columns, empty, filter, children }: ServedProps<Row>) {
+  const reason = REASONS.get(reading.failure?.code);
+  if (reason !== undefined) return <p class="empty">{t[reason]}</p>;
+  return (
+    <>
+      <div class="row between">
+        <div class="row">
+          <SearchBox label={t.search} list={list} />
+          {filter}
+        </div>
+        {children}
+      </div>
+      <Loaded reading={reading}>
+        {(page) => (
+          <>
+            <Table
+              label={label}
+              rows={page.rows}
+              keyOf={(row) => JSON.stringify(row)}
+              empty={list.search === '' ? empty : t.noMatch}
+              columns={columns}
+            />
+            <ListPager page={page} list={list} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+interface ChoiceProps<Word> {
+  readonly label: string;
+  readonly name: string;
+  readonly words: readonly Word[];
+  onChoose?(word: Word): void;
+}
+
+/** Among words of the protocol, which are the same in all languages. */
+export function Choice<Word extends string>({ label, name, words, onChoose }: ChoiceProps<Word>) {
+  return (
+    <Field label={label}>
+      <select name={name} onInput={(event) => onChoose?.(event.currentTarget.value as Word)}>
+        {words.map((word) => (
+          <option key={word}>{word}</option>
+        ))}
+      </select>
+    </Field>
+  );
+}

@@ -1,0 +1,90 @@
+import { MECHANISMS, type UserRow } from '../../../api/access.ts';
+import { call } from '../../calls.ts';
+import { useRead } from '../../hooks.ts';
+import { count } from '../../ui/format.ts';
+import { ChangeButton, Field } from '../../ui/forms.tsx';
+import type { List } from '../../ui/lists.tsx';
+import { Text } from '../../ui/text.tsx';
+import { Choice, REFRESH, Served } from './parts.tsx';
+import { t } from './texts.ts';
+
+type Mechanism = (typeof MECHANISMS)[number];
+
+function Password() {
+  return (
+    <Field label={t.password}>
+      <input name="password" type="password" required maxLength={1024} autocomplete="new-password" />
+    </Field>
+  );
+}
+
+export function Users({ list }: { list: List }) {
+  const reading = useRead('users', { search: list.search, from: list.from }, REFRESH);
+  const set = ({ user, mechanism, iterations }: UserRow, password = '') =>
+    call('setPassword', { user, mechanism: mechanism as Mechanism, iterations, password }).then(
+      reading.reload,
+    );
+  const remove = ({ user, mechanism }: UserRow) =>
+    call('deleteCredential', { user, mechanism: mechanism as Mechanism }).then(reading.reload);
+  const buttons = (row: UserRow) => (
+    <div class="row end actions">
+      <ChangeButton
+        label={t.newPassword}
+        title={<Text>{row.user}</Text>}
+        verb={t.save}
+        onSubmit={({ password }) => set(row, password)}
+      >
+        <Password />
+      </ChangeButton>
+      <ChangeButton
+        isDangerous
+        label={t.delete}
+        title={<Text>{row.user}</Text>}
+        verb={t.delete}
+        onSubmit={() => remove(row)}
+      >
+        <p>{t.deleteUser(row.mechanism)}</p>
+      </ChangeButton>
+    </div>
+  );
+  return (
+    <Served
+      label={t.users}
+      list={list}
+      reading={reading}
+      empty={t.noUsers}
+      columns={[
+        {
+          title: t.user,
+          cell: (row) => (
+            <span class="long">
+              <Text>{row.user}</Text>
+            </span>
+          ),
+        },
+        { title: t.mechanism, cell: (row) => row.mechanism },
+        { title: t.iterations, isNumber: true, cell: (row) => count(row.iterations) },
+        { title: '', cell: buttons },
+      ]}
+    >
+      <ChangeButton
+        isPrimary
+        label={t.setPassword}
+        title={t.setPassword}
+        verb={t.save}
+        onSubmit={({ user = '', mechanism = '', iterations, password }) =>
+          set({ user, mechanism, iterations: Number(iterations) }, password)
+        }
+      >
+        <Field label={t.user} hint={t.userHint}>
+          <input name="user" required autocomplete="off" />
+        </Field>
+        <Password />
+        <Choice label={t.mechanism} name="mechanism" words={MECHANISMS} />
+        <Field label={t.iterations}>
+          <input name="iterations" type="number" required min={4096} max={16_384} defaultValue={4096} />
+        </Field>
+      </ChangeButton>
+    </Served>
+  );
+}

@@ -1,0 +1,139 @@
+import { useState } from 'preact/hooks';
+import type { GroupDetails } from '../../../api/groups.ts';
+import { type Address, go, href } from '../../address.ts';
+import { call } from '../../calls.ts';
+import { useAbout, useRead } from '../../hooks.ts';
+import { Chart } from '../../ui/chart.tsx';
+import { count, NONE } from '../../ui/format.ts';
+import { ChangeButton, Field } from '../../ui/forms.tsx';
+import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
+import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
+import { Loaded } from '../../ui/notices.tsx';
+import { Text } from '../../ui/text.tsx';
+import type { View } from '../../view.ts';
+import { State } from './groups.tsx';
+import { Reset } from './reset.tsx';
+import { Members, Positions } from './tables.tsx';
+import { t } from './texts.ts';
+
+const TABS = ['offsets', 'members'] as const;
+
+export const groupView: View = {
+  name: 'group',
+  title: () => t.group,
+  needs: 'kafka',
+  within: 'groups',
+  Page: ({ query }) => <Group key={query.id} id={query.id ?? ''} query={query} />,
+};
+
+function Group({ id, query }: { id: string; query: Address['query'] }) {
+  const list = listAt('group', query);
+  const { search, from } = list;
+  const tab = TABS.find((one) => one === query.tab) ?? 'offsets';
+  const reading = useRead('group', { id, search, from }, { everyMs: 3000, keepsLast: true });
+  const [isResetting, setResetting] = useState(false);
+  const { isReadOnly } = useAbout();
+  const endReset = () => {
+    setResetting(false);
+    reading.reload();
+  };
+  return (
+    <>
+      <Heading title={<Text>{id || t.noName}</Text>}>
+        {reading.data && !isReadOnly && (
+          <>
+            <button type="button" aria-expanded={isResetting} onClick={() => setResetting(!isResetting)}>
+              {t.reset}
+            </button>
+            <Deletions group={reading.data} onChange={reading.reload} />
+          </>
+        )}
+      </Heading>
+      <Loaded reading={reading}>
+        {(group) => (
+          <>
+            {isResetting && <Reset group={group} onEnd={endReset} />}
+            <div class="cards">
+              <GroupFacts group={group} />
+              <Chart title={t.lag} points={group.lagHistory} format={count} />
+            </div>
+            <Tabs
+              tabs={TABS.map((one) => ({
+                title: t[one],
+                href: href('group', { id, tab: one }),
+                isCurrent: one === tab,
+              }))}
+            />
+            <div class="row">
+              <SearchBox label={t.searchWithin} list={list} />
+            </div>
+            {tab === 'offsets' ? (
+              <Positions rows={group.positions.rows} empty={search === '' ? t.noOffsets : t.noMatch} />
+            ) : (
+              <Members rows={group.memberRows.rows} empty={search === '' ? t.noMembers : t.noMatch} />
+            )}
+            <ListPager page={tab === 'offsets' ? group.positions : group.memberRows} list={list} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function GroupFacts({ group }: { group: GroupDetails }) {
+  const { coordinator } = group;
+  const state = <State group={group} />;
+  const [kind, assignor] = [group.kind, group.assignor || NONE].map((text) => <Text key={text}>{text}</Text>);
+  const broker =
+    coordinator === null ? NONE : <a href={href('broker', { id: coordinator })}>{coordinator}</a>;
+  return (
+    <div class="card">
+      <Facts
+        facts={[
+          [t.state, state],
+          [t.kind, kind],
+          [t.members, count(group.members)],
+          [t.topics, count(group.topics)],
+          [t.assignor, assignor],
+          [t.coordinator, broker],
+        ]}
+      />
+    </div>
+  );
+}
+
+function Deletions({ group, onChange }: { group: GroupDetails; onChange(): void }) {
+  const { id, topicNames } = group;
+  const titled = (verb: string) => <Text>{`${verb}: ${id}`}</Text>;
+  return (
+    <>
+      {topicNames.length > 0 && (
+        <ChangeButton
+          isDangerous
+          label={t.deleteOffsets}
+          title={titled(t.deleteOffsets)}
+          verb={t.delete}
+          onSubmit={({ topic = '' }) => call('deleteGroupOffsets', { id, topic }).then(onChange)}
+        >
+          <Field label={t.topic} hint={t.deleteOffsetsHint}>
+            <select name="topic">
+              {topicNames.map((name) => (
+                <option key={name}>{name}</option>
+              ))}
+            </select>
+          </Field>
+        </ChangeButton>
+      )}
+      <ChangeButton
+        isDangerous
+        label={t.delete}
+        title={titled(t.delete)}
+        verb={t.delete}
+        onSubmit={() => call('deleteGroup', { id }).then(() => go(href('groups')))}
+      >
+        <p>{t.deleteText}</p>
+        {group.members !== 0 && <p class="notice warn">{t.hasMembers}</p>}
+      </ChangeButton>
+    </>
+  );
+}

@@ -1,0 +1,87 @@
+import type { GroupRow } from '../../../api/groups.ts';
+import { type Address, href } from '../../address.ts';
+import { useRead } from '../../hooks.ts';
+import { count } from '../../ui/format.ts';
+import { Heading } from '../../ui/layout.tsx';
+import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
+import { Loaded, Trouble } from '../../ui/notices.tsx';
+import { Table } from '../../ui/table.tsx';
+import { Text } from '../../ui/text.tsx';
+import type { View } from '../../view.ts';
+import { t } from './texts.ts';
+
+export const groupsView: View = {
+  name: 'groups',
+  title: () => t.groups,
+  needs: 'kafka',
+  Page: ({ query }) => (
+    <>
+      <Heading title={t.groups} />
+      <GroupList query={query} />
+    </>
+  ),
+};
+
+/** All groups; on the page of a `topic`, those that read it. */
+export function GroupList({ topic, query }: { topic?: string; query: Address['query'] }) {
+  const list = listAt(topic === undefined ? 'groups' : 'topic', query);
+  const { search, from } = list;
+  const reading = useRead(
+    'groups',
+    { search, from, topic },
+    { everyMs: topic === undefined ? 5000 : 15_000, keepsLast: true },
+  );
+  const none = topic === undefined ? t.noGroups : t.noReaders;
+  return (
+    <>
+      <div class="row">
+        <SearchBox label={t.search} list={list} />
+      </div>
+      <Loaded reading={reading}>
+        {(page) => (
+          <>
+            <Trouble failure={page.failure ?? undefined} />
+            <Table
+              label={t.groups}
+              rows={page.rows}
+              keyOf={(row) => row.id}
+              empty={search === '' ? none : t.noMatch}
+              columns={[
+                {
+                  title: t.group,
+                  cell: ({ id }) => (
+                    <a class="long" href={href('group', { id })}>
+                      <Text>{id || t.noName}</Text>
+                    </a>
+                  ),
+                },
+                { title: t.kind, cell: (row) => <Text>{row.kind}</Text> },
+                { title: t.state, cell: (row) => <State group={row} /> },
+                { title: t.members, isNumber: true, cell: (row) => count(row.members) },
+                ...(topic === undefined
+                  ? [{ title: t.topics, isNumber: true, cell: (row: GroupRow) => count(row.topics) }]
+                  : []),
+                { title: t.lag, isNumber: true, cell: (row) => count(row.lag) },
+              ]}
+            />
+            <ListPager page={page} list={list} />
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+export function State({ group: { state, failure } }: { group: GroupRow }) {
+  const colour = state === 'Stable' ? 'good' : state === 'Empty' ? 'faint' : 'warn';
+  return (
+    <>
+      <span class={`badge ${colour}`}>{state}</span>{' '}
+      {failure && (
+        <small class="bad">
+          <Text>{failure.message}</Text>
+        </small>
+      )}
+    </>
+  );
+}

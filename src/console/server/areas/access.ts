@@ -1,0 +1,82 @@
+import type { AclRow, accessCalls, QuotaRow } from '../../api/access.ts';
+import { byText, holds, pageOf } from '../../api/lists.ts';
+import { ConsoleError } from '../console-error.ts';
+import type { AreaParts, Handlers } from '../handlers.ts';
+
+export function accessHandlers({ clusters }: AreaParts): Handlers<typeof accessCalls> {
+  return {
+    async acls({ resourceType = 'ANY' as const, ...list }, signal) {
+      return found(await clusters.admin().describeAcls({ resourceType }, { signal }), list, wordsOfAcl);
+    },
+    async createAcl(acl, signal) {
+      if (!/^[^:]+:./s.test(acl.principal))
+        throw new ConsoleError(
+          'BAD_INPUT',
+          'principal: give a type and a name, such as User:alice or User:*',
+        );
+      await clusters.admin().createAcls([acl], { signal });
+      return null;
+    },
+    async deleteAcl(acl, signal) {
+      const deleted = await clusters.admin().deleteAcls([acl], { signal });
+      if (deleted.get(0)?.length === 0)
+        throw new ConsoleError('NO_SUCH_ACL', 'this ACL is gone already', 404);
+      return null;
+    },
+    async users(list, signal) {
+      const users = await clusters.admin().describeUserScramCredentials({ signal });
+      const rows = [...users].flatMap(([user, credentials]) => credentials.map((one) => ({ user, ...one })));
+      return found(rows, list, ({ user, mechanism }) => [user, mechanism]);
+    },
+    async setPassword(credential, signal) {
+      await clusters.admin().alterUserScramCredentials([credential], { signal });
+      return null;
+    },
+    async deleteCredential(credential, signal) {
+      await clusters.admin().alterUserScramCredentials([{ ...credential, remove: true }], { signal });
+      return null;
+    },
+    async quotas(list, signal) {
+      const rows = (await clusters.admin().describeClientQuotas({ signal })).flatMap(({ entity, quotas }) =>
+        Object.entries(quotas).map(([key, value]): QuotaRow => ({ entity, key, value })),
+      );
+      return found(rows, list, ({ entity, key }) => [
+        entity.user ?? '',
+        entity['client-id'] ?? '',
+        entity.ip ?? '',
+        key,
+      ]);
+    },
+    async setQuota({ entity: parts, key, value }, signal) {
+      const entity = Object.fromEntries(Object.entries(parts).map(([type, name]) => [type, name ?? null]));
+      await clusters.admin().alterClientQuotas([{ entity, quotas: { [key]: value } }], { signal });
+      return null;
+    },
+  };
+}
+
+function wordsOfAcl(acl: AclRow): string[] {
+  return [
+    acl.principal,
+    acl.resourceType,
+    acl.resourceName,
+    acl.patternType,
+    acl.operation,
+    acl.permissionType,
+    acl.host,
+  ];
+}
+
+/** The page of those rows whose words hold what is searched for, in the order of their words. */
+function found<Row>(
+  rows: readonly Row[],
+  { search, from }: { search: string; from: number },
+  wordsOf: (row: Row) => string[],
+) {
+  const keyed = rows.map((row) => ({ row, words: wordsOf(row).join('\0') }));
+  const wanted = keyed.filter(({ words }) => holds(search, words)).sort((a, b) => byText(a.words, b.words));
+  return pageOf(
+    wanted.map(({ row }) => row),
+    from,
+  );
+}

@@ -1,0 +1,80 @@
+import type { groupCalls, MemberRow } from '../../api/groups.ts';
+import { byText, holds, pageOf } from '../../api/lists.ts';
+import { ConsoleError } from '../console-error.ts';
+import type { AreaParts, Handlers } from '../handlers.ts';
+import { describeGroup, type Group, lagOf, positionsOf } from './groups-facts.ts';
+import { LagHistory } from './groups-lag.ts';
+import { listGroups, rowOf } from './groups-list.ts';
+import { previewReset, resetGroup } from './groups-reset.ts';
+
+const MOST_TOPIC_NAMES = 1000;
+const MOST_ASSIGNED = 100;
+
+export function groupHandlers({ env, clusters, closing }: AreaParts): Handlers<typeof groupCalls> {
+  const standing = async (id: string, signal: AbortSignal) => {
+    const group = await describeGroup(clusters.admin(), id, signal);
+    return { group, positions: await positionsOf(clusters.admin(), group, signal) };
+  };
+  // Samples that are under way end with the admin client.
+  const history = new LagHistory(env, async (id) =>
+    lagOf((await standing(id, new AbortController().signal)).positions),
+  );
+  closing.addEventListener('abort', () => history.close());
+
+  return {
+    groups: (input, signal) => listGroups(clusters.admin(), input, signal),
+    async group({ id, search, from }, signal) {
+      const { group, positions } = await standing(id, signal);
+      const row = rowOf(group, positions);
+      const members = group.members
+        .filter(({ memberId, clientId, clientHost }) => holds(search, memberId, clientId, clientHost))
+        .sort((a, b) => byText(a.memberId, b.memberId));
+      return {
+        ...row,
+        assignor: group.assignor,
+        coordinator: group.coordinator?.id ?? null,
+        topicNames: [...new Set(positions.map(({ topic }) => topic))].slice(0, MOST_TOPIC_NAMES),
+        positions: pageOf(
+          positions.filter(({ topic, readers }) => holds(search, topic, ...readers)),
+          from,
+        ),
+        memberRows: pageOf(members.map(memberRow), from),
+        lagHistory: history.look(id, row.lag),
+      };
+    },
+    previewReset: (input, signal) => previewReset(clusters.admin(), input, signal),
+    resetGroup: (input, signal) => resetGroup(clusters.admin(), input, signal),
+    async deleteGroup({ id }, signal) {
+      await clusters.admin().deleteGroups([id], { signal });
+      history.forget(id);
+      return null;
+    },
+    async deleteGroupOffsets({ id, topic }, signal) {
+      const { group, positions } = await standing(id, signal);
+      const partitions = positions.filter((row) => row.topic === topic);
+      if (partitions.length === 0)
+        throw new ConsoleError('NO_OFFSETS', `the group has no offsets in ${topic}`, 404);
+      if (group.isShare) await clusters.admin().deleteShareGroupOffsets(id, [topic], { signal });
+      else await clusters.admin().deleteConsumerGroupOffsets(id, partitions, { signal });
+      return null;
+    },
+  };
+}
+
+function memberRow({
+  memberId,
+  groupInstanceId,
+  clientId,
+  clientHost,
+  assignment,
+}: Group['members'][number]): MemberRow {
+  const sorted = assignment.toSorted((a, b) => byText(a.topic, b.topic) || a.partition - b.partition);
+  return {
+    memberId,
+    instanceId: groupInstanceId ?? null,
+    clientId,
+    host: clientHost.replace(/^\//, ''),
+    partitions: assignment.length,
+    assignment: sorted.slice(0, MOST_ASSIGNED),
+  };
+}

@@ -1,0 +1,32 @@
+import { HOSTILE } from '../../support/hostile-texts.ts';
+import { fillDialog, rowWith } from './dialogs.ts';
+import type { Tour } from './tour.ts';
+
+export const accessTour: Tour = {
+  name: 'access',
+  async run({ page, open, look }) {
+    const name = `carol${HOSTILE.bidirectional}<b id="planted">`;
+    const row = rowWith(page, 'carol');
+    const remove = async (button: string) => {
+      await fillDialog(row, button);
+      await row.waitFor({ state: 'detached' });
+    };
+    await open('access');
+    await fillDialog(page, 'Create ACL', { principal: `User:${name}`, resourceName: 'ledger' });
+    await row.waitFor();
+    await look('access-acls');
+    await remove('Delete');
+
+    await page.getByRole('link', { name: 'Users' }).click();
+    await fillDialog(page, 'Set password', { user: name, password: 'correct horse' });
+    await row.getByText('SCRAM-SHA-512').waitFor();
+    await look('access-users');
+    await remove('Delete');
+
+    await page.getByRole('link', { name: 'Quotas' }).click();
+    await fillDialog(page, 'Set quota', { user: name, value: '1048576' });
+    await row.getByText('1 MiB/s').waitFor();
+    await look('access-quotas');
+    await remove('Remove');
+  },
+};

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { createAdmin, createConsumer, createProducer } from '../../../src/clients/kafka/index.ts';
+import { HOSTILE } from '../../support/hostile-texts.ts';
+import { fillDialog, rowWith } from './dialogs.ts';
+import type { Tour } from './tour.ts';
+
+const topic = 'invoices';
+const groupId = `billing ${HOSTILE.html}${HOSTILE.bidirectional}`;
+
+export const groupsTour: Tour = {
+  name: 'groups',
+  async run({ page, open, look, bootstrapServers, make }) {
+    await using admin = createAdmin({ bootstrapServers });
+    await using producer = createProducer({ bootstrapServers });
+    await admin.createTopics([{ name: topic, partitions: 2 }]);
+    await producer.sendMany(
+      Array.from({ length: 20 }, (_, at) => ({ topic, partition: at % 2, value: 'due' })),
+    );
+    await admin.alterConsumerGroupOffsets(
+      groupId,
+      [0, 1].map((partition) => ({ topic, partition, offset: 7 })),
+    );
+    await using consumer = createConsumer({
+      bootstrapServers,
+      groupId: 'mailer',
+      clientId: HOSTILE.html,
+      groupProtocol: make === 'Apache 3.9' ? 'classic' : 'consumer',
+      autoOffsetReset: 'earliest',
+    });
+    consumer.subscribe(topic);
+    await consumer.records().next();
+
+    await open(`topic?name=${topic}&tab=groups`);
+    await page.getByRole('link', { name: 'mailer' }).click();
+    await page.getByRole('link', { name: 'Members' }).click();
+    await rowWith(page, 'invoices: 0, 1').waitFor();
+    await look('group-members');
+
+    await open('groups');
+    await rowWith(page, 'billing').waitFor();
+    await look('groups');
+    await page.getByRole('link', { name: 'billing' }).click();
+    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await page.getByLabel('Reset to').selectOption('shift');
+    await page.getByRole('spinbutton').fill('-5');
+    await page.getByRole('button', { name: 'Preview' }).click();
+    await page.getByText('Their lag becomes 16.').waitFor();
+    await look('group-reset');
+    await page.getByRole('button', { name: 'Apply' }).click();
+    await page.locator('.chart strong', { hasText: '16' }).waitFor();
+    const committed = (await admin.listConsumerGroupOffsets([groupId])).get(groupId);
+    assert.deepEqual(
+      Array.from(committed?.values() ?? [], ({ offset }) => offset),
+      [2, 2],
+    );
+    await fillDialog(page, 'Delete');
+    await page.getByLabel('Search groups').fill('billing');
+    await page.getByText('Nothing matches the search.').waitFor();
+  },
+};

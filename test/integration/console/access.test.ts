@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { serve } from './served.ts';
+
+const { caller } = await serve({
+  'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+  'super.users': 'User:ANONYMOUS',
+});
+
+test('deleting an ACL takes that one alone, whatever stars it has', async () => {
+  const wide = {
+    resourceType: 'TOPIC',
+    resourceName: '*',
+    patternType: 'LITERAL',
+    principal: 'User:*',
+    host: '*',
+    operation: 'ALL',
+    permissionType: 'ALLOW',
+  } as const;
+  const others = [
+    { resourceName: 'orders' },
+    { principal: 'User:alice' },
+    { host: '127.0.0.1' },
+    { operation: 'READ' },
+    { resourceType: 'GROUP' },
+  ] as const;
+  for (const other of [{}, ...others]) await caller.call('createAcl', { ...wide, ...other });
+  await caller.call('deleteAcl', wide);
+  assert.equal((await caller.call('acls', {})).total, others.length);
+  assert.deepEqual((await caller.call('acls', { search: 'ALICE' })).rows, [
+    { ...wide, principal: 'User:alice' },
+  ]);
+  assert.equal((await caller.call('acls', { resourceType: 'GROUP' })).total, 1);
+  await assert.rejects(caller.call('deleteAcl', wide), { code: 'NO_SUCH_ACL' });
+  await assert.rejects(caller.call('deleteAcl', { ...wide, operation: 'ANY' as 'ALL' }), {
+    code: 'BAD_INPUT',
+  });
+  await assert.rejects(caller.call('createAcl', { ...wide, principal: 'alice' }), /User:alice/);
+});
+
+test('a password is set and deleted, and never comes back', async () => {
+  const credential = { user: '__proto__', mechanism: 'SCRAM-SHA-256' } as const;
+  assert.equal(await caller.call('setPassword', { ...credential, password: 'correct horse' }), null);
+  assert.deepEqual((await caller.call('users', {})).rows, [{ ...credential, iterations: 4096 }]);
+  await assert.rejects(caller.call('setPassword', { ...credential, password: 31_415 as unknown as string }), {
+    message: 'password: give a text of 1 to 1024 characters',
+  });
+  await caller.call('deleteCredential', credential);
+  assert.equal((await caller.call('users', {})).total, 0);
+});
+
+test('quotas of users, clients, addresses and defaults are set and removed', async () => {
+  const quotas = [
+    { entity: { ip: '127.0.0.2' }, key: 'connection_creation_rate', value: 10 },
+    { entity: { user: 'alice', 'client-id': null }, key: 'producer_byte_rate', value: 1024 },
+  ];
+  for (const quota of quotas) await caller.call('setQuota', quota);
+  assert.deepEqual((await caller.call('quotas', {})).rows, quotas);
+  for (const quota of quotas) await caller.call('setQuota', { ...quota, value: null });
+  assert.equal((await caller.call('quotas', {})).total, 0);
+  await assert.rejects(
+    caller.call('setQuota', { entity: {}, key: 'producer_byte_rate', value: 1 }),
+    /name a user/,
+  );
+});

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { createAdmin, createConsumer, createProducer } from '../../../src/clients/kafka/index.ts';
+import { serve } from './served.ts';
+
+const { caller, bootstrapServers } = await serve({
+  'offsets.topic.num.partitions': '1',
+  'share.coordinator.state.topic.num.partitions': '1',
+});
+const admin = createAdmin({ bootstrapServers });
+after(() => admin.close());
+
+const topic = 'events';
+const startMs = Date.now();
+await admin.createTopics([{ name: topic, partitions: 2 }, { name: 'other' }]);
+const producer = createProducer({ bootstrapServers });
+await producer.sendMany(
+  Array.from({ length: 20 }, (_, at) => ({ topic, partition: at % 2, value: 'x', timestamp: startMs + at })),
+);
+await producer.close();
+
+const commit = (id: string, offset: number) =>
+  admin.alterConsumerGroupOffsets(
+    id,
+    [0, 1].map((partition) => ({ topic, partition, offset })),
+  );
+const offsetsOf = async (id: string) =>
+  (await caller.call('group', { id })).positions.rows.map(({ offset }) => offset);
+
+test('a preview stays within the log and changes nothing', async () => {
+  const id = '__proto__';
+  await commit(id, 4);
+  for (const [target, expected] of [
+    [{ to: 'earliest' }, 0],
+    [{ to: 'latest' }, 10],
+    [{ to: 'time', value: startMs + 6 }, 3],
+    [{ to: 'time', value: startMs + 999 }, 10],
+    [{ to: 'offset', value: 99 }, 10],
+    [{ to: 'shift', value: 2 }, 6],
+    [{ to: 'shift', value: -9 }, 0],
+  ] as const) {
+    assert.deepEqual(await caller.call('previewReset', { id, topic, partitions: [1], target }), [
+      { topic, partition: 1, before: 4, after: expected, lagBefore: 6, lagAfter: 10 - expected },
+    ]);
+  }
+  assert.deepEqual(await offsetsOf(id), [4, 4]);
+  await assert.rejects(
+    caller.call('previewReset', { id, topic, partitions: [2], target: { to: 'latest' } }),
+    /no partition 2/,
+  );
+  await assert.rejects(
+    caller.call('previewReset', { id, topic: 'other', target: { to: 'shift', value: 1 } }),
+    { code: 'NO_OFFSETS' },
+  );
+});
+
+test('what is applied is what was previewed, unless the group has moved', async () => {
+  const id = 'shifted';
+  await commit(id, 4);
+  const rows = [...(await caller.call('previewReset', { id, target: { to: 'shift', value: 1 } }))];
+  await caller.call('resetGroup', { id, rows });
+  await assert.rejects(caller.call('resetGroup', { id, rows }), { code: 'STALE_PREVIEW' });
+  assert.deepEqual(await offsetsOf(id), [5, 5]);
+});
+
+for (const groupProtocol of ['classic', 'consumer'] as const) {
+  test(`a ${groupProtocol} group shows its members, and is not reset under them`, async () => {
+    const id = `live-${groupProtocol}`;
+    await using consumer = createConsumer({
+      bootstrapServers,
+      groupId: id,
+      clientId: 'reader',
+      groupProtocol,
+      autoOffsetReset: 'earliest',
+      enableAutoCommit: false,
+      fetchMaxWaitMs: 20,
+    });
+    consumer.subscribe(topic);
+    await consumer.records().next();
+    const { kind, memberRows, positions } = await caller.call('group', { id });
+    assert.deepEqual(
+      [kind, memberRows.rows[0]?.partitions, positions.rows[0]?.readers],
+      [groupProtocol, 2, ['reader']],
+    );
+    assert.equal((await caller.call('groups', { topic, search: id })).total, 1);
+    const rows = [...(await caller.call('previewReset', { id, target: { to: 'latest' } }))];
+    await assert.rejects(caller.call('resetGroup', { id, rows }), { code: 'NON_EMPTY_GROUP' });
+  });
+}
+
+test('a share group is listed, reset, and forgets a topic', async () => {
+  const id = 'queue';
+  await admin.alterShareGroupOffsets(id, [{ topic, partition: 0, startOffset: 2 }]);
+  const [row] = (await caller.call('groups', { topic, search: id })).rows;
+  assert.deepEqual([row?.kind, row?.lag], ['share', 8]);
+  const rows = [...(await caller.call('previewReset', { id, target: { to: 'offset', value: 7 } }))];
+  await caller.call('resetGroup', { id, rows });
+  assert.deepEqual(await offsetsOf(id), [7]);
+  await caller.call('deleteGroupOffsets', { id, topic });
+  assert.deepEqual(await offsetsOf(id), []);
+});
+
+test('a topic lists its readers with their lag in it; offsets and groups are deleted', async () => {
+  const id = 'gone';
+  await commit(id, 1);
+  await admin.alterConsumerGroupOffsets(id, [{ topic: 'other', partition: 0, offset: 0 }]);
+  const { rows } = await caller.call('groups', { topic: 'other' });
+  assert.deepEqual(
+    rows.map((row) => [row.id, row.lag]),
+    [[id, 0]],
+  );
+  assert.deepEqual(
+    (await caller.call('group', { id })).lagHistory.map(({ value }) => value),
+    [18],
+  );
+  await caller.call('deleteGroupOffsets', { id, topic });
+  assert.deepEqual((await caller.call('group', { id })).topicNames, ['other']);
+  await caller.call('deleteGroup', { id });
+  await assert.rejects(caller.call('group', { id }), { code: 'GROUP_ID_NOT_FOUND' });
+});
+
+test('without an authorizer there are no ACLs, and the page is told so', async () => {
+  await assert.rejects(caller.call('acls', {}), { code: 'SECURITY_DISABLED' });
+});
