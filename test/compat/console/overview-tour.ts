@@ -5,15 +5,18 @@ import type { Tour } from './tour.ts';
 export const overviewTour: Tour = {
   name: 'overview',
   async run({ page, open, look, bootstrapServers, zookeeperConnect }) {
-    await using producer = createProducer({ bootstrapServers });
+    await using producer = createProducer({ bootstrapServers, lingerMs: 50 });
     await producer.send({ topic: 'overview-load', value: 'first' });
     await open('overview');
     const brokers = page.getByRole('table', { name: 'Brokers' });
     await brokers.getByText(/^[\d.,]+ \w*B$/).waitFor();
-    await Promise.all(
-      Array.from({ length: 500 }, () => producer.send({ topic: 'overview-load', value: 'more' })),
-    );
-    await page.locator('.chart strong').first().getByText(/[1-9]/).waitFor();
+    // A rate takes two samples, whenever those are taken; the linger paces the load.
+    let isWaiting = true;
+    const load = async () => {
+      while (isWaiting) await producer.send({ topic: 'overview-load', value: 'more' });
+    };
+    const shown = page.locator('.chart strong').first().getByText(/[1-9]/).waitFor();
+    await Promise.all([load(), shown.finally(() => (isWaiting = false))]);
     if (zookeeperConnect === undefined)
       await page.getByRole('table', { name: 'Quorum of KRaft' }).getByText('leader').waitFor();
     else {
