@@ -74,6 +74,17 @@ describe('the AdminServer', { timeout: 60_000 }, () => {
     await server.close();
   });
 
+  it('counts bytes by namespace, connections and changes', async () => {
+    const text = await (await fetch(`http://127.0.0.1:${server.metricsPort}/metrics`)).text();
+    // As in the recording of Apache's server, after the same requests.
+    assert.match(text, /^write_per_namespace_sum\{key="a"\} 8$/m);
+    assert.match(text, /^read_per_namespace\{key="a",quantile="0\.5"\} 71$/m);
+    assert.match(text, /^non_mtls_local_conn_count [1-9]/m);
+    const count = (name: string) => Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1]);
+    assert.ok(count('outstanding_changes_queued') > 0);
+    assert.equal(count('outstanding_changes_removed'), count('outstanding_changes_queued'));
+  });
+
   for (const [path, { status, contentType, body }] of captured) {
     it(`answers ${path} as Apache's does`, async () => {
       const response = await get(path);
@@ -142,9 +153,6 @@ describe('the AdminServer', { timeout: 60_000 }, () => {
   });
 
   it('exposes metrics to Prometheus under names that Apache has', async () => {
-    await client.create('/n', Buffer.from('x'));
-    await client.create('/n/e', Buffer.from('y'));
-    await client.getData('/n');
     const response = await fetch(`http://127.0.0.1:${server.metricsPort}/metrics`);
     assert.equal(response.headers.get('content-type'), 'text/plain; version=0.0.4; charset=utf-8');
     const text = await response.text();
@@ -164,13 +172,6 @@ describe('the AdminServer', { timeout: 60_000 }, () => {
     assert.match(text, /^znode_count \d+$/m);
     assert.match(text, /^quota_count_limit_per_namespace\{key="q"\} 3$/m);
     assert.match(text, /^updatelatency\{quantile="0\.99"\} \d+$/m);
-    // As in the recording of Apache's server, after such requests.
-    assert.match(text, /^write_per_namespace_sum\{key="n"\} 8$/m);
-    assert.match(text, /^read_per_namespace\{key="n",quantile="0\.5"\} 71$/m);
-    assert.match(text, /^non_mtls_local_conn_count [1-9]/m);
-    const count = (name: string) => Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1]);
-    assert.ok(count('outstanding_changes_queued') > 0);
-    assert.equal(count('outstanding_changes_removed'), count('outstanding_changes_queued'));
   });
 
   it('tells on the port of metrics that it lives and is ready', async () => {
