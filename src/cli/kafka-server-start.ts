@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
+import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
 import {
   announceReady,
   closeOnSignal,
@@ -65,6 +66,7 @@ await runCommand(async () => {
   };
   const broker = await startBroker(env, config, {
     onFatal,
+    process: nodeProcessFacts,
     systemProperties: systemProperties(splitFlags(process.env['KAFKA_OPTS'])),
   });
   closeOnSignal(
@@ -73,6 +75,7 @@ await runCommand(async () => {
   );
   reportStandstills(env);
   console.log(`Kafka      ${broker.bootstrapServers}`);
+  if (broker.metricsUrl !== undefined) console.log(`Metrics    ${broker.metricsUrl}`);
   console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);
   announceReady();
   return 0;

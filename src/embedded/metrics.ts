@@ -10,6 +10,7 @@ const DEFAULT_PORT = 9404;
 export async function serveMetrics(
   env: Env,
   { host = '127.0.0.1', port }: { readonly host?: string; readonly port?: number },
+  portsOfServers: readonly (number | undefined)[],
   observed: readonly Observed[],
   isStarted: () => boolean,
 ): Promise<MetricsEndpoint> {
@@ -27,7 +28,7 @@ export async function serveMetrics(
         (isStarted() ? undefined : 'the servers are starting'),
     });
   try {
-    return await open(port ?? DEFAULT_PORT);
+    return await open(port ?? (portsOfServers.includes(DEFAULT_PORT) ? 0 : DEFAULT_PORT));
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
     if (code === 'EADDRINUSE' && port === undefined) return open(0);

@@ -153,7 +153,9 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
       const { clients } = address;
       if (clients !== undefined)
         place.observed.push({ sources: () => [clients], whyNotReady: () => undefined });
-      metrics = await serveMetrics(env, address, place.observed, () => broker !== undefined);
+      const keeper = options.zookeeper ?? {};
+      const ports = [options.kafka?.port, 'port' in keeper ? keeper.port : undefined];
+      metrics = await serveMetrics(env, address, ports, place.observed, () => broker !== undefined);
     }
     if (outside === undefined) zookeeper = await startKeeper(place, options);
     const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
@@ -285,7 +287,7 @@ function texts(config: Readonly<Record<string, unknown>> = {}): Record<string, s
 }
 
 async function startKafka(
-  { env, directory, host, securing }: Place,
+  { env, directory, host, securing, observed }: Place,
   options: StartOptions,
   zookeeperConnect: string,
 ): Promise<Broker> {
@@ -311,11 +313,11 @@ async function startKafka(
   const fatal = options.onFatal;
   securing?.claim();
   const secured = securing?.brokerOptions(loaded.config.logDirectories);
-  return startBroker(env, loaded.config, { ...(fatal && { onFatal: fatal }), ...secured }).catch(
-    (error: unknown) => {
-      throw portTaken(error, port, host, '--kafka-port');
-    },
-  );
+  const metrics = options.metrics ? { onObserved: (broker: Observed) => void observed.push(broker) } : {};
+  const told = { process: nodeProcessFacts, ...(fatal && { onFatal: fatal }), ...metrics, ...secured };
+  return startBroker(env, loaded.config, told).catch((error: unknown) => {
+    throw portTaken(error, port, host, '--kafka-port');
+  });
 }
 
 /** Who sets a minimum has Apache's default for what it bounds, which ours may be below. */

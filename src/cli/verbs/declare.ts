@@ -70,6 +70,13 @@ export function declareStart(program: Command): void {
     .option('--console-token-file <file>', TOKEN_FILE)
     .option('--override <key=value>', 'a key of server.properties', orUsage(collectOverride))
     .option('--zookeeper-override <key=value>', 'a key of zoo.cfg', orUsage(collectOverride))
+    .option(
+      '--metrics-port <port>',
+      'port of /metrics, /health and /ready on 127.0.0.1 (default: 9404, or a free one)',
+      orUsage(parsePort),
+    )
+    .option('--metrics-host <address>', 'another interface for them')
+    .option('--no-metrics', 'open no port for them')
     .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
     .option('--json', 'print JSON')
     .action(action(async () => (await import('./start.ts')).startServers));

@@ -2,6 +2,7 @@ import { type Companion, startCompanion } from '../../env/node/companions.ts';
 import { shownArgument } from '../../security/secret-settings.ts';
 import { portOfFurther, settingsOfFurther } from './broker-settings.ts';
 import { commandLine } from './command-line.ts';
+import { type MetricsFlags, metricsArguments } from './start-metrics.ts';
 
 export interface FurtherBrokersOptions {
   /** How many there are with the first one. */
@@ -16,6 +17,7 @@ export interface FurtherBrokersOptions {
   readonly settings: Readonly<Record<string, string>>;
   /** Of secured servers: where their secrets are, which no command line may show, and names for certificates. */
   readonly secured: { readonly directory: string; readonly hosts: readonly string[] } | undefined;
+  readonly metrics: MetricsFlags;
   /** A broker has ended by itself; `again` is the command that starts it anew. */
   readonly onEnd: (broker: number, how: string, again: string) => void;
 }
@@ -24,6 +26,7 @@ interface Further {
   readonly index: number;
   readonly companion: Companion;
   readonly bootstrapServers: string;
+  readonly metricsUrl: string | undefined;
 }
 
 /**
@@ -61,7 +64,7 @@ export class FurtherBrokers {
       const brokers = begun.map(async ({ index, companion }) => ({
         index,
         companion,
-        bootstrapServers: addressIn(await companion.firstLine, index),
+        ...addressesIn(await companion.firstLine, index),
       }));
       return new FurtherBrokers(await Promise.all(brokers), options);
     } catch (error) {
@@ -72,6 +75,10 @@ export class FurtherBrokers {
 
   get bootstrapServers(): readonly string[] {
     return this.brokers.map(({ bootstrapServers }) => bootstrapServers);
+  }
+
+  get metricsUrls(): readonly string[] {
+    return this.brokers.flatMap(({ metricsUrl }) => metricsUrl ?? []);
   }
 
   async close(): Promise<void> {
@@ -97,14 +104,22 @@ function argumentsOf(index: number, port: string, options: FurtherBrokersOptions
     ...(directory === undefined ? ['--memory'] : ['--data', directory]),
     ...(secured === undefined ? [] : ['--secure-from', secured.directory]),
     ...(secured?.hosts ?? []).flatMap((name) => ['--certificate-host', name]),
+    ...metricsArguments(index, options.metrics),
     ...overrides.flatMap(([key, value]) => ['--override', `${key}=${value}`]),
   ];
 }
 
 /** What a broker that serves says of itself; the error of one that does not. */
-function addressIn(line: string | undefined, index: number): string {
+function addressesIn(
+  line: string | undefined,
+  index: number,
+): Pick<Further, 'bootstrapServers' | 'metricsUrl'> {
   if (line === undefined) throw new Error(`broker ${index} has ended before it served: its log says why`);
-  const said = JSON.parse(line) as { bootstrapServers?: string; error?: { message: string } };
+  const said = JSON.parse(line) as {
+    bootstrapServers?: string;
+    metricsUrl?: string;
+    error?: { message: string };
+  };
   if (said.bootstrapServers === undefined) throw new Error(`broker ${index}: ${said.error?.message}`);
-  return said.bootstrapServers;
+  return { bootstrapServers: said.bootstrapServers, metricsUrl: said.metricsUrl };
 }

@@ -7,10 +7,11 @@ import { settingsForSeveral } from './broker-settings.ts';
 import { FurtherBrokers } from './further-brokers.ts';
 import type { Output } from './output.ts';
 import { consoleOfFlags, consoleReport, type StartConsoleFlags } from './start-console.ts';
+import { type MetricsFlags, metricsOfFlags } from './start-metrics.ts';
 import { type SecureFlags, securityFacts, securityLines, securityOfFlags } from './start-secure.ts';
 import { type CommonFlags, EXIT, type VerbContext } from './verb.ts';
 
-interface StartFlags extends CommonFlags, SecureFlags, StartConsoleFlags {
+interface StartFlags extends CommonFlags, SecureFlags, MetricsFlags, StartConsoleFlags {
   readonly zookeeperPort: number;
   readonly kafkaPort: number;
   readonly brokers: number;
@@ -37,6 +38,7 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
     host: flags.host,
     security: securityOfFlags(flags),
     console: ofConsole,
+    metrics: metricsOfFlags(flags),
     logLevel: flags.logLevel,
     onFatal: (reason) => {
       output.error('FATAL', reason);
@@ -55,11 +57,20 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
   const bootstrapServers = [servers.bootstrapServers, ...(further?.bootstrapServers ?? [])].join(',');
   const told = consoleReport(env, servers, ofConsole);
   const readyAfterMs = Math.round(env.clock.monotonicMs());
-  const facts = { zookeeperConnect, bootstrapServers, directory: directory ?? null, readyAfterMs };
+  const metricsUrls = [servers.metricsUrl ?? [], further?.metricsUrls ?? []].flat();
+  const metrics = flags.metrics ? { metricsUrl: servers.metricsUrl, metricsUrls } : {};
+  const facts = {
+    zookeeperConnect,
+    bootstrapServers,
+    ...metrics,
+    directory: directory ?? null,
+    readyAfterMs,
+  };
   output.result({ ...facts, ...told.facts, ...(security && { security: securityFacts(security) }) }, () => {
     output.line(`ZooKeeper  ${zookeeperConnect}`);
     output.line(`Kafka      ${bootstrapServers}`);
     output.line(`Data       ${directory ?? 'in memory'}`);
+    if (flags.metrics) output.line(`Metrics    ${metricsUrls.join(' ')}`);
     const addresses = { kafka: servers.bootstrapServers, zookeeper: zookeeperConnect };
     for (const line of security ? securityLines(security, addresses) : []) output.line(line);
     for (const line of told.lines) output.line(line);
@@ -83,6 +94,7 @@ async function startFurther(
   try {
     return await FurtherBrokers.start({
       ...{ brokers, zookeeperConnect, host, directory, logLevel, port, settings, secured },
+      metrics: flags,
       onEnd: (broker, how, again) =>
         output.warn(`broker ${broker} has ended (${how}), the others go on. To start it again: ${again}`),
     });

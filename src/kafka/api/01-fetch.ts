@@ -23,7 +23,7 @@ import { bodyBytes } from './quotas/body-bytes.ts';
 
 export interface FetchDependencies {
   readonly env: Pick<Env, 'log' | 'timers'>;
-  readonly replicas: Pick<ReplicaManager, 'fetch'>;
+  readonly replicas: Pick<ReplicaManager, 'fetch' | 'counts'>;
   readonly metadata: MetadataCache;
   readonly sessions: FetchSessions;
   readonly settingsFor: (topic: string) => TopicSettings;
@@ -179,6 +179,9 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       if (!meter.mayDeliver(() => bodyBytes(FetchResponse, apiVersion, trial))) {
         return { ...trial, responses: [], nodeEndpoints: [] };
       }
+    }
+    for (const { target, result } of answers) {
+      if (target.refused === undefined) replicas.counts.fetched(target.topic ?? '', result, replicaId >= 0);
     }
     return respond(session, answers, context, false);
   }

@@ -19,6 +19,7 @@ import {
   replicasOfPartition,
   type TopicContext,
 } from './controller-context.ts';
+import type { ControllerCounts } from './controller-counts.ts';
 import { type FeatureOutcome, type FeatureUpdate, updateFeatures } from './feature-updates.ts';
 import { inSlices } from './in-slices.ts';
 import { alterIsrs } from './isr-alterations.ts';
@@ -66,6 +67,7 @@ export interface ProducerIdAllocation {
 
 export interface TermParts {
   controllerId: number;
+  counts: ControllerCounts;
   epoch: number;
   epochZkVersion: number;
   /** Registrations, by broker, that controllers have dealt with; null when nobody knows. */
@@ -114,6 +116,7 @@ export class ControllerTerm {
     const machines: MachineParts = {
       controllerId: parts.controllerId,
       context: this.context,
+      counts: parts.counts,
       topics: parts.store.topics,
       configs: parts.store.configs,
       uncleanElectionDefault: parts.uncleanElectionDefault,
@@ -193,11 +196,13 @@ export class ControllerTerm {
     if (added.length + dead.length + bounced.length === 0) return;
     const ids = (brokers: readonly Broker[]) => brokers.map((broker) => broker.id);
     this.#parts.log.info('brokers changed', { added: ids(added), dead, bounced: ids(bounced) });
+    const elected = this.#parts.counts.beginElections();
     this.#parts.channel.setBrokers([...found.values()]);
     await this.#brokersStarted(added);
     await this.#brokersFailed(ids(bounced));
     await this.#brokersStarted(bounced);
     await this.#brokersFailed(dead);
+    elected();
     await this.#restarts.settle();
   }
 

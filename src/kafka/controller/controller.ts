@@ -5,6 +5,8 @@ import type { Timer, Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/alter-partition.ts';
 import type { ControlledShutdownResult } from './controlled-shutdown.ts';
+import type { ControllerContext } from './controller-context.ts';
+import { ControllerCounts } from './controller-counts.ts';
 import {
   type ControllerProtocol,
   ControllerTerm,
@@ -53,6 +55,7 @@ const firstBalanceMs = 5000;
  * Events run one at a time, in order. A watch or an answer that belongs to an earlier term does nothing.
  */
 export class Controller {
+  readonly counts: ControllerCounts;
   readonly #options: ControllerOptions;
   readonly #queue: EventQueue;
   readonly #log: Log;
@@ -66,6 +69,7 @@ export class Controller {
 
   constructor(options: ControllerOptions) {
     this.#options = options;
+    this.counts = new ControllerCounts(options.env.clock);
     this.#log = options.env.log;
     this.#queue = new EventQueue((event, error) => this.#eventFailed(event, error));
     this.#controllerWatch = this.#newControllerWatch();
@@ -83,6 +87,15 @@ export class Controller {
   /** Epoch of the term of this broker; null while another is the controller. */
   get epoch(): number | null {
     return this.#term?.context.epoch ?? null;
+  }
+
+  /** What this broker knows as the controller; undefined while another is. To be read only. */
+  get context(): ControllerContext | undefined {
+    return this.#term?.context;
+  }
+
+  get queuedEvents(): number {
+    return this.#queue.size;
   }
 
   /** Whether a topic is on its way out; false while another broker is the controller. */
@@ -272,6 +285,7 @@ export class Controller {
       ...won,
       settledEpochs: remembersRestarts ? won.settledEpochs : null,
       controllerId: brokerId,
+      counts: this.counts,
       store,
       channel,
       random: env.random,

@@ -18,6 +18,10 @@ export class EventQueue {
     this.#failed = failed;
   }
 
+  get size(): number {
+    return this.#waiting.length;
+  }
+
   put(name: string, run: () => Promise<void>, dropped?: () => void): void {
     if (this.#closed) {
       dropped?.();

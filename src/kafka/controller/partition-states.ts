@@ -11,6 +11,7 @@ import {
   type PartitionPhase,
   partitionName,
 } from './controller-context.ts';
+import type { ControllerCounts } from './controller-counts.ts';
 import { inSlices } from './in-slices.ts';
 import { type ElectionStrategy, electLeader, firstLeadership, leadershipOf } from './leader-election.ts';
 import type { ConfigsPort, StateWrite, TopicsPort } from './ports.ts';
@@ -23,6 +24,7 @@ export interface MachineParts {
   configs: ConfigsPort;
   /** `unclean.leader.election.enable` of topics that do not set it. */
   uncleanElectionDefault: () => boolean;
+  counts: ControllerCounts;
   /** Whether states say that a leader elected out of sync has not recovered yet (KIP-704). */
   leaderRecovery: boolean;
   /** Sends the commands of a finished step. */
@@ -46,6 +48,8 @@ interface Candidate {
   partition: PartitionContext;
   elected: LeaderAndIsr;
   recipients: readonly number[];
+  /** The leader was not in the ISR. */
+  isUnclean?: boolean;
 }
 
 /** Why partitions did not change their states. */
@@ -194,6 +198,7 @@ export class PartitionStates {
         if (result?.kind === 'written') {
           this.#lead(candidate, result.partitionEpoch, batch, false);
           elected.push(candidate.partition);
+          if (candidate.isUnclean === true) this.#parts.counts.uncleanElections += 1;
         } else if (result?.kind === 'conflict') conflicts.push(candidate.partition);
         else failures.set(candidate.partition, result?.reason ?? 'no result');
       });
@@ -250,8 +255,9 @@ export class PartitionStates {
       unclean,
     });
     if (elected === null) return null;
+    const isUnclean = !current.isr.includes(elected.leader);
     const leaderRecovering = elected.leaderRecovering && this.#parts.leaderRecovery;
-    return { partition, elected: { ...elected, leaderRecovering }, recipients };
+    return { partition, elected: { ...elected, leaderRecovering }, recipients, isUnclean };
   }
 
   async #uncleanAllowed(topic: string): Promise<boolean> {

@@ -382,6 +382,7 @@ export class LocalLog {
     this.flushTarget = Math.max(this.flushTarget, upTo);
     const truncations = this.truncationCount;
     const segments = this.segments.range(from, end);
+    const beganMs = this.context.env.clock.monotonicMs();
     await this.context.failures.guardRepeatableAsync(this.logDir, `flush ${this.path}`, async () => {
       const names = segments.some((segment) => segment.hasNewFiles)
         ? this.syncDirectories(segments)
@@ -389,6 +390,7 @@ export class LocalLog {
       // All in one turn, and each failure a rejection: several at once must not leave one that nobody hears.
       await Promise.all([this.companions(), ...segments.map(async (segment) => segment.sync()), names]);
     });
+    this.context.flushMs.add(this.context.env.clock.monotonicMs() - beganMs);
     if (truncations === this.truncationCount) {
       this.raiseRecoveryPoint(upTo);
       this.lastFlush = this.context.env.clock.nowMs();

@@ -1,4 +1,5 @@
 import type { Lanes } from '../../base/lanes.ts';
+import type { Summary } from '../../base/summary.ts';
 import type { Env } from '../../env/env.ts';
 import type { HotTailBudget } from './hot-tail.ts';
 import type { LogDirFailures } from './log-dir-failures.ts';
@@ -12,6 +13,7 @@ export interface LogContext {
   readonly patience: Patience;
   readonly hotTails: HotTailBudget;
   readonly removals: Removals;
+  readonly flushMs: Summary;
   /** By which the small files that each log has go to the disk, a few at a time in a log directory. */
   readonly smallWrites: (logDir: string) => Lanes;
   /** As it is now. */

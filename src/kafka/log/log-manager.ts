@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { Lanes } from '../../base/lanes.ts';
+import { Summary } from '../../base/summary.ts';
 import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
 import type { CleanerConfig } from './cleaner/cleaner-config.ts';
@@ -57,6 +58,7 @@ export interface LogDirDescription {
 
 /** All logs of one broker over its log directories. */
 export class LogManager {
+  readonly flushMs = new Summary();
   private readonly env: Env;
   private readonly options: LogManagerOptions;
   private readonly context: LogContext;
@@ -88,6 +90,7 @@ export class LogManager {
       env,
       failures,
       patience,
+      flushMs: this.flushMs,
       hotTails: new HotTailBudget(options.hotTailBytes),
       removals: new Removals(env, failures, patience),
       smallWrites(logDir) {

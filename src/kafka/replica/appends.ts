@@ -71,9 +71,14 @@ export class Appends {
     const validate = () => meter.during(() => this.validate(partition, records, params, meter));
     const append = () => (this.turns.mustWait(records) ? this.turns.later(validate) : validate());
     const appended = before === undefined ? append() : before.then(append, append);
-    if (!(appended instanceof Promise)) return this.unlessRepeated(partition, records, appended);
+    if (!(appended instanceof Promise)) return this.finish(partition, records, appended);
     this.holdBack(partition, appended);
-    return appended.then((result) => this.unlessRepeated(partition, records, result));
+    return appended.then((result) => this.finish(partition, records, result));
+  }
+
+  private finish(partition: Partition, records: Buffer, result: PartitionAppended): Appended {
+    partition.traffic.appended(records.length, result);
+    return this.unlessRepeated(partition, records, result);
   }
 
   /** A batch that is out of order because it is in the log already is answered with its offsets. Nobody waits behind the search. */
@@ -109,7 +114,9 @@ export class Appends {
     const partition = this.options.partitions.lookup(topicPartition);
     if (isRefused(partition)) return failedAppend(partition.error);
     const validated = { records, logAppendTimeMs: -1, tookUs: 0 };
-    return this.write(partition, validated, { acks: -1, origin: 'coordinator', verification });
+    const result = this.write(partition, validated, { acks: -1, origin: 'coordinator', verification });
+    partition.traffic.appended(records.length, result);
+    return result;
   }
 
   /** Nothing is appended any more. */

@@ -121,6 +121,19 @@ export class Leadership {
     return this.current.isr.size < this.effectiveMinIsr;
   }
 
+  get isAtMinIsr(): boolean {
+    return this.current.isr.size === this.effectiveMinIsr;
+  }
+
+  /** Replicas that a reassignment adds are not missed. */
+  get isUnderReplicated(): boolean {
+    return this.current.isr.size < this.state.replicas.length - this.state.addingReplicas.length;
+  }
+
+  get isReassigning(): boolean {
+    return this.state.addingReplicas.length + this.state.removingReplicas.length > 0;
+  }
+
   /** Whether those that have to have a record are enough to acknowledge it. */
   get hasEnoughToAcknowledge(): boolean {
     return this.current.maximal.size >= this.effectiveMinIsr;
@@ -270,6 +283,7 @@ export class Leadership {
       this.granted(outcome.state);
       return;
     }
+    this.parts.context.counts.failedIsrUpdates += 1;
     const { error } = outcome;
     const { topic, partition } = change;
     this.tellOnce(`The ISR of ${topic}-${partition} is not changed: ${errorOf(error).name}`);
@@ -283,6 +297,9 @@ export class Leadership {
 
   private granted(state: LeaderAndIsr): void {
     if (state.leaderEpoch !== this.state.leaderEpoch || state.partitionEpoch < this.partitionEpoch) return;
+    const { counts } = this.parts.context;
+    if (state.isr.length < this.current.isr.size) counts.isrShrinks += 1;
+    else if (state.isr.length > this.current.isr.size) counts.isrExpands += 1;
     this.current = committedIsr(state.isr);
     this.told.clear();
     this.partitionEpoch = state.partitionEpoch;

@@ -3,6 +3,7 @@ import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
 import type { ReplicationGuards } from './guards.ts';
 import type { IsrChanges } from './isr-changes.ts';
+import type { ReplicaCounts } from './replica-counts.ts';
 
 /** What the partitions of a broker have in common. */
 export interface PartitionContext {
@@ -12,6 +13,7 @@ export interface PartitionContext {
   readonly log: Log;
   readonly guards: ReplicationGuards;
   readonly isrChanges: IsrChanges;
+  readonly counts: ReplicaCounts;
   /** `replica.lag.time.max.ms` */
   readonly replicaLagTimeMaxMs: number;
   /** Epoch of this broker's registration. */

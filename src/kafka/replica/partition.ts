@@ -13,6 +13,7 @@ import { appendReplicated } from './follower-append.ts';
 import type { FollowerFetch } from './follower-state.ts';
 import { Leadership } from './leadership.ts';
 import type { PartitionContext } from './partition-context.ts';
+import type { TopicTraffic } from './replica-counts.ts';
 import { storedEnd } from './stored-end.ts';
 
 /** Told of what happens to partitions, in the turn in which it does. */
@@ -50,6 +51,8 @@ export class Partition {
   readonly topicPartition: TopicPartition;
   /** `zeroUuid` while nobody has told it. */
   topicId: string;
+  /** Shared with the other replicas of its topic. */
+  readonly traffic: TopicTraffic;
   private readonly context: PartitionContext;
   private readonly listener: PartitionListener;
   private log: UnifiedLog | undefined;
@@ -73,6 +76,7 @@ export class Partition {
     this.listener = listener;
     this.topicPartition = topicPartition;
     this.topicId = topicId;
+    this.traffic = context.counts.trafficOf(topicPartition.topic);
     this.flushes = new Flushes(context.timers, {
       currentLog: () => this.log,
       onDone: () => this.hasStored(),
@@ -337,6 +341,7 @@ export class Partition {
     assert(log !== undefined && !this.isLeader, 'only a follower with a log takes records from its leader');
     const before = log.logEndOffset;
     const info = appendReplicated(log, records, leaderEpoch);
+    this.context.counts.replicationBytesIn += records.length;
     if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
     if (info.firstOffset >= 0 && info.firstOffset < before) this.hasCut(log);
     const known = Math.min(leader.highWatermark, log.logEndOffset);

@@ -28,7 +28,7 @@ import {
   type PartitionFetch,
   type PartitionFetched,
 } from './fetch.ts';
-import { Fetchers, type FetchersOptions, isElsewhere } from './fetcher/fetcher-manager.ts';
+import { Fetchers, type FetchersOptions, type FollowerLag, isElsewhere } from './fetcher/fetcher-manager.ts';
 import { REPLICATION_GUARDS, type ReplicationGuards } from './guards.ts';
 import type { IsrChanges } from './isr-changes.ts';
 import { LogDirMoves } from './log-dir-moves.ts';
@@ -36,6 +36,7 @@ import { isRefused, Partition, type PartitionListener, type Refused } from './pa
 import type { PartitionContext } from './partition-context.ts';
 import { Purgatory } from './purgatory.ts';
 import { type ReplicaSelection, selectReadReplica } from './read-replica.ts';
+import { ReplicaCounts } from './replica-counts.ts';
 import { type ReplicaListener, ReplicaOrders } from './replica-orders.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
@@ -81,6 +82,7 @@ export class ReplicaManager {
   readonly readPace: Pace;
   /** Replicas on their way to other log directories. */
   readonly moves: LogDirMoves;
+  readonly counts = new ReplicaCounts();
   private readonly env: Env;
   private readonly options: ReplicaManagerOptions;
   private readonly partitions = new Map<string, Partition>();
@@ -178,6 +180,7 @@ export class ReplicaManager {
     const intervalMs = options.replicaLagTimeMaxMs / ISR_CHECKS_PER_LAG;
     this.isrTimer = env.timers.every(intervalMs, () => {
       for (const partition of this.partitions.values()) partition.checkIsr();
+      this.counts.keepOnly(this.partitions.values());
     });
   }
 
@@ -190,6 +193,7 @@ export class ReplicaManager {
       log: this.env.log,
       guards,
       isrChanges: options.isrChanges,
+      counts: this.counts,
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs,
       brokerEpoch: options.brokerEpoch,
       liveBrokerEpoch: (id) => options.metadata.image.broker(id)?.epoch,
@@ -216,6 +220,10 @@ export class ReplicaManager {
 
   allPartitions(): IterableIterator<Partition> {
     return this.partitions.values();
+  }
+
+  followerLags(): Iterable<FollowerLag> {
+    return this.fetchers.lags();
   }
 
   /** `num.replica.fetchers` has changed. */

@@ -23,6 +23,8 @@ export class BrokerPresence {
   listeners: readonly BoundListener[] = [];
   /** Of the registration that stands (KIP-380). */
   epoch = -1;
+  /** False from the end of a session until the next one has registered. */
+  isRegistered = false;
   /** What these have registered is this broker's own. */
   readonly ownSessions = new Set<bigint>();
   private readonly parts: PresenceParts;
@@ -54,6 +56,7 @@ export class BrokerPresence {
 
   async register(): Promise<void> {
     this.epoch = await this.parts.brokers.register(this.registration(), this.patienceMs(), this.ownSessions);
+    this.isRegistered = true;
   }
 
   /** Where this broker listens, and how others find it, may change while it runs. */

@@ -2,7 +2,9 @@ import { assert } from '../../base/assert.ts';
 import type { LoadedSecurity } from '../../clients/zookeeper/security-properties.ts';
 import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
+import type { ProcessFacts } from '../../env/process-facts.ts';
 import type { Timer } from '../../env/timers.ts';
+import type { Observed } from '../../metrics/routes.ts';
 import { HandlerTable } from '../api/table.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller } from '../controller/controller.ts';
@@ -31,6 +33,7 @@ import type { BrokerConfig } from './config/broker-config.ts';
 import { cleanerConfig } from './config/cleaner-config.ts';
 import { connectionLimits } from './config/connection-limits.ts';
 import { hasGroupConfigs } from './config/group-rules.ts';
+import { logOptions, socketOptions } from './config/part-options.ts';
 import { ControllerClient } from './controller-client.ts';
 import { controllerSettings } from './controller-settings.ts';
 import { type Coordination, createCoordination } from './coordination.ts';
@@ -38,12 +41,14 @@ import { type DelegationTokens, startDelegationTokens } from './delegation-token
 import { DynamicConfig } from './dynamic-config.ts';
 import { EntityConfigs } from './entity-configs.ts';
 import { FeatureWatcher } from './feature-watcher.ts';
+import { firstMetadata } from './first-metadata.ts';
 import { FollowedConfigs } from './followed-configs.ts';
 import { forgetGoneTopics } from './gone-topics.ts';
 import { GroupConfigs } from './group-configs.ts';
 import { createHandlers } from './handlers.ts';
 import { interBrokerVersions } from './inter-broker-versions.ts';
 import { Loggers } from './loggers.ts';
+import { BrokerStatus } from './metrics/broker-status.ts';
 import type { ProvisionParts } from './provision.ts';
 import { createReplication, type Replication } from './replication.ts';
 import { ReplicationThrottles } from './replication-throttles.ts';
@@ -56,15 +61,9 @@ import { TopicConfigs } from './topic-configs.ts';
 import { refuseUnsupportedGuards } from './unsupported-guards.ts';
 import { connectZooKeeper, linkTo, type ZooKeeperLink } from './zookeeper.ts';
 
-/** Memory for what was appended last, over all partitions: what a follower is behind that keeps up. */
-const HOT_TAIL_BYTES = 8 * 1024 * 1024;
-
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
 const UNCLEAN_ELECTION = 'unclean.leader.election.enable';
-
-/** How often a broker says that it waits to be told of the cluster. */
-const METADATA_PATIENCE_MS = 10_000;
 
 /** How long closing waits for what the controller has begun. */
 const CONTROLLER_PATIENCE_MS = 3_000;
@@ -83,6 +82,10 @@ export interface BrokerOptions {
    * @internal No part of the published declarations, for it drags in half of the broker.
    */
   readonly onReplicas?: (replicas: ReplicaManager) => void;
+  /** @internal For metrics of the process and its event loop. */
+  readonly process?: ProcessFacts;
+  /** @internal Given the broker's metrics and readiness before it starts, for an endpoint of the owner's. */
+  readonly onObserved?: (observed: Observed) => void;
   /** @internal In the place of `zookeeper.ssl.*` and a JAAS file. */
   readonly zookeeperSecurity?: LoadedSecurity;
   /** @internal Called when the directories are this broker's, and before it reads users and opens a port. */
@@ -103,6 +106,8 @@ export interface Broker extends AsyncDisposable {
   readonly listeners: readonly BoundListener[];
   /** `host:port` of the advertised listeners, comma-separated: what clients need. */
   readonly bootstrapServers: string;
+  /** Of `/metrics`, where `streamkeeper.metrics.listener` is set. */
+  readonly metricsUrl?: string | undefined;
   /** Stops serving, flushes the logs and leaves ZooKeeper. */
   close(): Promise<void>;
 }
@@ -157,7 +162,7 @@ class BrokerServer implements Broker {
   private controller: Controller | undefined;
   private channel: CommandChannel | undefined;
   private controllerClient: ControllerClient | undefined;
-  private serving = false;
+  private readonly status: BrokerStatus;
   private readonly security: ListenerSecurity;
   private readonly entities = new EntityConfigs();
   private sockets: SocketServer | undefined;
@@ -174,6 +179,10 @@ class BrokerServer implements Broker {
     this.env = { ...env, log: this.loggers.log };
     this.dynamicConfig = new DynamicConfig(config, this.env.log);
     this.options = options;
+    const isScraped = options.onObserved !== undefined || config.streamkeeperMetricsListener !== '';
+    this.status = new BrokerStatus(this.env, { isScraped, process: options.process });
+    this.status.requests.slowMs = config.streamkeeperSlowRequestMs;
+    options.onObserved?.(this.status);
     this.topicConfigs = new TopicConfigs(config, this.env.log);
     this.groupConfigs = new GroupConfigs(config, this.env.log);
     this.throttles = new ReplicationThrottles(config);
@@ -202,6 +211,10 @@ class BrokerServer implements Broker {
     return this.presence?.listeners ?? [];
   }
 
+  get metricsUrl(): string | undefined {
+    return this.status.url;
+  }
+
   private get brokerEpoch(): number {
     return this.presence?.epoch ?? -1;
   }
@@ -212,6 +225,8 @@ class BrokerServer implements Broker {
     // First of all: whoever has the log directories is this broker.
     const logs = this.openLogs();
     const [logDir = ''] = logs.liveLogDirs;
+    const { streamkeeperMetricsListener: metricsListener } = this.config;
+    if (metricsListener !== '') await this.status.listen(metricsListener);
     const zkEnv = withLogger(env, 'kafka.zookeeper');
     this.zk = await (options.zookeeper === undefined
       ? connectZooKeeper(zkEnv, this.config, options, logDir, () => logs.lockIdentity(logDir))
@@ -241,12 +256,14 @@ class BrokerServer implements Broker {
     await this.followConfig(stores, zk, logs);
     this.dynamicConfig.react(() => this.security.update());
     await this.security.open();
+    this.status.phase = 'recovering';
     await logs.load(async ({ topic, partition }) => {
       const present = await stores.topics.assignment(topic);
       if (present === null) return null;
       const state = await stores.topics.partitionState(topic, partition);
       return { topicId: present.topicId, isInSync: state?.isr.includes(this.brokerId) === true };
     });
+    this.status.phase = 'joining';
     const replication = createReplication({
       env: withLogger(env, 'kafka.server.ReplicaManager'),
       config,
@@ -338,14 +355,17 @@ class BrokerServer implements Broker {
     });
     const quotas = new BrokerQuotas(env, this.dynamicConfig, this.entities);
     const table = new HandlerTable(handlers, () => features.features);
+    const { requests: counts } = this.status;
     const dispatcher = new RequestDispatcher(env, table, this.options.interceptors, {
       throttle: new RequestThrottle(env.clock, quotas.clients),
       authorizer: this.authorization?.authorizer,
+      counts,
     });
     const sockets = new SocketServer(
       withLogger(env, 'kafka.network'),
       {
         gate: quotas.gate,
+        counts,
         entrance: this.security.entrance(table.apiVersions),
         ...socketOptions(this.config),
       },
@@ -356,29 +376,28 @@ class BrokerServer implements Broker {
     await presence.open(sockets);
     this.markRegistered();
     this.dynamicConfig.react((config, before) => presence.reconfigure(sockets, config, before));
-    this.followSessions(zk, controller);
+    this.followSessions(zk, controller, presence);
     controller.start();
-    await this.metadataReady();
-    this.serving = true;
-    env.log.info('the broker serves', { brokerId: this.brokerId, bootstrapServers: this.bootstrapServers });
+    await firstMetadata(env, metadata, this, this.authorization !== undefined);
+    const { brokerId } = this;
+    const { groups } = coordination;
+    this.status.serve({
+      ...parts,
+      ...this.interBrokerSettings(),
+      brokerId,
+      metadata,
+      presence,
+      controller,
+      groups,
+    });
+    env.log.info('the broker serves', { brokerId, bootstrapServers: this.bootstrapServers });
   }
 
   private openLogs(): LogManager {
-    const { config } = this;
     const logs = new LogManager(withLogger(this.env, 'kafka.log'), {
-      logDirs: config.logDirectories,
+      ...logOptions(this.config),
       configFor: (topic) => this.topicConfigs.logConfigOf(topic),
-      retentionCheckIntervalMs: config.logRetentionCheckIntervalMs,
-      flushSchedulerIntervalMs: config.logFlushSchedulerIntervalMs,
-      flushOffsetCheckpointIntervalMs: config.logFlushOffsetCheckpointIntervalMs,
-      flushStartOffsetCheckpointIntervalMs: config.logFlushStartOffsetCheckpointIntervalMs,
-      highWatermarkCheckpointIntervalMs: config.replicaHighWatermarkCheckpointIntervalMs,
       producerIdExpirationMs: () => this.config.producerIdExpirationMs,
-      producerIdExpirationCheckIntervalMs: config.producerIdExpirationCheckIntervalMs,
-      initialTaskDelayMs: config.logInitialTaskDelayMs,
-      recoveryThreadsPerDataDir: config.numRecoveryThreadsPerDataDir,
-      cleaner: cleanerConfig(config),
-      hotTailBytes: HOT_TAIL_BYTES,
       onLogDirFailure: (logDir, partitions) => this.logDirFailed(logDir, partitions),
       onAllLogDirsFailed: () =>
         this.options.onFatal?.(
@@ -422,6 +441,7 @@ class BrokerServer implements Broker {
         this.controller?.uncleanElectionsAllowed(null);
       }
       this.throttles.setRates(config);
+      this.status.requests.slowMs = config.streamkeeperSlowRequestMs;
       this.replication?.replicas.resizeFetchers();
       void logs.updateCleanerConfig(cleanerConfig(config));
       const topics = new Set(Array.from(logs.allLogs(), ({ topicPartition }) => topicPartition.topic));
@@ -485,39 +505,21 @@ class BrokerServer implements Broker {
     };
   }
 
-  private followSessions(zk: ZkConnection, controller: Controller): void {
+  private followSessions(zk: ZkConnection, controller: Controller, presence: BrokerPresence): void {
     zk.listen({
-      sessionLost: () => controller.sessionLost(),
+      sessionLost: () => {
+        presence.isRegistered = false;
+        controller.sessionLost();
+      },
       sessionRenewed: () => {
         zk.sessionId().then(
           (id) => {
-            this.presence?.ownSessions.add(id);
+            presence.ownSessions.add(id);
             controller.sessionRenewed();
           },
           (error: unknown) => this.env.log.debug('the renewed session is gone again', { error }),
         );
       },
-    });
-  }
-
-  /** Resolves when the controller has told of the cluster, this broker included: clients find something then. */
-  private metadataReady(): Promise<void> {
-    if (this.metadata.image.broker(this.brokerId) !== undefined) return Promise.resolve();
-    const { brokerId, bootstrapServers } = this;
-    const rights = this.authorization === undefined ? '' : " Is the brokers' principal in super.users?";
-    return new Promise((resolve) => {
-      const timer = this.env.timers.every(METADATA_PATIENCE_MS, () => {
-        this.env.log.warn(
-          `no controller has reached this broker so far: is there one, and are the advertised listeners right?${rights}`,
-          { brokerId, bootstrapServers },
-        );
-      });
-      const stop = this.metadata.listen((image) => {
-        if (image.broker(brokerId) === undefined) return;
-        timer.cancel();
-        stop();
-        resolve();
-      });
     });
   }
 
@@ -531,7 +533,8 @@ class BrokerServer implements Broker {
   }
 
   private async shutDown(): Promise<void> {
-    if (this.serving) await this.leaveCluster();
+    if (this.status.phase === 'serving') await this.leaveCluster();
+    this.status.stop();
     this.controllerClient?.close();
     this.configFollower?.stop();
     this.authorization?.stop();
@@ -549,6 +552,7 @@ class BrokerServer implements Broker {
       try {
         await this.logs?.shutdown(this.brokerEpoch);
       } finally {
+        await this.status.close();
         await this.zk?.close();
       }
     }
@@ -558,6 +562,7 @@ class BrokerServer implements Broker {
   private async leaveCluster(): Promise<void> {
     const { config, env } = this;
     if (!config.controlledShutdownEnable) return;
+    this.status.phase = 'leaving';
     const isDone = await this.controllerClient?.controlledShutdown(this.brokerEpoch, {
       maxRetries: config.controlledShutdownMaxRetries,
       retryBackoffMs: config.controlledShutdownRetryBackoffMs,
@@ -584,14 +589,4 @@ class BrokerServer implements Broker {
     await this.zk?.close();
     await stopped;
   }
-}
-
-function socketOptions(config: BrokerConfig) {
-  return {
-    requestMaxBytes: config.socketRequestMaxBytes,
-    backlog: config.socketListenBacklogSize,
-    connectionsMaxIdleMs: config.connectionsMaxIdleMs,
-    queuedMaxRequestBytes: config.queuedMaxRequestBytes,
-    queuedMaxResponseBytes: config.streamkeeperQueuedMaxResponseBytes,
-  };
 }

@@ -11,6 +11,7 @@ import { ProduceRequest } from '../../wire/kafka/messages/00-produce.ts';
 import { type ConnectionInfo, closeConnection, noResponse } from '../api/handler.ts';
 import { type AnswerBudget, AnswerHold } from './answer-budget.ts';
 import { type AnswerPart, LeavingAnswer } from './leaving-answer.ts';
+import { type RequestCounts, RequestTrace } from './metrics/request-counts.ts';
 import type { RequestBudget } from './request-budget.ts';
 import type { DispatchResult, RequestDispatcher } from './request-dispatcher.ts';
 
@@ -43,12 +44,14 @@ export interface ClientConnectionOptions {
   readonly requests: RequestBudget;
   readonly answers: AnswerBudget;
   readonly refusals: RefusalLog;
+  readonly counts?: RequestCounts | undefined;
   readonly onClose: () => void;
 }
 
 /** The place of an answer in the order of answers; undefined until it has come. */
 interface Place {
   result: DispatchResult | undefined;
+  readonly trace: RequestTrace;
 }
 
 /**
@@ -85,6 +88,9 @@ export class ClientConnection implements Client, ConnectionHandler {
   /** Of the Fetch under way: there is never more than one. */
   private readonly hold: AnswerHold;
   private leaving: LeavingAnswer | undefined;
+  /** Of the request whose answer the socket has not taken yet. */
+  private sending: RequestTrace | undefined;
+  private readonly spareTraces: RequestTrace[] = [];
   /** When the last answer began to leave. */
   private answeredMs = 0;
   private paused = false;
@@ -101,6 +107,12 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.splitter = new FrameSplitter(options.maxRequestBytes);
     this.hold = new AnswerHold(options.answers, options.connection.sendFile !== undefined);
     this.lastActiveMs = options.env.clock.monotonicMs();
+    options.counts?.connected(this);
+  }
+
+  get queued(): { requests: number; responses: number } {
+    const ready = this.underWay.filter(({ result }) => result !== undefined).length;
+    return { requests: this.waiting.length, responses: ready + Number(this.blocked) };
   }
 
   /** Hears the client, also that it goes, before it is served. Who has started the connection itself passes on its events. */
@@ -207,29 +219,35 @@ export class ClientConnection implements Client, ConnectionHandler {
   }
 
   private serve(request: Buffer): void {
-    const { requests, dispatcher } = this.options;
+    const { requests, dispatcher, env } = this.options;
+    const trace = this.spareTraces.pop() ?? new RequestTrace();
+    const freeSinceMs = Math.max(this.lastActiveMs, this.info.mutedUntilMs ?? 0);
     let result: ReturnType<RequestDispatcher['dispatch']>;
     try {
-      result = dispatcher.dispatch(request, this.info, this.hold);
+      result = dispatcher.dispatch(request, this.info, this.hold, trace);
     } catch (error) {
       requests.release(request.length);
       this.fail(error);
       return;
     }
+    trace.arrivedMs = Math.min(freeSinceMs, trace.beganMs);
+    trace.handledMs = env.clock.monotonicMs();
     if (!(result instanceof Promise)) {
       requests.release(request.length);
-      if (this.underWay.length > 0) this.underWay.push({ result });
-      else this.answer(result);
+      trace.readyMs = trace.handledMs;
+      if (this.underWay.length > 0) this.underWay.push({ result, trace });
+      else this.answer(result, trace, trace.readyMs);
       return;
     }
-    const place: Place = { result: undefined };
+    const place: Place = { result: undefined, trace };
     this.onlyProduces = isProduce(request);
     this.underWay.push(place);
     result.then(
       (later) => {
         requests.release(request.length);
         place.result = later;
-        this.answerInOrder();
+        trace.readyMs = env.clock.monotonicMs();
+        this.answerInOrder(trace.readyMs);
         this.work();
       },
       (error: unknown) => {
@@ -239,29 +257,34 @@ export class ClientConnection implements Client, ConnectionHandler {
     );
   }
 
-  private answerInOrder(): void {
+  private answerInOrder(nowMs: number): void {
     for (;;) {
-      const result = this.underWay[0]?.result;
-      if (result === undefined) return;
+      const place = this.underWay[0];
+      if (place?.result === undefined) return;
       this.underWay.shift();
       // Only a producer has several requests under way, whose answers may come in one turn.
-      this.answer(result, !this.onlyProduces && this.waiting.length === 0);
+      this.answer(place.result, place.trace, nowMs, !this.onlyProduces && this.waiting.length === 0);
     }
   }
 
-  private answer(result: DispatchResult, isLast = false): void {
-    if (this.closed || result === noResponse) return;
-    if (result === closeConnection) {
-      this.destroy();
+  private answer(result: DispatchResult, trace: RequestTrace, nowMs: number, isLast = false): void {
+    trace.leavingMs = nowMs;
+    if (this.closed || result === noResponse || result === closeConnection) {
+      this.complete(trace);
+      if (!this.closed && result === closeConnection) this.destroy();
       return;
     }
-    this.lastActiveMs = this.options.env.clock.monotonicMs();
-    this.answeredMs = this.lastActiveMs;
+    this.lastActiveMs = nowMs;
+    this.answeredMs = nowMs;
+    // Producers' answers may follow one that the socket has not taken.
+    this.completeSending();
+    this.sending = trace;
     const { hold, connection } = this;
     if (isInMemory(result)) {
       const isSmall = hold.isSmall;
       if (isSmall) hold.clear();
       this.blocked = !connection.write(result, !isSmall, isLast);
+      if (!this.blocked) this.completeSending();
       return;
     }
     this.blocked = true;
@@ -276,8 +299,19 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.leaving.start();
   }
 
+  private completeSending(): void {
+    if (this.sending !== undefined) this.complete(this.sending);
+    this.sending = undefined;
+  }
+
+  private complete(trace: RequestTrace): void {
+    this.options.counts?.completed(trace, this.info);
+    this.spareTraces.push(trace);
+  }
+
   /** The socket has taken a large answer: the client may have the next one. */
   private answerTaken(): void {
+    this.completeSending();
     this.leaving = undefined;
     this.hold.clear();
     this.blocked = false;
@@ -348,6 +382,8 @@ export class ClientConnection implements Client, ConnectionHandler {
     const { requests } = this.options;
     requests.forget(this.reserveAgain);
     requests.release(this.waitingBytes + this.reservedBytes);
+    this.completeSending();
+    this.options.counts?.connections.delete(this);
     this.muted?.cancel();
     this.leaving?.stop();
     this.hold.close();

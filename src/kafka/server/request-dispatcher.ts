@@ -19,12 +19,13 @@ import type { HandlerTable } from '../api/table.ts';
 import type { Authorizer } from '../authorizer/access.ts';
 import type { ReadRoom } from '../log/read-room.ts';
 import type { AnswerPart } from './leaving-answer.ts';
+import type { RequestCounts, RequestTrace } from './metrics/request-counts.ts';
 import { logRequest } from './request-log.ts';
 import type { RequestThrottle } from './request-throttle.ts';
 
 /**
  * Stands between the connections and the handlers: may answer a request itself, delay it or change its answer.
- * The place for metrics and injected faults.
+ * The place for injected faults.
  */
 export type RequestInterceptor = (
   request: unknown,
@@ -42,18 +43,24 @@ export class RequestDispatcher {
   private readonly interceptors: readonly RequestInterceptor[];
   private readonly throttle: RequestThrottle | undefined;
   private readonly authorizer: Authorizer | undefined;
+  private readonly counts: RequestCounts | undefined;
 
   constructor(
     env: Env,
     table: HandlerTable,
     interceptors: readonly RequestInterceptor[] = [],
-    { throttle, authorizer }: { throttle?: RequestThrottle; authorizer?: Authorizer | undefined } = {},
+    {
+      throttle,
+      authorizer,
+      counts,
+    }: { throttle?: RequestThrottle; authorizer?: Authorizer | undefined; counts?: RequestCounts } = {},
   ) {
     this.env = withLogger(env, 'kafka.request.logger');
     this.table = table;
     this.interceptors = interceptors;
     this.throttle = throttle;
     this.authorizer = authorizer;
+    this.counts = counts;
   }
 
   /**
@@ -65,6 +72,7 @@ export class RequestDispatcher {
     bytes: Buffer,
     connection: ConnectionInfo,
     room?: ReadRoom,
+    trace?: RequestTrace,
   ): DispatchResult | Promise<DispatchResult> {
     const receivedMs = this.env.clock.monotonicMs();
     const reader = new ByteReader(bytes);
@@ -82,6 +90,11 @@ export class RequestDispatcher {
     const request = handler.request.at(apiVersion).read(reader);
     const { correlationId, clientId } = header;
     const requestBytes = bytes.length;
+    if (trace !== undefined) {
+      trace.begin(api, apiVersion, clientId, request);
+      trace.beganMs = receivedMs;
+      trace.bytes = requestBytes;
+    }
     const { throttle } = this;
     const meter = throttle?.meterFor(connection, clientId, receivedMs);
     const context = {
@@ -99,9 +112,10 @@ export class RequestDispatcher {
     const answer = this.run(handler, request, context);
     if (this.env.log.isEnabled('debug')) logRequest(this.env, api.name, context, answer);
     if (throttle !== undefined && meter !== undefined) {
-      return throttle.answer(meter, request, context, answer, (result) =>
-        this.finish(api, handler, header, result),
-      );
+      return throttle.answer(meter, request, context, answer, (result) => {
+        if (trace !== undefined) trace.throttleMs = meter.throttleTimeMs;
+        return this.finish(api, handler, header, result);
+      });
     }
     if (answer instanceof Promise) return answer.then((result) => this.finish(api, handler, header, result));
     return this.finish(api, handler, header, answer);
@@ -138,6 +152,7 @@ export class RequestDispatcher {
     const { correlationId } = header;
     ResponseHeader.at(api.responseHeaderVersion(version)).write(writer, { correlationId });
     handler.response.at(version).write(writer, draft);
+    this.counts?.answered(api, handler.response, version, draft);
     return endFrame(writer);
   }
 }

@@ -2,7 +2,7 @@ import type { Env } from '../../env/env.ts';
 import type { Answer, RequestContext } from '../api/handler.ts';
 
 /** A client chooses its id, of up to 32 KiB. */
-const CLIENT_ID_LENGTH = 256;
+export const CLIENT_ID_LENGTH = 256;
 
 /** A line for a request when it has its answer. Bodies stay out, unlike in Apache's: they hold records and passwords. */
 export function logRequest(

@@ -1,6 +1,8 @@
 import type { Clock } from '../../env/clock.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import type { FetchRequest } from '../../wire/kafka/messages/01-fetch.ts';
+import type { Infer } from '../../wire/kafka/schema/index.ts';
 import {
   type Answer,
   type ConnectionInfo,
@@ -88,8 +90,9 @@ export class RequestThrottle {
 }
 
 /** The id stands in the one place or the other, by version; the other has its default of -1. */
-function isFromFollower(request: unknown): boolean {
-  return [request, fieldOf(request, 'replicaState')].some((part) => Number(fieldOf(part, 'replicaId')) >= 0);
+export function isFromFollower(request: unknown): boolean {
+  const { replicaId, replicaState } = request as Infer<typeof FetchRequest>;
+  return replicaId >= 0 || replicaState.replicaId >= 0;
 }
 
 function fieldOf(message: unknown, name: string): unknown {

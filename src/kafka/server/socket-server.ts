@@ -9,6 +9,7 @@ import { AnswerBudget } from './answer-budget.ts';
 import { type Client, ClientConnection, type ClientConnectionOptions } from './client-connection.ts';
 import type { Endpoint } from './config/listeners.ts';
 import { type ConnectionLimits, ConnectionQuotas } from './connection-quotas.ts';
+import type { RequestCounts } from './metrics/request-counts.ts';
 import { RequestBudget } from './request-budget.ts';
 import type { RequestDispatcher } from './request-dispatcher.ts';
 
@@ -33,6 +34,7 @@ export interface SocketServerOptions {
   readonly gate?: Pick<AcceptGate, 'pass' | 'close'>;
   /** Without it there are listeners of PLAINTEXT alone. */
   readonly entrance?: Entrance;
+  readonly counts?: RequestCounts;
 }
 
 export interface BoundListener extends Endpoint {
@@ -209,6 +211,7 @@ export class SocketServer {
       requests: this.requests,
       answers: this.answers,
       refusals: this.refusals,
+      counts: this.options.counts,
       onClose: () => this.closed(client),
     };
     const entrance = securityProtocol === 'PLAINTEXT' ? undefined : this.options.entrance;

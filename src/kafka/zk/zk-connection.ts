@@ -1,4 +1,7 @@
 import { Lanes } from '../../base/lanes.ts';
+import { Summary } from '../../base/summary.ts';
+import type { Clock } from '../../env/clock.ts';
+import type { Env } from '../../env/env.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
 import { endsSession, isZooKeeperError, type OpenSession, type ZooKeeperSession } from './port.ts';
@@ -31,6 +34,8 @@ export const mostUnderWay = 32;
  * no server and are tried again after a lost connection, as `KafkaZkClient.retryRequestsUntilConnected` does.
  */
 export class ZkConnection {
+  readonly counts = { connects: 0, disconnects: 0, expiries: 0, latencyMs: new Summary() };
+  readonly #clock: Clock;
   readonly #open: OpenSession;
   readonly #timers: Timers;
   readonly #log: Log;
@@ -40,21 +45,34 @@ export class ZkConnection {
   /** Grows with every session, so that a late event of an old one does nothing. */
   #generation = 0;
   #closed = false;
+  #isConnected = false;
   /** Rejects those who wait for ZooKeeper: any number of them while it is away. */
   readonly #waiting = new Set<(error: ZkClosedError) => void>();
 
-  private constructor(env: { timers: Timers; log: Log }, open: OpenSession) {
+  private constructor(env: Pick<Env, 'clock' | 'timers' | 'log'>, open: OpenSession) {
     this.#open = open;
+    this.#clock = env.clock;
     this.#timers = env.timers;
     this.#log = env.log;
     this.#session = this.#openOnce();
   }
 
   /** Opens the first session; fails when that cannot be done. */
-  static async open(env: { timers: Timers; log: Log }, open: OpenSession): Promise<ZkConnection> {
+  static async open(env: Pick<Env, 'clock' | 'timers' | 'log'>, open: OpenSession): Promise<ZkConnection> {
     const connection = new ZkConnection(env, open);
     await connection.#session;
+    connection.#connected();
     return connection;
+  }
+
+  /** Whether a session stands, and has a server. */
+  get isConnected(): boolean {
+    return this.#isConnected;
+  }
+
+  #connected(): void {
+    this.#isConnected = true;
+    this.counts.connects += 1;
   }
 
   /** The id of the session that stands now (or is being opened). */
@@ -71,8 +89,11 @@ export class ZkConnection {
     for (;;) {
       const session = await this.#current();
       const generation = this.#generation;
+      const beganMs = this.#clock.monotonicMs();
       try {
-        return await operation(session);
+        const result = await operation(session);
+        this.counts.latencyMs.add(this.#clock.monotonicMs() - beganMs);
+        return result;
       } catch (error) {
         if (this.#closed) throw new ZkClosedError();
         if (endsSession(error)) this.#expire(generation);
@@ -123,8 +144,15 @@ export class ZkConnection {
     this.#generation += 1;
     const generation = this.#generation;
     return this.#open({
-      disconnected: () => this.#log.warn('lost the connection to ZooKeeper'),
-      reconnected: () => this.#log.info('connected to ZooKeeper again, in the same session'),
+      disconnected: () => {
+        this.#isConnected = false;
+        this.counts.disconnects += 1;
+        this.#log.warn('lost the connection to ZooKeeper');
+      },
+      reconnected: () => {
+        this.#connected();
+        this.#log.info('connected to ZooKeeper again, in the same session');
+      },
       expired: () => this.#expire(generation),
     });
   }
@@ -133,12 +161,15 @@ export class ZkConnection {
   #expire(generation: number): void {
     if (this.#closed || generation !== this.#generation) return;
     this.#generation += 1;
+    this.#isConnected = false;
+    this.counts.expiries += 1;
     this.#log.warn('the ZooKeeper session has expired; opening a new one');
     const renewed = this.#openUntilItStands();
     this.#session = renewed;
     for (const listener of [...this.#listeners]) listener.sessionLost?.();
     renewed.then(
       () => {
+        this.#connected();
         for (const listener of [...this.#listeners]) listener.sessionRenewed?.();
       },
       (error: unknown) => this.#log.debug('no new ZooKeeper session', { error }),

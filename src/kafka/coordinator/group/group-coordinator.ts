@@ -132,6 +132,11 @@ export class GroupCoordinator {
     return this.runtime.activeShard(this.partitionFor(groupId));
   }
 
+  /** Those that are loaded, to be read only. */
+  get shards(): GroupShard[] {
+    return this.runtime.activeShards();
+  }
+
   join(request: JoinRequest): Promise<JoinResult> {
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = this.config;
     const { memberId, sessionTimeoutMs } = request;

@@ -13,8 +13,17 @@ export interface FetchersOptions extends FetcherSettings {
   readonly connect: (leaderId: number, slot: number) => LeaderPort;
 }
 
+/** By how many offsets a replica was behind its leader's high watermark at the last answer. */
+export interface FollowerLag {
+  readonly leaderId: number;
+  readonly slot: number;
+  readonly topicPartition: TopicPartition;
+  readonly lag: number;
+}
+
 interface Place {
   readonly leaderId: number;
+  readonly slot: number;
   readonly fetcher: ReplicaFetcher;
 }
 
@@ -35,6 +44,14 @@ export class Fetchers {
 
   get size(): number {
     return this.fetchers.size;
+  }
+
+  *lags(): Iterable<FollowerLag> {
+    for (const { leaderId, slot, fetcher } of this.fetchers.values()) {
+      for (const { partition, lag } of fetcher.followed()) {
+        if (lag !== undefined) yield { leaderId, slot, topicPartition: partition.topicPartition, lag };
+      }
+    }
   }
 
   /** Follows a partition's leader from now on, whoever was followed before. */
@@ -90,7 +107,7 @@ export class Fetchers {
     const known = this.fetchers.get(name);
     if (known !== undefined) return known;
     const port = this.options.connect(leaderId, slot);
-    const place = { leaderId, fetcher: new ReplicaFetcher(this.env, this.options, leaderId, port) };
+    const place = { leaderId, slot, fetcher: new ReplicaFetcher(this.env, this.options, leaderId, port) };
     this.fetchers.set(name, place);
     return place;
   }

@@ -91,7 +91,7 @@ export class ReplicaFetcher {
     return this.entries.size;
   }
 
-  followed(): FollowedPartition[] {
+  followed(): (FollowedPartition & Pick<Entry, 'lag'>)[] {
     return [...this.entries.values()];
   }
 

@@ -1,6 +1,6 @@
 import { type ConfigDef, type ConfigDefs, long, MAX_LONG } from '../../../base/config-keys/config-def.ts';
 import { atLeast } from '../../../base/config-keys/validators.ts';
-import { brokerDefs } from './broker-defs/index.ts';
+import { allBrokerDefs, brokerDefs } from './broker-defs/index.ts';
 
 /** Broker configurations that exist only while brokers run: the rates of replication throttles. */
 export const dynamicOnlyDefs: ConfigDefs = {
@@ -51,7 +51,7 @@ export function brokerSynonyms(key: string): readonly string[] {
 
 /** Whether a broker can be told a new value of this key while it runs. */
 export function isDynamic(key: string): boolean {
-  const definition = (brokerDefs as ConfigDefs)[key];
+  const definition = (allBrokerDefs as ConfigDefs)[key];
   return definition?.update !== undefined;
 }
 

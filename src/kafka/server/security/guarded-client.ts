@@ -203,9 +203,9 @@ export class GuardedClient implements Client, Guest {
     const { dispatcher } = this.options.client;
     let farewell: Promise<typeof closeConnection> | undefined;
     return {
-      dispatch: (bytes, info, room) => {
+      dispatch: (bytes, info, room, trace) => {
         const route = session.route(bytes);
-        if (route === 'serve') return dispatcher.dispatch(bytes, info, room);
+        if (route === 'serve') return dispatcher.dispatch(bytes, info, room, trace);
         if (farewell !== undefined) return farewell;
         if (route === 'expired') {
           this.warn('closing a connection: its session has ended, and the client has not logged in again', {

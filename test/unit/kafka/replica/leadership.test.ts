@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import { REPLICATION_GUARDS } from '../../../../src/kafka/replica/guards.ts';
 import { Leadership } from '../../../../src/kafka/replica/leadership.ts';
 import type { PartitionContext } from '../../../../src/kafka/replica/partition-context.ts';
+import { ReplicaCounts } from '../../../../src/kafka/replica/replica-counts.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { A, ME, state, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
 import { loadedManager, logEnv } from '../../../support/log-env.ts';
@@ -16,6 +17,7 @@ it('a leader asks again and again for an ISR that cannot be sent, and logs that 
     log: { ...env.log, info: (line) => lines.push(line) },
     brokerId: ME,
     guards: REPLICATION_GUARDS,
+    counts: new ReplicaCounts(),
     isrChanges: {
       submit(_, done) {
         asked++;

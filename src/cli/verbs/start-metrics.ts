@@ -1,0 +1,25 @@
+import type { StartOptions } from '../../embedded/index.ts';
+import { portOfFurther } from './broker-settings.ts';
+
+export interface MetricsFlags {
+  readonly metrics: boolean;
+  readonly metricsPort?: number;
+  readonly metricsHost?: string;
+}
+
+export function metricsOfFlags(flags: MetricsFlags): NonNullable<StartOptions['metrics']> {
+  const { metrics, metricsPort: port, metricsHost: host } = flags;
+  return metrics && { ...(port !== undefined && { port }), ...(host !== undefined && { host }) };
+}
+
+/** For a further broker: its port counts on from one that is given. */
+export function metricsArguments(
+  index: number,
+  { metrics, metricsPort, metricsHost }: MetricsFlags,
+): string[] {
+  if (!metrics) return ['--no-metrics'];
+  return [
+    ...(metricsPort === undefined ? [] : ['--metrics-port', String(portOfFurther(index, metricsPort))]),
+    ...(metricsHost === undefined ? [] : ['--metrics-host', metricsHost]),
+  ];
+}

@@ -1,0 +1,101 @@
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import type { Env } from '../../../env/env.ts';
+import { withLogger } from '../../../env/log.ts';
+import type { ProcessFacts } from '../../../env/process-facts.ts';
+import type { MetricsEndpoint } from '../../../metrics/endpoint.ts';
+import { gauge, type MetricFamily, type MetricSource } from '../../../metrics/families.ts';
+import type { Observed } from '../../../metrics/routes.ts';
+import { METRICS_LISTENER, metricsAddress } from '../config/metrics-listener.ts';
+import { RequestCounts } from './request-counts.ts';
+import type { ServingMetrics, ServingParts } from './serving-metrics.ts';
+
+/** With the numbers of Apache's `BrokerState`. */
+const PHASES = {
+  starting: { state: 1, whyNotReady: 'the broker is starting' },
+  recovering: { state: 2, whyNotReady: 'the broker is recovering its logs' },
+  joining: { state: 1, whyNotReady: 'the broker is waiting to be registered and told of the cluster' },
+  serving: { state: 3, whyNotReady: undefined },
+  leaving: { state: 6, whyNotReady: 'the broker is stopping, and hands its partitions over' },
+  stopping: { state: 7, whyNotReady: 'the broker is stopping' },
+} as const;
+
+/** How a broker is, from before it starts until it has stopped: its readiness, its metrics, and its own port for them. */
+export class BrokerStatus implements Observed, MetricSource {
+  phase: keyof typeof PHASES = 'starting';
+  readonly requests: RequestCounts;
+  private readonly env: Env;
+  private readonly process: ProcessFacts | undefined;
+  private parts: ServingParts | undefined;
+  private serving: ServingMetrics | undefined;
+  private endpoint: MetricsEndpoint | undefined;
+
+  constructor(env: Env, options: { isScraped: boolean; process: ProcessFacts | undefined }) {
+    this.env = env;
+    this.process = options.process;
+    this.requests = new RequestCounts(withLogger(env, 'kafka.request.logger'), options.isScraped);
+  }
+
+  get url(): string | undefined {
+    return this.endpoint?.url;
+  }
+
+  /** Opens the port of `streamkeeper.metrics.listener`. */
+  async listen(listener: string): Promise<void> {
+    const { openMetricsEndpoint } = await import('../../../metrics/endpoint.ts');
+    const observed = { sources: () => this.sources(), whyNotReady: () => this.whyNotReady() };
+    const options = { ...metricsAddress(listener), ...observed, process: this.process };
+    this.endpoint = await openMetricsEndpoint(this.env, options).catch((error: unknown) => {
+      const reason = error instanceof Error ? error.message : String(error);
+      throw new ConfigError(
+        `${METRICS_LISTENER}: cannot listen on ${listener} (${reason}): name another address`,
+        METRICS_LISTENER,
+      );
+    });
+    this.env.log.info('metrics are served', { url: this.url });
+  }
+
+  serve(parts: ServingParts): void {
+    this.parts = parts;
+    this.phase = 'serving';
+  }
+
+  /** Before the parts are closed: nothing is read from them any more. */
+  stop(): void {
+    this.phase = 'stopping';
+    this.serving?.close();
+    this.serving = undefined;
+    this.parts = undefined;
+  }
+
+  async close(): Promise<void> {
+    await this.endpoint?.close();
+  }
+
+  whyNotReady(): string | undefined {
+    if (this.phase !== 'serving' || this.parts === undefined) return PHASES[this.phase].whyNotReady;
+    const { zk, presence, metadata, brokerId } = this.parts;
+    if (!zk.isConnected) return 'the broker has no connection to ZooKeeper';
+    if (!presence.isRegistered)
+      return 'the broker is fenced: its session has expired, and it is not registered again';
+    if (metadata.image.broker(brokerId) === undefined)
+      return 'the broker is fenced: the controller does not count it';
+    return undefined;
+  }
+
+  sources(): readonly MetricSource[] {
+    return [this];
+  }
+
+  async prepareMetrics(): Promise<void> {
+    const { ServingMetrics } = await import('./serving-metrics.ts');
+    if (this.parts === undefined) return;
+    this.serving ??= new ServingMetrics(this.env, this.parts, this.requests, this.process);
+    await this.serving.prepareMetrics();
+  }
+
+  *metrics(): Iterable<MetricFamily> {
+    const help = '1 starting, 2 recovering, 3 running, 6 handing partitions over, 7 stopping.';
+    yield gauge('kafka_server_kafkaserver_brokerstate', help, PHASES[this.phase].state);
+    if (this.serving !== undefined) yield* this.serving.metrics();
+  }
+}

@@ -1,0 +1,68 @@
+import { gauge, type MetricFamily } from '../../../metrics/families.ts';
+import type { ClusterImage, PartitionImage } from '../../metadata/cluster-image.ts';
+import type { Partition } from '../../replica/partition.ts';
+import { each, partitionLabels } from './series.ts';
+
+const OF_EACH: readonly (readonly [name: string, help: string, (of: PartitionImage) => number | boolean])[] =
+  [
+    ['leader', 'The broker that leads it; -1 for none.', ({ leader }) => leader],
+    [
+      'leader_is_preferred',
+      'Whether its first replica leads.',
+      ({ leader, replicas }) => leader === replicas[0],
+    ],
+    ['replicas', 'Its replicas.', ({ replicas }) => replicas.length],
+    ['in_sync_replica', 'Its replicas that are in sync.', ({ isr }) => isr.length],
+    [
+      'under_replicated_partition',
+      'Whether a replica is not in sync.',
+      (of) => of.isr.length < of.replicas.length,
+    ],
+  ];
+
+/** What kafka_exporter reads from Metadata. For the controller alone, which also knows partitions that nobody leads. */
+export function* clusterMetrics(image: ClusterImage): Iterable<MetricFamily> {
+  yield gauge('kafka_brokers', 'Brokers of the cluster.', image.brokers.size);
+  yield gauge(
+    'kafka_broker_info',
+    'A broker, and its first advertised address.',
+    each(
+      image.brokers.values(),
+      ({ id, endpoints: [first] }) => ({
+        address: first ? `${first.host}:${first.port}` : '',
+        id: String(id),
+      }),
+      () => 1,
+    ),
+  );
+  const counts = each(
+    image.topics(),
+    ({ name }) => ({ topic: name }),
+    ({ partitions }) => partitions.size,
+  );
+  yield gauge('kafka_topic_partitions', 'Partitions of a topic.', counts);
+  for (const [name, help, read] of OF_EACH) {
+    yield gauge(`kafka_topic_partition_${name}`, help, each(partitionsOf(image), partitionLabels, read));
+  }
+}
+
+function* partitionsOf(image: ClusterImage): Iterable<PartitionImage> {
+  for (const topic of image.topics()) yield* topic.partitions.values();
+}
+
+/** What kafka_exporter asks the leaders of partitions. */
+export function* leaderMetrics(replicas: readonly Partition[]): Iterable<MetricFamily> {
+  const labels = ({ topicPartition }: Partition) => partitionLabels(topicPartition);
+  const ledLog = (replica: Partition) => (replica.isLeader ? replica.localLog : undefined);
+  yield gauge(
+    'kafka_topic_partition_current_offset',
+    'The high watermark.',
+    // A new leader's may lie below the last one's, which rate() would take for a reset.
+    each(replicas, labels, (replica) => (replica.isEndUnknown ? undefined : ledLog(replica)?.highWatermark)),
+  );
+  yield gauge(
+    'kafka_topic_partition_oldest_offset',
+    'The first offset.',
+    each(replicas, labels, (replica) => ledLog(replica)?.logStartOffset),
+  );
+}

@@ -1,0 +1,53 @@
+import { counter, gauge, type MetricFamily } from '../../../metrics/families.ts';
+import type { Controller } from '../../controller/controller.ts';
+import type { ControllerContext, PartitionContext } from '../../controller/controller-context.ts';
+import { countOf, histogram } from './series.ts';
+
+const isOffline = ({ topic, phase }: PartitionContext) => topic.deletion === 'none' && phase === 'offline';
+
+const isImbalanced = ({ topic, leadership, assignment }: PartitionContext) =>
+  topic.deletion === 'none' && leadership !== null && leadership.leader !== assignment.replicas[0];
+
+const GAUGES: readonly (readonly [
+  name: string,
+  help: string,
+  read: (context: ControllerContext) => number,
+])[] = [
+  ['activecontrollercount', 'Whether this broker is the controller.', () => 1],
+  ['activebrokercount', 'Brokers that are registered.', ({ brokers }) => brokers.size],
+  ['globaltopiccount', 'Topics of the cluster.', ({ topics }) => topics.size],
+  [
+    'globalpartitioncount',
+    'Partitions of the cluster.',
+    ({ topics }) => [...topics.values()].reduce((sum, { partitions }) => sum + partitions.size, 0),
+  ],
+  ['offlinepartitionscount', 'Partitions without a leader.', (all) => countOf(all.partitions(), isOffline)],
+  [
+    'preferredreplicaimbalancecount',
+    'Partitions that their first replica does not lead.',
+    (all) => countOf(all.partitions(), isImbalanced),
+  ],
+  [
+    'topicstodeletecount',
+    'Topics that are being deleted.',
+    ({ topics }) => countOf(topics.values(), ({ deletion }) => deletion !== 'none'),
+  ],
+];
+
+/** As in Apache, the gauges are 0 on all brokers but the controller, so that sums are right. */
+export function* controllerMetrics({ context, counts, queuedEvents }: Controller): Iterable<MetricFamily> {
+  for (const [name, help, read] of GAUGES) {
+    yield gauge(`kafka_controller_kafkacontroller_${name}`, help, context === undefined ? 0 : read(context));
+  }
+  yield gauge('kafka_controller_controllereventmanager_eventqueuesize', 'Events that wait.', queuedEvents);
+  yield counter(
+    'kafka_controller_controllerstats_uncleanleaderelections_total',
+    'Leaders that were elected from outside the ISR.',
+    counts.uncleanElections,
+  );
+  yield* histogram(
+    'kafka_controller_controllerstats_leaderelectionrateandtimems',
+    'Milliseconds that the controller takes when brokers have come or gone.',
+    [{ summary: counts.electionMs }],
+  );
+}

@@ -1,0 +1,132 @@
+import type { Pace } from '../../../base/pace.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { gauge, type MetricFamily, type Sample } from '../../../metrics/families.ts';
+import type { GroupShard } from '../../coordinator/group/group-shard.ts';
+import { topicPartitionKey } from '../../log/topic-partition.ts';
+import type { PartitionImage } from '../../metadata/cluster-image.ts';
+import { endHere, endsElsewhere, type PartitionEndsParts } from '../partition-ends.ts';
+import { countOf, each } from './series.ts';
+
+const MANAGER = 'kafka_coordinator_group_groupmetadatamanager';
+const STATES = ['Stable', 'Empty', 'PreparingRebalance', 'CompletingRebalance', 'Dead'];
+/** What a group takes, and each of its offsets. */
+const STEP_US = 1;
+
+interface Group {
+  readonly consumergroup: string;
+  readonly state: string;
+  /** Undefined for a share group, of which kafka_exporter knows nothing. */
+  readonly members: number | undefined;
+}
+
+/** The offsets that one group has in one topic. */
+interface Progress {
+  readonly labels: { readonly consumergroup: string; readonly topic: string };
+  readonly partitions: { readonly partition: number; readonly offset: number; lag: number | undefined }[];
+}
+
+/** The groups that a broker coordinates, as they were when a scrape began. */
+export interface GroupCensus {
+  readonly groups: Group[];
+  readonly progress: Progress[];
+  /** Partitions with offsets that other brokers lead. */
+  readonly elsewhere: Set<PartitionImage>;
+}
+
+export async function takeCensus(
+  shards: readonly GroupShard[],
+  parts: PartitionEndsParts,
+  pace: Pace,
+): Promise<GroupCensus> {
+  const census: GroupCensus = { groups: [], progress: [], elsewhere: new Set() };
+  for (const shard of shards) await pace.run(readShard(shard, parts, census), () => true);
+  // The ends after the offsets: none is then behind an offset that a consumer has come to by reading.
+  const ends = await endsElsewhere(parts, census.elsewhere);
+  await pace.run(findLags(census.progress, parts, ends), () => true);
+  return census;
+}
+
+function* readShard(shard: GroupShard, parts: PartitionEndsParts, census: GroupCensus): Steps<void> {
+  for (const { groupId: consumergroup, state, groupType } of shard.list()) {
+    const size = shard.findEpochGroup(consumergroup)?.members.size ?? shard.find(consumergroup)?.size;
+    census.groups.push({ consumergroup, state, members: groupType === 'share' ? undefined : size });
+    let count = 1;
+    for (const [topic, offsets] of shard.store.offsets(consumergroup)) {
+      const known = parts.metadata.image.topic(topic)?.partitions;
+      const partitions: Progress['partitions'] = [];
+      for (const [partition, stored] of offsets) {
+        const image = known?.get(partition);
+        if (image === undefined || stored.offset < 0 || shard.removal.isForgotten(stored)) continue;
+        if (image.leader !== parts.brokerId) census.elsewhere.add(image);
+        partitions.push({ partition, offset: Number(stored.offset), lag: undefined });
+      }
+      if (partitions.length > 0) census.progress.push({ labels: { consumergroup, topic }, partitions });
+      count += offsets.size;
+    }
+    yield count * STEP_US;
+  }
+}
+
+function* findLags(
+  progress: readonly Progress[],
+  parts: PartitionEndsParts,
+  ends: ReadonlyMap<string, number>,
+): Steps<void> {
+  for (const { labels, partitions } of progress) {
+    for (const one of partitions) {
+      const topicPartition = { topic: labels.topic, partition: one.partition };
+      const end = ends.get(topicPartitionKey(topicPartition)) ?? endHere(parts, topicPartition);
+      if (end !== undefined) one.lag = Math.max(0, end - one.offset);
+      yield STEP_US;
+    }
+  }
+}
+
+export function* groupMetrics({ groups, progress }: GroupCensus): Iterable<MetricFamily> {
+  const offsets = progress.reduce((sum, { partitions }) => sum + partitions.length, 0);
+  yield gauge(`${MANAGER}_numgroups`, 'Groups that this broker coordinates.', groups.length);
+  yield gauge(`${MANAGER}_numoffsets`, 'Their committed offsets.', offsets);
+  for (const state of STATES) {
+    const count = countOf(groups, (group) => group.state === state);
+    yield gauge(`${MANAGER}_numgroups${state.toLowerCase()}`, `Those in the state ${state}.`, count);
+  }
+  const members = each(
+    groups,
+    ({ consumergroup }) => ({ consumergroup }),
+    (group) => group.members,
+  );
+  yield gauge('kafka_consumergroup_members', 'Members of a group.', members);
+  yield gauge(
+    'kafka_consumergroup_current_offset',
+    'The committed offset.',
+    ofPartitions(progress, 'offset'),
+  );
+  yield gauge(
+    'kafka_consumergroup_current_offset_sum',
+    'Their sum in a topic.',
+    ofTopics(progress, 'offset'),
+  );
+  yield gauge('kafka_consumergroup_lag', 'From there to the high watermark.', ofPartitions(progress, 'lag'));
+  yield gauge('kafka_consumergroup_lag_sum', 'The sum of the lags in a topic.', ofTopics(progress, 'lag'));
+}
+
+function* ofPartitions(progress: readonly Progress[], which: 'offset' | 'lag'): Iterable<Sample> {
+  for (const { labels, partitions } of progress) {
+    yield* each(
+      partitions,
+      ({ partition }) => ({
+        consumergroup: labels.consumergroup,
+        partition: String(partition),
+        topic: labels.topic,
+      }),
+      (one) => one[which],
+    );
+  }
+}
+
+function* ofTopics(progress: readonly Progress[], which: 'offset' | 'lag'): Iterable<Sample> {
+  for (const { labels, partitions } of progress) {
+    const known = partitions.flatMap((one) => one[which] ?? []);
+    if (known.length > 0) yield { value: known.reduce((sum, value) => sum + value, 0), labels };
+  }
+}

@@ -1,0 +1,116 @@
+import { counter, gauge, type MetricFamily, type Sample } from '../../../metrics/families.ts';
+import type { Partition } from '../../replica/partition.ts';
+import type { ReplicaCounts, TrafficCount } from '../../replica/replica-counts.ts';
+import type { ReplicaManager } from '../../replica/replica-manager.ts';
+import { countOf, each, partitionLabels } from './series.ts';
+
+const TOPICS = 'kafka_server_brokertopicmetrics';
+const MANAGER = 'kafka_server_replicamanager';
+
+const TRAFFIC: readonly (readonly [TrafficCount, name: string, help: string])[] = [
+  ['messagesIn', 'messagesin', 'Records that were appended as the leader.'],
+  ['bytesIn', 'bytesin', 'Bytes that were appended as the leader.'],
+  ['bytesOut', 'bytesout', 'Bytes of records that consumers have fetched.'],
+  ['bytesRejected', 'bytesrejected', 'Bytes of batches that were too large.'],
+  ['produces', 'totalproducerequests', 'Appends to a partition that were asked for.'],
+  ['failedProduces', 'failedproducerequests', 'Appends to a partition that have failed.'],
+  ['fetches', 'totalfetchrequests', 'Reads of a partition that were asked for.'],
+  ['failedFetches', 'failedfetchrequests', 'Reads of a partition that have failed.'],
+];
+
+const isUnderReplicated = ({ leadership }: Partition) => leadership?.isUnderReplicated === true;
+const isUnderMinIsr = ({ leadership }: Partition) => leadership?.isUnderMinIsr === true;
+const isAtMinIsr = ({ leadership }: Partition) => leadership?.isAtMinIsr === true;
+
+const COUNTS: readonly (readonly [name: string, help: string, counts: (partition: Partition) => boolean])[] =
+  [
+    ['partitioncount', 'Replicas on this broker.', () => true],
+    ['leadercount', 'Partitions that this broker leads.', ({ isLeader }) => isLeader],
+    ['underreplicatedpartitions', 'Led here, with a replica that is not in sync.', isUnderReplicated],
+    ['underminisrpartitioncount', 'Led here, with fewer in sync than min.insync.replicas.', isUnderMinIsr],
+    ['atminisrpartitioncount', 'Led here, with just min.insync.replicas in sync.', isAtMinIsr],
+    ['offlinereplicacount', 'Replicas in log directories that have failed.', ({ isOffline }) => isOffline],
+    [
+      'reassigningpartitions',
+      'Led here, and being moved.',
+      ({ leadership }) => leadership?.isReassigning === true,
+    ],
+  ];
+
+type Reading = (partition: Partition) => number | boolean | undefined;
+
+const OF_EACH: readonly (readonly [name: string, help: string, read: Reading])[] = [
+  ['underreplicated', 'Whether it is led here and a replica is not in sync.', isUnderReplicated],
+  ['underminisr', 'Whether it is led here with fewer in sync than min.insync.replicas.', isUnderMinIsr],
+  ['atminisr', 'Whether it is led here with just min.insync.replicas in sync.', isAtMinIsr],
+  ['insyncreplicascount', 'Replicas in sync; 0 on followers.', ({ leadership }) => leadership?.isr.size ?? 0],
+  [
+    'replicascount',
+    'Replicas; 0 on followers.',
+    ({ isLeader, replicas }) => (isLeader ? replicas.length : 0),
+  ],
+  [
+    'laststableoffsetlag',
+    'Offsets from the first open transaction to the high watermark.',
+    ({ localLog: log }) => log && log.highWatermark - log.lastStableOffset,
+  ],
+];
+
+/** Traffic, ISRs, followers and purgatories. */
+export function* replicaMetrics(replicas: ReplicaManager): Iterable<MetricFamily> {
+  const { counts } = replicas;
+  const partitions = [...replicas.allPartitions()];
+  counts.keepOnly(partitions);
+  for (const [which, name, help] of TRAFFIC)
+    yield counter(`${TOPICS}_${name}_total`, help, traffic(counts, which));
+  yield counter(`${TOPICS}_replicationbytesin_total`, 'Bytes from leaders.', counts.replicationBytesIn);
+  yield counter(`${TOPICS}_replicationbytesout_total`, 'Bytes to followers.', counts.replicationBytesOut);
+  for (const [name, help, isCounted] of COUNTS)
+    yield gauge(`${MANAGER}_${name}`, help, countOf(partitions, isCounted));
+  yield counter(`${MANAGER}_isrshrinks_total`, 'ISRs that this leader has made smaller.', counts.isrShrinks);
+  yield counter(`${MANAGER}_isrexpands_total`, 'ISRs that this leader has made larger.', counts.isrExpands);
+  yield counter(
+    `${MANAGER}_failedisrupdates_total`,
+    'Changes of ISRs that were refused.',
+    counts.failedIsrUpdates,
+  );
+  for (const [name, help, read] of OF_EACH) {
+    const samples = each(partitions, ({ topicPartition }) => partitionLabels(topicPartition), read);
+    yield gauge(`kafka_cluster_partition_${name}`, help, samples);
+  }
+  yield* followerMetrics(replicas);
+  const { produces, fetches, deletes } = replicas.waiting;
+  const waiting = Object.entries({ Produce: produces, Fetch: fetches, DeleteRecords: deletes }).map(
+    ([delayedOperation, value]) => ({ value, labels: { delayedOperation } }),
+  );
+  yield gauge('kafka_server_delayedoperationpurgatory_purgatorysize', 'Requests that wait.', waiting);
+  yield gauge('kafka_server_delayedoperationpurgatory_numdelayedoperations', 'Requests that wait.', waiting);
+}
+
+function* traffic({ topics, retired }: ReplicaCounts, which: TrafficCount): Iterable<Sample> {
+  // In one turn: a topic that is retired meanwhile would count twice, or not at all.
+  const samples = Array.from(topics, ([topic, counted]) => ({ value: counted[which], labels: { topic } }));
+  yield { value: samples.reduce((sum, { value }) => sum + value, retired[which]) };
+  yield* samples;
+}
+
+function* followerMetrics(replicas: ReplicaManager): Iterable<MetricFamily> {
+  const lags = [...replicas.followerLags()];
+  yield gauge(
+    'kafka_server_replicafetchermanager_maxlag',
+    'Offsets by which a follower here is behind, at most.',
+    [{ value: lags.reduce((most, { lag }) => Math.max(most, lag), 0), labels: { clientId: 'Replica' } }],
+  );
+  yield gauge(
+    'kafka_server_fetcherlagmetrics_consumerlag',
+    "Offsets by which a follower is behind its leader's high watermark.",
+    each(
+      lags,
+      ({ slot, leaderId, topicPartition }) => ({
+        clientId: `ReplicaFetcherThread-${slot}-${leaderId}`,
+        ...partitionLabels(topicPartition),
+      }),
+      ({ lag }) => lag,
+    ),
+  );
+}

@@ -1,0 +1,160 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
+import { RefusalLog } from '../../../base/refusal-log.ts';
+import { Summary } from '../../../base/summary.ts';
+import type { Env } from '../../../env/env.ts';
+import { type Api, ApiKey } from '../../../wire/kafka/apis.ts';
+import type { Message } from '../../../wire/kafka/schema/index.ts';
+import type { ConnectionInfo } from '../../api/handler.ts';
+import { CLIENT_ID_LENGTH } from '../request-log.ts';
+import { isFromFollower } from '../request-throttle.ts';
+import { countErrors, type ErrorCounts, type ErrorPlaces, errorPlacesOf } from './error-counts.ts';
+
+/** One request on its way, with times on the monotonic clock. A connection uses the same ones again and again. */
+export class RequestTrace {
+  /** Undefined for what the dispatcher has not seen. */
+  api: Api | undefined;
+  version = 0;
+  clientId: string | null = null;
+  bytes = 0;
+  isFromFollower = false;
+  /** For how long its client wants it to wait. */
+  wantedWaitMs = 0;
+  throttleMs = 0;
+  /** It has been read, and its connection is free for it. */
+  arrivedMs = 0;
+  beganMs = 0;
+  /** The handler has returned, perhaps with a promise. */
+  handledMs = 0;
+  readyMs = 0;
+  leavingMs = 0;
+
+  begin(api: Api, version: number, clientId: string | null, request: unknown): void {
+    this.api = api;
+    this.version = version;
+    this.clientId = clientId;
+    this.throttleMs = 0;
+    this.isFromFollower = api.key === ApiKey.Fetch && isFromFollower(request);
+    if (api.key === ApiKey.Fetch || api.key === ApiKey.ShareFetch) {
+      this.wantedWaitMs = Math.max(0, (request as { maxWaitMs: number }).maxWaitMs);
+    } else {
+      const waitsForMembers = api.key === ApiKey.JoinGroup || api.key === ApiKey.SyncGroup;
+      this.wantedWaitMs = waitsForMembers ? Number.POSITIVE_INFINITY : 0;
+    }
+  }
+}
+
+/** All requests of one name. */
+export class RequestKind {
+  readonly name: string;
+  readonly byVersion: number[] = [];
+  readonly errors: ErrorCounts = [];
+  readonly errorPlaces: ErrorPlaces[] = [];
+  readonly total = new Summary();
+  readonly requestQueue = new Summary();
+  readonly local = new Summary();
+  readonly remote = new Summary();
+  readonly responseQueue = new Summary();
+  readonly responseSend = new Summary();
+  readonly throttle = new Summary();
+  readonly bytes = new Summary();
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  add(trace: RequestTrace, sentMs: number): void {
+    this.byVersion[trace.version] = (this.byVersion[trace.version] ?? 0) + 1;
+    this.total.add(sentMs - trace.arrivedMs);
+    this.requestQueue.add(trace.beganMs - trace.arrivedMs);
+    this.local.add(trace.handledMs - trace.beganMs);
+    this.remote.add(trace.readyMs - trace.handledMs);
+    this.responseQueue.add(trace.leavingMs - trace.readyMs);
+    this.responseSend.add(sentMs - trace.leavingMs);
+    this.throttle.add(trace.throttleMs);
+    this.bytes.add(trace.bytes);
+  }
+}
+
+/** A connection that is served, as metrics see it. */
+export interface ServedConnection {
+  readonly info: ConnectionInfo;
+  readonly queued: { readonly requests: number; readonly responses: number };
+}
+
+/** Counts the requests and connections of a broker, and logs requests that are slow. */
+export class RequestCounts {
+  slowRequests = 0;
+  /** `streamkeeper.slow.request.ms` */
+  slowMs = -1;
+  readonly connections = new Set<ServedConnection>();
+  /** By listener. */
+  readonly accepted = new Map<string, { count: number }>();
+  private readonly env: Pick<Env, 'clock'>;
+  private readonly slowLog: RefusalLog;
+  /** Without an endpoint nobody would read the times. */
+  private readonly isScraped: boolean;
+  /** By API key. */
+  private readonly byKey: RequestKind[] = [new RequestKind('Produce'), new RequestKind('Fetch')];
+  private readonly consumerFetches = new RequestKind('FetchConsumer');
+  private readonly followerFetches = new RequestKind('FetchFollower');
+
+  constructor(env: Pick<Env, 'clock' | 'log'>, isScraped: boolean) {
+    this.env = env;
+    this.slowLog = new RefusalLog(env);
+    this.isScraped = isScraped;
+  }
+
+  get kinds(): RequestKind[] {
+    return [...Object.values(this.byKey), this.consumerFetches, this.followerFetches];
+  }
+
+  connected(connection: ServedConnection): void {
+    this.connections.add(connection);
+    getOrPut(this.accepted, connection.info.listenerName, () => ({ count: 0 })).count += 1;
+  }
+
+  /** An answer has been encoded. */
+  answered(api: Api, response: Message, version: number, draft: unknown): void {
+    if (!this.isScraped) return;
+    const kind = this.kindOf(api);
+    kind.errorPlaces[version] ??= errorPlacesOf(response, version);
+    countErrors(kind.errorPlaces[version], draft, kind.errors);
+  }
+
+  /** The socket has taken the answer, or there is none to send. */
+  completed(trace: RequestTrace, connection: ConnectionInfo): void {
+    const { api } = trace;
+    if (api === undefined) return;
+    trace.api = undefined;
+    const excusedMs = Math.min(trace.wantedWaitMs, trace.readyMs - trace.handledMs);
+    if (this.slowMs >= 0 && trace.readyMs - trace.arrivedMs - excusedMs >= this.slowMs) {
+      this.tellOfSlow(api, trace, connection);
+    }
+    if (!this.isScraped) return;
+    const sentMs = this.env.clock.monotonicMs();
+    this.kindOf(api).add(trace, sentMs);
+    if (api.key !== ApiKey.Fetch) return;
+    (trace.isFromFollower ? this.followerFetches : this.consumerFetches).add(trace, sentMs);
+  }
+
+  private kindOf({ key, name }: Api): RequestKind {
+    this.byKey[key] ??= new RequestKind(name);
+    return this.byKey[key];
+  }
+
+  private tellOfSlow(api: Api, trace: RequestTrace, connection: ConnectionInfo): void {
+    this.slowRequests += 1;
+    this.slowLog.warn('a request was slow', {
+      request: api.name,
+      apiVersion: trace.version,
+      clientId: trace.clientId?.slice(0, CLIENT_ID_LENGTH),
+      client: `${connection.clientHost}:${connection.clientPort}`,
+      principal: connection.principal,
+      requestBytes: trace.bytes,
+      queueMs: Math.round(trace.beganMs - trace.arrivedMs),
+      localMs: Math.round(trace.handledMs - trace.beganMs),
+      remoteMs: Math.round(trace.readyMs - trace.handledMs),
+      'streamkeeper.slow.request.ms': this.slowMs,
+    });
+  }
+}

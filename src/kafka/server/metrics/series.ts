@@ -1,0 +1,53 @@
+import type { Summary } from '../../../base/summary.ts';
+import { counter, gauge, type Labels, type MetricFamily, type Sample } from '../../../metrics/families.ts';
+import type { TopicPartition } from '../../log/topic-partition.ts';
+
+/** As jmx_exporter writes them: `0.50`. */
+const QUANTILES = ['0.50', '0.75', '0.95', '0.98', '0.99', '0.999'];
+const FRACTIONS = QUANTILES.map(Number);
+
+/** A sample of each thing that has a value, made when its turn has come. */
+export function* each<T>(
+  things: Iterable<T>,
+  labelsOf: (thing: T) => Labels,
+  read: (thing: T) => number | boolean | undefined,
+): Iterable<Sample> {
+  for (const thing of things) {
+    const value = read(thing);
+    if (value !== undefined) yield { value: Number(value), labels: labelsOf(thing) };
+  }
+}
+
+export function partitionLabels({ topic, partition }: TopicPartition): Labels {
+  return { topic, partition: String(partition) };
+}
+
+export function countOf<T>(things: Iterable<T>, counts: (thing: T) => boolean): number {
+  let count = 0;
+  for (const thing of things) if (counts(thing)) count++;
+  return count;
+}
+
+/** What jmx_exporter makes of a histogram or a timer: a gauge of quantiles, and a counter. */
+export function histogram(
+  name: string,
+  help: string,
+  series: readonly { readonly summary: Summary; readonly labels?: Labels }[],
+): MetricFamily[] {
+  function* quantiles(): Iterable<Sample> {
+    for (const { summary, labels } of series) {
+      if (summary.count === 0) continue;
+      for (const [at, value] of summary.quantiles(FRACTIONS).entries()) {
+        yield {
+          value: Math.round(value * 1000) / 1000,
+          labels: { ...labels, quantile: QUANTILES[at] ?? '' },
+        };
+      }
+    }
+  }
+  const counts = series.map(({ summary, labels }) => ({ value: summary.count, labels }));
+  return [
+    gauge(name, help, quantiles()),
+    counter(`${name}_count`, `How many values ${name} has had.`, counts),
+  ];
+}

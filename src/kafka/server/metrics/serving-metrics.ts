@@ -1,0 +1,120 @@
+import { Pace } from '../../../base/pace.ts';
+import type { Env } from '../../../env/env.ts';
+import type { ProcessFacts } from '../../../env/process-facts.ts';
+import { counter, gauge, type MetricFamily, type MetricSource } from '../../../metrics/families.ts';
+import type { Controller } from '../../controller/controller.ts';
+import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
+import type { LogManager } from '../../log/log-manager.ts';
+import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import type { ReplicaManager } from '../../replica/replica-manager.ts';
+import type { ZkConnection } from '../../zk/zk-connection.ts';
+import type { Dial } from '../broker-link.ts';
+import type { BrokerPresence } from '../broker-presence.ts';
+import { BrokerLinks } from '../transactions/broker-links.ts';
+import { clusterMetrics, leaderMetrics } from './cluster-metrics.ts';
+import { controllerMetrics } from './controller-metrics.ts';
+import { type GroupCensus, groupMetrics, takeCensus } from './group-metrics.ts';
+import { logMetrics } from './log-metrics.ts';
+import { replicaMetrics } from './replica-metrics.ts';
+import type { RequestCounts } from './request-counts.ts';
+import { requestMetrics } from './request-metrics.ts';
+import { histogram } from './series.ts';
+
+/** Well within the 10 s for which Prometheus waits. */
+const LEADER_PATIENCE_MS = 2000;
+
+/** The parts of a broker that serves. */
+export interface ServingParts {
+  readonly brokerId: number;
+  readonly metadata: MetadataCache;
+  readonly zk: ZkConnection;
+  readonly presence: BrokerPresence;
+  readonly logs: LogManager;
+  readonly replicas: ReplicaManager;
+  readonly controller: Controller;
+  readonly groups: GroupCoordinator;
+  readonly interBrokerListener: string;
+  readonly dial: Dial;
+}
+
+/** All that a broker which serves has to tell. */
+export class ServingMetrics implements MetricSource {
+  private readonly env: Env;
+  private readonly parts: ServingParts;
+  private readonly requests: RequestCounts;
+  private readonly process: ProcessFacts | undefined;
+  private readonly links: BrokerLinks;
+  private census: GroupCensus | undefined;
+  /** At the last scrape; before the first, when the process began, which is where the real clock counts from. */
+  private before = { atMs: 0, idleSeconds: 0 };
+
+  constructor(env: Env, parts: ServingParts, requests: RequestCounts, process: ProcessFacts | undefined) {
+    this.env = env;
+    this.parts = parts;
+    this.requests = requests;
+    this.process = process;
+    this.links = new BrokerLinks({
+      ...parts,
+      connectTimeouts: { firstMs: LEADER_PATIENCE_MS, maxMs: LEADER_PATIENCE_MS },
+      requestTimeoutMs: LEADER_PATIENCE_MS,
+    });
+  }
+
+  async prepareMetrics(): Promise<void> {
+    const { env, parts, links } = this;
+    this.census = await takeCensus(
+      parts.groups.shards,
+      { ...parts, links, log: env.log },
+      new Pace(env.timers),
+    );
+  }
+
+  *metrics(): Iterable<MetricFamily> {
+    const { metadata, zk, presence, logs, replicas, controller } = this.parts;
+    const listeners = presence.listeners.map(({ listenerName }) => listenerName);
+    yield* requestMetrics(this.requests, listeners);
+    yield* this.idleMetrics();
+    yield* replicaMetrics(replicas);
+    yield* logMetrics(logs, this.env.clock.nowMs());
+    yield* controllerMetrics(controller);
+    yield* zookeeperMetrics(zk);
+    if (controller.isActive) yield* clusterMetrics(metadata.image);
+    yield* leaderMetrics([...replicas.allPartitions()]);
+    if (this.census !== undefined) yield* groupMetrics(this.census);
+  }
+
+  /** One event loop does the work of both of Apache's pools of threads. */
+  private *idleMetrics(): Iterable<MetricFamily> {
+    const idleSeconds = this.process?.idleSeconds?.();
+    if (idleSeconds === undefined) return;
+    const { before } = this;
+    this.before = { atMs: this.env.clock.monotonicMs(), idleSeconds };
+    yield gauge(
+      'kafka_network_socketserver_networkprocessoravgidlepercent',
+      'Share of the time since the last scrape in which the event loop was idle, from 0 to 1.',
+      Math.min(1, ((idleSeconds - before.idleSeconds) * 1000) / (this.before.atMs - before.atMs)),
+    );
+    yield counter(
+      'kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_count',
+      'Nanoseconds in which the event loop was idle.',
+      Math.round(idleSeconds * 1e9),
+    );
+  }
+
+  close(): void {
+    this.links.close();
+  }
+}
+
+function* zookeeperMetrics({ counts, isConnected }: ZkConnection): Iterable<MetricFamily> {
+  const prefix = 'kafka_server_sessionexpirelistener_zookeeper';
+  yield gauge('streamkeeper_zookeeper_connected', 'Whether the session has a server.', Number(isConnected));
+  yield counter(`${prefix}syncconnects_total`, 'Connections to ZooKeeper that were made.', counts.connects);
+  yield counter(`${prefix}disconnects_total`, 'Connections to ZooKeeper that were lost.', counts.disconnects);
+  yield counter(`${prefix}expires_total`, 'Sessions that have expired.', counts.expiries);
+  yield* histogram(
+    'kafka_server_zookeeperclientmetrics_zookeeperrequestlatencyms',
+    'Milliseconds until ZooKeeper has answered.',
+    [{ summary: counts.latencyMs }],
+  );
+}
