@@ -4,6 +4,7 @@ import { clientScenarios } from './scenarios/clients.ts';
 import { compactionScenarios } from './scenarios/compaction.ts';
 import { consoleScenarios } from './scenarios/console.ts';
 import { consoleFrameScenarios } from './scenarios/console-frame.ts';
+import { consoleTopicsScenario } from './scenarios/console-topics.ts';
 import { diskScenarios } from './scenarios/disk.ts';
 import { documentationScenarios } from './scenarios/documentation.ts';
 import { exactlyOnceKillsScenarios } from './scenarios/exactly-once-kills.ts';
@@ -107,6 +108,7 @@ export const allScenarios: readonly Scenario[] = [
   tokensMixedScenario,
   securedStartScenario,
   ...consoleScenarios,
+  consoleTopicsScenario,
   ...consoleFrameScenarios,
   mainJobScenario,
   ...documentationScenarios,

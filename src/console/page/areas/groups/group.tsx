@@ -52,11 +52,10 @@ function Group({ id, query }: { id: string; query: Address['query'] }) {
       <Loaded reading={reading}>
         {(group) => (
           <>
+            <GroupFacts group={group} />
             {isResetting && <Reset group={group} onEnd={endReset} />}
-            <div class="cards">
-              <GroupFacts group={group} />
-              <Chart title={t.lag} points={group.lagHistory} format={count} />
-            </div>
+            <Chart title={t.lag} points={group.lagHistory} format={count} />
+
             <Tabs
               tabs={TABS.map((one) => ({
                 title: t[one],
@@ -87,18 +86,16 @@ function GroupFacts({ group }: { group: GroupDetails }) {
   const broker =
     coordinator === null ? NONE : <a href={href('broker', { id: coordinator })}>{coordinator}</a>;
   return (
-    <div class="card">
-      <Facts
-        facts={[
-          [t.state, state],
-          [t.kind, kind],
-          [t.members, count(group.members)],
-          [t.topics, count(group.topics)],
-          [t.assignor, assignor],
-          [t.coordinator, broker],
-        ]}
-      />
-    </div>
+    <Facts
+      facts={[
+        [t.state, state],
+        [t.kind, kind],
+        [t.members, count(group.members)],
+        [t.topics, count(group.topics)],
+        [t.assignor, assignor],
+        [t.coordinator, broker],
+      ]}
+    />
   );
 }
 

@@ -55,13 +55,13 @@ export function GroupList({ topic, query }: { topic?: string; query: Address['qu
                     </a>
                   ),
                 },
-                { title: t.kind, cell: (row) => <Text>{row.kind}</Text> },
+                { title: t.lag, isNumber: true, cell: (row) => count(row.lag) },
                 { title: t.state, cell: (row) => <State group={row} /> },
+                { title: t.kind, cell: (row) => <Text>{row.kind}</Text> },
                 { title: t.members, isNumber: true, cell: (row) => count(row.members) },
                 ...(topic === undefined
                   ? [{ title: t.topics, isNumber: true, cell: (row: GroupRow) => count(row.topics) }]
                   : []),
-                { title: t.lag, isNumber: true, cell: (row) => count(row.lag) },
               ]}
             />
             <ListPager page={page} list={list} />
