@@ -1,3 +1,4 @@
+import { largeNodeScenario } from './console/large-node.ts';
 import type { Scenario } from './scenario.ts';
 import { brokerAloneScenario } from './scenarios/broker-alone.ts';
 import { clientScenarios } from './scenarios/clients.ts';
@@ -109,6 +110,7 @@ export const allScenarios: readonly Scenario[] = [
   securedStartScenario,
   ...consoleScenarios,
   consoleTopicsScenario,
+  largeNodeScenario,
   ...consoleFrameScenarios,
   mainJobScenario,
   ...documentationScenarios,

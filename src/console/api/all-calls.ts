@@ -4,6 +4,7 @@ import { configCalls } from './configs.ts';
 import { groupCalls } from './groups.ts';
 import { overviewCalls } from './overview.ts';
 import { topicCalls } from './topics.ts';
+import { znodeCalls } from './znodes.ts';
 
 export const allCalls = {
   ...aboutCalls,
@@ -12,6 +13,7 @@ export const allCalls = {
   ...groupCalls,
   ...configCalls,
   ...topicCalls,
+  ...znodeCalls,
 };
 
 export type AllCalls = typeof allCalls;

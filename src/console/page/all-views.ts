@@ -4,6 +4,7 @@ import { groupsView } from './areas/groups/groups.tsx';
 import { overviewViews } from './areas/overview/views.ts';
 import { topicView } from './areas/topics/topic.tsx';
 import { topicsView } from './areas/topics/topics.tsx';
+import { znodesView } from './areas/znodes/znodes.tsx';
 import type { View } from './view.ts';
 
 /** In the order of the menu. */
@@ -14,5 +15,5 @@ export const allViews: readonly View[] = [
   groupsView,
   groupView,
   accessView,
-  // znodes
+  znodesView,
 ];

@@ -5,6 +5,7 @@ import { configHandlers } from './areas/configs.ts';
 import { groupHandlers } from './areas/groups.ts';
 import { overviewHandlers } from './areas/overview.ts';
 import { topicHandlers } from './areas/topics.ts';
+import { znodeHandlers } from './areas/znodes.ts';
 import type { AreaParts, Handlers } from './handlers.ts';
 
 export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
@@ -15,5 +16,6 @@ export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
     ...groupHandlers(parts),
     ...configHandlers(parts),
     ...topicHandlers(parts),
+    ...znodeHandlers(parts),
   };
 }

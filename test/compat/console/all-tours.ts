@@ -4,6 +4,7 @@ import { groupsTour } from './groups-tour.ts';
 import { overviewTour } from './overview-tour.ts';
 import { topicsTour } from './topics-tour.ts';
 import type { Tour } from './tour.ts';
+import { znodesTour } from './znodes-tour.ts';
 
 export const allTours: readonly Tour[] = [
   frameTour,
@@ -17,5 +18,5 @@ export const allTours: readonly Tour[] = [
 
   accessTour,
 
-  // znodes
+  znodesTour,
 ];

@@ -92,17 +92,17 @@ export function leavePlace(client: ZooKeeperClient, path: string): void {
   });
 }
 
-/**
- * Queues at a container and waits until it is its turn. `blockerOf` says whom a place waits for, given all places
- * in their order: undefined for nobody, `any` for any change among them.
- */
+/** What a contender asks for. */
+export interface Claim {
+  readonly label: string;
+  /** Whom a place waits for, given all places in their order: undefined for nobody, `any` for any change among them. */
+  blockerOf(places: readonly Place[], mine: number): Place | 'any' | undefined;
+}
+
+/** Queues at a container and waits until it is its turn. */
 export async function contend(
   client: ZooKeeperClient,
-  queue: {
-    container: string;
-    label: string;
-    blockerOf(places: readonly Place[], mine: number): Place | 'any' | undefined;
-  },
+  queue: Claim & { container: string },
   options: ContendOptions = {},
 ): Promise<Holding> {
   const { container, label } = queue;

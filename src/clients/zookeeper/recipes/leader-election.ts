@@ -1,8 +1,10 @@
 import { childOf, withRetries } from '../retry.ts';
 import type { ZooKeeperClient } from '../zookeeper-client.ts';
 import { isZooKeeperError } from '../zookeeper-error.ts';
-import { contend, placeInFront, placesAmong } from './contender.ts';
+import { type Claim, contend, placeInFront, placesAmong } from './contender.ts';
 import type { Holding } from './holding.ts';
+
+export const LEADERSHIP: Claim = { label: 'candidate', blockerOf: placeInFront };
 
 export interface CandidateOptions {
   /** For others to see, such as the candidate's address. */
@@ -25,8 +27,7 @@ export class LeaderElection {
 
   /** Stands for election; resolves when elected. */
   lead(options: CandidateOptions = {}): Promise<Holding> {
-    const queue = { container: this.path, label: 'candidate', blockerOf: placeInFront };
-    return contend(this.client, queue, options);
+    return contend(this.client, { container: this.path, ...LEADERSHIP }, options);
   }
 
   /** What the leader has put on its node, and its fencing number; null without a leader. */

@@ -1,6 +1,8 @@
 import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { type ContendOptions, contend, placeInFront } from './contender.ts';
+import { type Claim, type ContendOptions, contend, placeInFront } from './contender.ts';
 import type { Holding } from './holding.ts';
+
+export const LOCK: Claim = { label: 'lock', blockerOf: placeInFront };
 
 /**
  * A mutual exclusion lock, fair: whoever asks first gets it first. Not reentrant: each `acquire` is a contender of
@@ -19,6 +21,6 @@ export class Lock {
 
   /** Waits for the lock. Rejects with SESSIONEXPIRED when the session ends first, LOST when its node is deleted. */
   acquire(options: ContendOptions = {}): Promise<Holding> {
-    return contend(this.client, { container: this.path, label: 'lock', blockerOf: placeInFront }, options);
+    return contend(this.client, { container: this.path, ...LOCK }, options);
   }
 }

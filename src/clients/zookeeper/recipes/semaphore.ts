@@ -1,7 +1,12 @@
 import type { ZooKeeperClient } from '../zookeeper-client.ts';
 import { ZooKeeperError } from '../zookeeper-error.ts';
-import { type ContendOptions, contend } from './contender.ts';
+import { type Claim, type ContendOptions, contend } from './contender.ts';
 import type { Holding } from './holding.ts';
+
+export function permitOf(permits: number): Claim {
+  // Whichever holder goes first makes room: there is no single one to wait for.
+  return { label: 'permit', blockerOf: (_, mine) => (mine < permits ? undefined : 'any') };
+}
 
 /** Up to `permits` holders at a time, fair. All that use one path have to agree on the number. */
 export class Semaphore {
@@ -21,15 +26,6 @@ export class Semaphore {
 
   /** Waits for a permit, as {@link Lock.acquire}. */
   acquire(options: ContendOptions = {}): Promise<Holding> {
-    return contend(
-      this.client,
-      {
-        container: this.path,
-        label: 'permit',
-        // Whichever holder goes first makes room: there is no single one to wait for.
-        blockerOf: (_, mine) => (mine < this.permits ? undefined : 'any'),
-      },
-      options,
-    );
+    return contend(this.client, { container: this.path, ...permitOf(this.permits) }, options);
   }
 }

@@ -1,0 +1,175 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Znode, ZnodeStat } from '../../../api/znodes.ts';
+import { go } from '../../address.ts';
+import { call, type Input, save } from '../../calls.ts';
+import { useAbout, useRead } from '../../hooks.ts';
+import { count } from '../../ui/format.ts';
+import { Field, FormDialog } from '../../ui/forms.tsx';
+import { Loaded } from '../../ui/notices.tsx';
+import { Text } from '../../ui/text.tsx';
+import { base64Of, DraftField, draftOf } from './draft.tsx';
+import { OwnerWarning } from './owners.tsx';
+import { ancestorsOf, childPath, nodeHref } from './paths.ts';
+import { t } from './texts.ts';
+
+const MODES = [
+  'persistent',
+  'persistentSequential',
+  'container',
+  'persistentWithTTL',
+  'persistentSequentialWithTTL',
+] as const;
+type Mode = Input<'createZnode'>['mode'];
+
+interface Closing {
+  onClose(): void;
+}
+
+/** Its dialog begins anew each time it is opened. */
+function Opener({ label, children }: { label: string; children(closing: Closing): ComponentChildren }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <button type="button" onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {isOpen && children({ onClose: () => setOpen(false) })}
+    </>
+  );
+}
+
+interface CreateProps {
+  readonly parent: string;
+  readonly owner: Znode['owner'];
+}
+
+export function CreateButton(props: CreateProps) {
+  if (useAbout().isReadOnly) return null;
+  return <Opener label={t.newChild}>{(closing) => <Create {...props} {...closing} />}</Opener>;
+}
+
+function Create({ parent, owner, onClose }: CreateProps & Closing) {
+  const [mode, setMode] = useState<Mode>('persistent');
+  const [draft, setDraft] = useState(() => draftOf(null));
+  return (
+    <FormDialog
+      title={<Text>{t.newChildOf(parent)}</Text>}
+      verb={t.create}
+      onClose={onClose}
+      onSubmit={async ({ name = '', ttlSeconds, acl }) => {
+        const { path } = await call('createZnode', {
+          path: childPath(parent, name),
+          data: base64Of(draft) || null,
+          mode,
+          ttlMs: ttlSeconds === undefined ? undefined : Math.round(Number(ttlSeconds) * 1000),
+          acl: acl === 'open' ? 'open' : 'parent',
+        });
+        go(nodeHref(path));
+      }}
+    >
+      <OwnerWarning owner={owner} />
+      <Field label={t.name}>
+        <input
+          name="name"
+          required={!mode.includes('Sequential')}
+          pattern="[^\/]*"
+          title={t.noSlash}
+          autocomplete="off"
+        />
+      </Field>
+      <Field label={t.lifetime}>
+        <select value={mode} onChange={(event) => setMode(event.currentTarget.value as Mode)}>
+          {MODES.map((each) => (
+            <option key={each} value={each}>
+              {t[each]}
+            </option>
+          ))}
+        </select>
+      </Field>
+      {mode.endsWith('TTL') && (
+        <Field label={t.ttl} hint={t.ttlHint}>
+          <input name="ttlSeconds" type="number" min="0.001" step="any" required />
+        </Field>
+      )}
+      <Field label="ACL">
+        <select name="acl">
+          <option value="parent">{t.parentAcl}</option>
+          <option value="open">{t.openAcl}</option>
+        </select>
+      </Field>
+      <DraftField draft={draft} onChange={setDraft} />
+    </FormDialog>
+  );
+}
+
+interface DeleteProps {
+  readonly path: string;
+  readonly stat: ZnodeStat;
+  readonly owner: Znode['owner'];
+}
+
+export function DeleteButton(props: DeleteProps) {
+  if (useAbout().isReadOnly) return null;
+  return <Opener label={t.delete}>{(closing) => <Delete {...props} {...closing} />}</Opener>;
+}
+
+function Delete({ path, stat, owner, onClose }: DeleteProps & Closing) {
+  const below = useRead('znodeDescendants', { path });
+  const remove = async () => {
+    if (below.data === undefined && below.failure === undefined) throw new Error(t.stillCounting);
+    const { czxid, version } = stat;
+    // What cannot be counted goes only if it is a leaf.
+    await call('deleteZnode', { path, czxid, version, descendants: below.data ?? 0 }).finally(below.reload);
+    go(nodeHref(ancestorsOf(path).at(-1) ?? '/'));
+  };
+  return (
+    <FormDialog
+      title={<Text>{t.deleteTitle(path)}</Text>}
+      verb={t.delete}
+      isDangerous
+      onSubmit={remove}
+      onClose={onClose}
+    >
+      <Loaded reading={below}>
+        {(number) => <p>{number === 0 ? t.deletesLeaf : t.deletesTree(count(number))}</p>}
+      </Loaded>
+      {stat.ephemeralOwner && <p class="notice warn">{t.deletesEphemeral}</p>}
+      <OwnerWarning owner={owner} isWhole />
+    </FormDialog>
+  );
+}
+
+export function ExportButton({ path }: { path: string }) {
+  const { isReadOnly } = useAbout();
+  return (
+    <Opener label={t.export}>
+      {(closing) => (
+        <FormDialog
+          title={<Text>{t.exportTitle(path)}</Text>}
+          verb={t.export}
+          onSubmit={({ format, secrets }) =>
+            save('exportZnodes', {
+              path,
+              format: format === 'json' ? 'json' : 'ndjson',
+              withSecrets: secrets !== undefined,
+            })
+          }
+          {...closing}
+        >
+          <Field label={t.format} hint={t.exportHint}>
+            <select name="format">
+              <option value="json">JSON</option>
+              <option value="ndjson">NDJSON</option>
+            </select>
+          </Field>
+          {isReadOnly || (
+            <label>
+              <input type="checkbox" name="secrets" /> {t.withSecrets}
+            </label>
+          )}
+        </FormDialog>
+      )}
+    </Opener>
+  );
+}

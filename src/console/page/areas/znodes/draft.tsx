@@ -1,0 +1,77 @@
+import { fromBase64, hexOf, isJson, utf8Of } from '../../ui/byte-forms.ts';
+import { t } from './texts.ts';
+
+/** Data while it is typed. */
+export interface Draft {
+  readonly form: 'text' | 'hex';
+  readonly typed: string;
+}
+
+/** A text area makes `\n` of `\r`, and does not show the other controls. */
+const NOT_TYPEABLE = /[^\P{Cc}\n\t]/u;
+
+function asText(data: Uint8Array): string | undefined {
+  const text = utf8Of(data);
+  return text === undefined || NOT_TYPEABLE.test(text) ? undefined : text;
+}
+
+/** Text only where that gives the same bytes back. */
+export function draftOf(base64: string | null): Draft {
+  const data = fromBase64(base64 ?? '');
+  const text = asText(data);
+  return text === undefined ? { form: 'hex', typed: hexOf(data) } : { form: 'text', typed: text };
+}
+
+function bytesOf({ form, typed }: Draft): Uint8Array | undefined {
+  if (form === 'text') return new TextEncoder().encode(typed);
+  const digits = typed.replace(/\s/g, '');
+  if (digits.length % 2 === 1 || /[^0-9a-f]/i.test(digits)) return undefined;
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+}
+
+export function base64Of(draft: Draft): string {
+  const data = bytesOf(draft);
+  if (data === undefined) throw new Error(t.badHex);
+  return btoa(Array.from(data, (byte) => String.fromCharCode(byte)).join(''));
+}
+
+export function DraftField({ draft, onChange }: { draft: Draft; onChange(draft: Draft): void }) {
+  const { form, typed } = draft;
+  const data = bytesOf(draft);
+  const text = data && asText(data);
+  const isBrokenJson = form === 'text' && /^\s*[[{]/.test(typed) && !isJson(typed);
+  const hint =
+    form === 'hex' ? (data ? text === undefined && t.onlyHex : t.badHex) : isBrokenJson && t.badJson;
+  return (
+    <div class="bytes">
+      <div class="row">
+        <strong>{t.data}</strong>
+        <button
+          type="button"
+          class="quiet"
+          aria-pressed={form === 'text'}
+          disabled={form === 'hex' && text === undefined}
+          onClick={() => text !== undefined && onChange({ form: 'text', typed: text })}
+        >
+          {t.text}
+        </button>
+        <button
+          type="button"
+          class="quiet"
+          aria-pressed={form === 'hex'}
+          onClick={() => data && onChange({ form: 'hex', typed: hexOf(data) })}
+        >
+          {t.hex}
+        </button>
+      </div>
+      <textarea
+        aria-label={t.data}
+        rows={8}
+        spellcheck={false}
+        value={typed}
+        onInput={(event) => onChange({ form, typed: event.currentTarget.value })}
+      />
+      <small class="warn">{hint}</small>
+    </div>
+  );
+}

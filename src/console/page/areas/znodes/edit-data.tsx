@@ -1,0 +1,49 @@
+import { useState } from 'preact/hooks';
+import type { ZnodeStat } from '../../../api/znodes.ts';
+import { call } from '../../calls.ts';
+import { BytesView } from '../../ui/bytes.tsx';
+import { FormDialog } from '../../ui/forms.tsx';
+import { Text } from '../../ui/text.tsx';
+import { base64Of, DraftField, draftOf } from './draft.tsx';
+import type { NodeProps } from './node-props.ts';
+import { OwnerWarning } from './owners.tsx';
+import { t } from './texts.ts';
+
+/** Writes over the version that it was opened with, until somebody has seen a later one and says so. */
+export function EditData({
+  path,
+  node,
+  stat,
+  reload,
+  onClose,
+}: NodeProps & { stat: ZnodeStat; onClose(): void }) {
+  const [base, setBase] = useState(stat);
+  const [draft, setDraft] = useState(() => draftOf(node.data));
+  const save = async () => {
+    const data = base64Of(draft);
+    const { czxid, version } = base;
+    await call('setZnodeData', {
+      path,
+      czxid,
+      version,
+      data: data === '' && node.data === null ? null : data,
+    }).finally(reload);
+  };
+  return (
+    <FormDialog title={<Text>{path}</Text>} verb={t.save} onSubmit={save} onClose={onClose}>
+      <OwnerWarning owner={node.owner} />
+      <DraftField draft={draft} onChange={setDraft} />
+      {stat.mzxid !== base.mzxid && (
+        <>
+          <p class="notice warn" role="alert">
+            {t.conflict(stat.version)}
+            <button type="button" onClick={() => setBase(stat)}>
+              {t.keepMine}
+            </button>
+          </p>
+          <BytesView label={t.theirs} base64={node.data ?? ''} size={stat.dataLength} />
+        </>
+      )}
+    </FormDialog>
+  );
+}

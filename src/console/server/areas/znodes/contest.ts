@@ -1,0 +1,28 @@
+import { mapInLanes } from '../../../../base/lanes.ts';
+import { shortened } from '../../../../base/shortened.ts';
+import { standingsAmong } from '../../../../clients/zookeeper/recipes/standings.ts';
+import { childOf } from '../../../../clients/zookeeper/retry.ts';
+import type { Contender, Contest } from '../../../api/znodes.ts';
+import { isSecret, orMissing, shownStat, type Tree } from './nodes.ts';
+
+const LANES = 16;
+
+/** The first `most` contenders among the children of a node. */
+export async function contestAt(
+  tree: Tree,
+  path: string,
+  names: readonly string[],
+  most: number,
+): Promise<Contest> {
+  const { total, first } = standingsAmong(names, most);
+  const contenders = await mapInLanes(first, LANES, async (standing): Promise<Contender[]> => {
+    const at = childOf(path, standing.name);
+    const node = await orMissing(tree.zk.getData(at));
+    if (node === 'absent') return [];
+    if (node === 'denied') return [{ identifier: '', session: null, sinceMs: null, ...standing }];
+    const { ephemeralOwner, ctime } = shownStat(node.stat);
+    const identifier = isSecret(tree, at, node.data) ? '' : shortened(`${node.data ?? ''}`);
+    return [{ identifier, session: ephemeralOwner, sinceMs: ctime, ...standing }];
+  });
+  return { total, contenders: contenders.flat() };
+}

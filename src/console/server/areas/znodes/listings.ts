@@ -1,0 +1,108 @@
+import type { ZooKeeperOperations } from '../../../../clients/zookeeper/zookeeper-client.ts';
+import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
+import type { Env } from '../../../../env/env.ts';
+import type { Timer } from '../../../../env/timers.ts';
+import type { FromListing } from '../../../api/znodes.ts';
+import { ConsoleError } from '../../console-error.ts';
+import { stampOf } from './nodes.ts';
+
+/** From here on a listing is worth keeping, and too dear to sort by the numbers in its names. */
+const LARGE = 2000;
+/** With names of usual length these fill the 64 MiB that the client takes in one answer. */
+export const MOST_CHILDREN = 1_000_000;
+const MOST_KEPT_BYTES = 96 * 1024 * 1024;
+const BYTES_PER_STRING = 32;
+const KEPT_MS = 60_000;
+/** A node whose children come and go is listed for at most this share of the time. */
+const DUTY = 1 / 10;
+const LEAST_REST_MS = 1000;
+
+const byNumbers = new Intl.Collator('en', { numeric: true }).compare;
+
+export function sorted(names: string[]): string[] {
+  return names.length < LARGE ? names.sort(byNumbers) : names.sort();
+}
+
+interface Kept {
+  readonly names: Promise<readonly string[]>;
+  readonly expiry: Timer;
+  /** These are known once the names are. */
+  pzxid?: number | bigint;
+  restsUntilMs: number;
+  bytes: number;
+}
+
+/** ZooKeeper lists all children or none: the listings of large nodes are kept for a while, for their pages and filters. */
+export class Listings {
+  private readonly env: Pick<Env, 'clock' | 'timers'>;
+  private readonly kept = new Map<string, Kept>();
+
+  constructor(env: Pick<Env, 'clock' | 'timers'>) {
+    this.env = env;
+  }
+
+  /** `zk` is without a call's signal, for others may wait for the same listing. */
+  async of(zk: ZooKeeperOperations, path: string): Promise<FromListing & { names: readonly string[] }> {
+    const stat = await zk.exists(path);
+    if (stat === null) return { names: [], stamp: stampOf('absent'), isBehind: false };
+    const stamp = stampOf(stat);
+    if (stat.numChildren > MOST_CHILDREN) throw tooLarge(path, stat.numChildren);
+    if (stat.numChildren < LARGE)
+      return { names: sorted(await zk.getChildren(path)), stamp, isBehind: false };
+    const known = this.kept.get(path);
+    const willDo = known && (known.pzxid === stat.pzxid || this.env.clock.monotonicMs() < known.restsUntilMs);
+    const listing = willDo ? known : this.list(zk, path, stat.numChildren);
+    const names = await listing.names;
+    return { names, stamp, isBehind: (listing.pzxid ?? 0) < stat.pzxid };
+  }
+
+  private list(zk: ZooKeeperOperations, path: string, numChildren: number): Kept {
+    const { clock, timers } = this.env;
+    const beganMs = clock.monotonicMs();
+    const names = zk.getChildren2(path).then(
+      ({ children, stat }) => {
+        sorted(children);
+        listing.pzxid = stat.pzxid;
+        listing.bytes = children.reduce((sum, name) => sum + name.length + BYTES_PER_STRING, 0);
+        const nowMs = clock.monotonicMs();
+        listing.restsUntilMs = nowMs + Math.max(LEAST_REST_MS, (nowMs - beganMs) / DUTY);
+        this.makeRoom(listing);
+        return children;
+      },
+      (error: unknown) => {
+        // An answer that is too large costs the connection, which all pages share: that failure is kept too.
+        if (isZooKeeperError(error, 'CONNECTIONLOSS')) {
+          const text = `the connection ended while ${numChildren} children were listed, whose names may exceed the 64 MiB of an answer: try again in a minute, or open a child by its path`;
+          throw new ZooKeeperError('CONNECTIONLOSS', path, { text });
+        }
+        this.forget(path, listing);
+        throw error;
+      },
+    );
+    const expiry = timers.after(KEPT_MS, () => this.forget(path, listing), { inBackground: true });
+    const listing: Kept = { names, expiry, restsUntilMs: Number.POSITIVE_INFINITY, bytes: 0 };
+    this.forget(path, this.kept.get(path));
+    this.kept.set(path, listing);
+    return listing;
+  }
+
+  private makeRoom(newest: Kept): void {
+    let bytes = [...this.kept.values()].reduce((sum, each) => sum + each.bytes, 0);
+    for (const [path, listing] of this.kept) {
+      if (bytes <= MOST_KEPT_BYTES) return;
+      if (listing === newest) continue;
+      bytes -= listing.bytes;
+      this.forget(path, listing);
+    }
+  }
+
+  private forget(path: string, listing: Kept | undefined): void {
+    listing?.expiry.cancel();
+    if (this.kept.get(path) === listing) this.kept.delete(path);
+  }
+}
+
+function tooLarge(path: string, numChildren: number): ConsoleError {
+  const text = `${path} has ${numChildren} children, and at most ${MOST_CHILDREN} are listed: open a child by its path`;
+  return new ConsoleError('TOO_MANY_CHILDREN', text);
+}

@@ -1,0 +1,94 @@
+import { unlessAborted } from '../../../../base/unless-aborted.ts';
+import { pause } from '../../../../clients/kafka/cluster/pause.ts';
+import { checkPath } from '../../../../clients/zookeeper/path.ts';
+import { watchOnce } from '../../../../clients/zookeeper/recipes/contender.ts';
+import type { ZooKeeperClient } from '../../../../clients/zookeeper/zookeeper-client.ts';
+import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
+import type { Given } from '../../../api/call.ts';
+import type { ZnodeMark, znodeCalls } from '../../../api/znodes.ts';
+import type { AreaParts } from '../../handlers.ts';
+import { orMissing, stampOf } from './nodes.ts';
+import { SharedWatches } from './shared-watches.ts';
+
+type Item = Given<typeof znodeCalls.watchZnodes>;
+
+/** All that changes within this time is one item. */
+const GATHER_MS = 200;
+/** No watch tells of a new ACL, nor of anything at a node that may not be read. */
+const LOOK_AGAIN_MS = 5000;
+const RETRY_MS = 500;
+
+/** Tells pages which of their nodes have changed, across connections and sessions. */
+export class Live {
+  private readonly parts: AreaParts;
+  private readonly watches = new WeakMap<ZooKeeperClient, SharedWatches>();
+
+  constructor(parts: AreaParts) {
+    this.parts = parts;
+  }
+
+  async *follow(paths: readonly string[], signal: AbortSignal): AsyncGenerator<Item> {
+    const { clusters, env } = this.parts;
+    for (const path of paths) checkPath(path);
+    for (let client: ZooKeeperClient | undefined; ; ) {
+      try {
+        client ??= await unlessAborted(clusters.zookeeper(), signal);
+        yield* this.whileConnected(client, paths, signal);
+      } catch (error) {
+        const hasExpired = isZooKeeperError(error, 'SESSIONEXPIRED');
+        if (!hasExpired && !(error instanceof ZooKeeperError && error.retriable)) throw error;
+        if (hasExpired) client = undefined;
+        yield { state: hasExpired ? 'expired' : 'disconnected', marks: [] };
+        await pause(env.timers, RETRY_MS, signal);
+      }
+    }
+  }
+
+  private async *whileConnected(
+    client: ZooKeeperClient,
+    paths: readonly string[],
+    signal: AbortSignal,
+  ): AsyncGenerator<Item> {
+    const { timers } = this.parts.env;
+    await unlessAborted(client.connected(), signal);
+    const watches = this.watches.get(client) ?? new SharedWatches(client);
+    this.watches.set(client, watches);
+    const due = new Set(paths);
+    const told = new Map<string, string>();
+    let news = watchOnce();
+    let isLost = false;
+    const changed = (path: string): void => {
+      due.add(path);
+      news.watch();
+    };
+    const timer = timers.every(LOOK_AGAIN_MS, () => paths.forEach(changed));
+    const stopListening = client.addSessionListener(() => {
+      isLost = true;
+      news.watch();
+    });
+    try {
+      await unlessAborted(Promise.all(paths.map((path) => watches.add(path, changed))), signal);
+      while (!isLost) {
+        news = watchOnce();
+        const looks = [...due].map((path) => markOf(client, path));
+        due.clear();
+        const marks = (await Promise.all(looks)).filter(({ path, stamp }) => told.get(path) !== stamp);
+        for (const { path, stamp } of marks) told.set(path, stamp);
+        if (marks.length > 0)
+          yield { state: client.state === 'connectedReadOnly' ? 'readOnly' : 'live', marks };
+        await pause(timers, GATHER_MS, signal);
+        await unlessAborted(news.fired, signal);
+      }
+      throw new ZooKeeperError(client.state === 'expired' ? 'SESSIONEXPIRED' : 'CONNECTIONLOSS', '');
+    } finally {
+      timer.cancel();
+      stopListening();
+      for (const path of paths) watches.remove(path, changed);
+    }
+  }
+}
+
+async function markOf(client: ZooKeeperClient, path: string): Promise<ZnodeMark> {
+  const stat = await orMissing(client.exists(path));
+  return { path, stamp: stampOf(stat), numChildren: typeof stat === 'string' ? 0 : stat.numChildren };
+}

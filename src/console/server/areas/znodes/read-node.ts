@@ -1,0 +1,64 @@
+import { MalformedError } from '../../../../base/malformed-error.ts';
+import { secureRootPaths } from '../../../../kafka/zk/node-acls.ts';
+import { clusterIdPath, decodeClusterId } from '../../../../kafka/zk/znodes/cluster-id.ts';
+import { consumersPath } from '../../../../kafka/zk/znodes/consumer-offset.ts';
+import { MOST_DATA_BYTES, type Znode } from '../../../api/znodes.ts';
+import { isSecret, orMissing, shownAcl, shownStat, splitsOf, stampOf, type Tree } from './nodes.ts';
+
+const KAFKA_PATHS = [...secureRootPaths, consumersPath];
+const MOST_ROOTS = 8;
+
+export async function readNode(tree: Tree, path: string, withSecrets: boolean): Promise<Znode> {
+  const { zk } = tree;
+  const [node, access, owner] = await Promise.all([
+    orMissing(zk.getData(path)),
+    orMissing(zk.getACL(path)),
+    ownerOf(tree, path),
+  ]);
+  const acl = typeof access === 'string' ? null : shownAcl(access.acl);
+  if (node === 'absent')
+    return { stamp: node, exists: false, stat: null, acl: null, data: null, withheld: null, owner };
+  if (node === 'denied') {
+    // Who may administer a node gets its stat with the ACL.
+    const stat = typeof access === 'string' ? null : shownStat(access.stat);
+    return { stamp: node, exists: true, stat, acl, data: null, withheld: 'denied', owner };
+  }
+  const isWithheld = !withSecrets && isSecret(tree, path, node.data);
+  return {
+    stamp: stampOf(node.stat),
+    exists: true,
+    // The version of the ACL is that of the earlier read: a change between the two fails its check.
+    stat: shownStat(node.stat),
+    acl,
+    data: isWithheld ? null : (node.data?.toString('base64', 0, MOST_DATA_BYTES) ?? null),
+    withheld: isWithheld ? 'secret' : null,
+    owner,
+  };
+}
+
+function isWithin(path: string, root: string): boolean {
+  return path === root || path.startsWith(`${root}/`);
+}
+
+/** A root of Kafka is a node with a cluster's id below it. */
+async function ownerOf({ zk, chroot }: Tree, path: string): Promise<Znode['owner']> {
+  if (isWithin(chroot + path, '/zookeeper')) return { name: 'zookeeper', path: chroot + path };
+  const candidates = [...splitsOf(path)].filter(({ below }) =>
+    KAFKA_PATHS.some((top) => isWithin(below, top)),
+  );
+  const itself = { root: path === '/' ? '' : path, below: '/' };
+  for (const { root, below } of [...candidates.slice(0, MOST_ROOTS), itself]) {
+    const found = await orMissing(zk.getData(root + clusterIdPath));
+    if (typeof found !== 'string') return { name: 'kafka', path: below, clusterId: clusterIdIn(found.data) };
+  }
+  return null;
+}
+
+function clusterIdIn(data: Buffer | null): string | null {
+  try {
+    return decodeClusterId(data);
+  } catch (error) {
+    if (error instanceof MalformedError) return null;
+    throw error;
+  }
+}

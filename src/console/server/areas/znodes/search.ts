@@ -1,0 +1,54 @@
+import type { Taken } from '../../../api/call.ts';
+import type { SearchProgress, ZnodeHit, znodeCalls } from '../../../api/znodes.ts';
+import { contestAt } from './contest.ts';
+import { isSecret, type Tree } from './nodes.ts';
+import { type Visited, walk } from './walk.ts';
+
+const MOST_HITS = 500;
+const MOST_VISITED = 1_000_000;
+const PROGRESS_MS = 200;
+const CONTENDERS_SHOWN = 5;
+const AROUND = 60;
+
+export async function* search(
+  tree: Tree,
+  { path: root, by, text }: Taken<typeof znodeCalls.searchZnodes>,
+): AsyncGenerator<SearchProgress> {
+  const { clock } = tree.zk.env;
+  const wanted = new RegExp(text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
+  const hitOf = async ({ path, data, children }: Visited): Promise<ZnodeHit | undefined> => {
+    if (by === 'name') return wanted.test(path.slice(path.lastIndexOf('/') + 1)) ? { path } : undefined;
+    if (by === 'contenders') {
+      const contest = await contestAt(tree, path, children ?? [], CONTENDERS_SHOWN);
+      return contest.total > 0 && wanted.test(path) ? { path, contest } : undefined;
+    }
+    const content = `${data ?? ''}`;
+    const at = content === '' ? -1 : content.search(wanted);
+    if (at < 0) return undefined;
+    const [from, to] = [Math.max(0, at - AROUND), at + text.length + AROUND];
+    return {
+      path,
+      excerpt: `${from > 0 ? '…' : ''}${content.slice(from, to)}${to < content.length ? '…' : ''}`,
+    };
+  };
+  const hits: ZnodeHit[] = [];
+  let [visited, skipped, found, toldAtMs] = [0, 0, 0, clock.monotonicMs()];
+  const progress = (end: SearchProgress['end']) => ({ hits: hits.splice(0), visited, skipped, end });
+  for await (const batch of walk(tree, root, { withData: by === 'data' })) {
+    for (const node of batch) {
+      if (found === MOST_HITS || visited === MOST_VISITED) return yield progress('limit');
+      visited += 1;
+      // That a secret matches would give it away, letter by letter.
+      const isHidden = isSecret(tree, node.path, node.data);
+      if (isHidden || node.children === null) skipped += 1;
+      const hit = isHidden ? undefined : await hitOf(node);
+      if (hit === undefined) continue;
+      hits.push(hit);
+      found += 1;
+    }
+    if (clock.monotonicMs() - toldAtMs < PROGRESS_MS) continue;
+    yield progress(null);
+    toldAtMs = clock.monotonicMs();
+  }
+  yield progress('done');
+}

@@ -1,0 +1,42 @@
+import { childOf } from '../../../../clients/zookeeper/retry.ts';
+import type { Stat } from '../../../../wire/zookeeper/data.ts';
+import { MOST_CHILDREN, sorted } from './listings.ts';
+import { orMissing, type Tree } from './nodes.ts';
+
+/** Nodes that are read at a time, each of up to a megabyte. */
+const BATCH = 32;
+
+export interface Visited {
+  readonly path: string;
+  /** Null for a node that may not be read. */
+  readonly stat: Stat | null;
+  readonly data: Buffer | null;
+  /** Null where they cannot be listed. */
+  readonly children: readonly string[] | null;
+}
+
+/** A node and all below it, parents before their children, no faster than they are taken. One that goes meanwhile is left out. */
+export async function* walk(
+  { zk }: Tree,
+  root: string,
+  { withData }: { withData: boolean },
+): AsyncGenerator<Visited[]> {
+  const visit = async (path: string): Promise<Visited[]> => {
+    const node = await orMissing(
+      withData ? zk.getData(path) : zk.exists(path).then((stat) => stat && { stat, data: null }),
+    );
+    if (node === 'absent') return [];
+    if (node === 'denied') return [{ path, stat: null, data: null, children: null }];
+    const { numChildren } = node.stat;
+    if (numChildren === 0 || numChildren > MOST_CHILDREN)
+      return [{ path, children: numChildren === 0 ? [] : null, ...node }];
+    const names = await orMissing(zk.getChildren(path));
+    return names === 'absent' ? [] : [{ path, children: names === 'denied' ? null : sorted(names), ...node }];
+  };
+  for (const ahead = [root]; ahead.length > 0; ) {
+    const batch = (await Promise.all(ahead.splice(-BATCH).reverse().map(visit))).flat();
+    for (const { path, children } of batch.toReversed())
+      for (const name of children?.toReversed() ?? []) ahead.push(childOf(path, name));
+    yield batch;
+  }
+}

@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { pause } from '../../../src/clients/kafka/cluster/pause.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { znodeHandlers } from '../../../src/console/server/areas/znodes.ts';
+import { Clusters } from '../../../src/console/server/clusters.ts';
+import { ZkSimulation } from '../../support/zk-simulation.ts';
+
+const connectString = 'server:2181';
+
+async function stage(zk: ZkSimulation) {
+  const { env } = zk.clientHost;
+  const options = { host: '127.0.0.1', port: 0, zookeeper: { connectString } };
+  let server = await zk.start();
+  const clusters = new Clusters(env, options);
+  const closing = new AbortController();
+  const handlers = znodeHandlers({ env, options, clusters, closing: closing.signal });
+  const writer = await ZooKeeperClient.connect(env, { connectString });
+  await writer.create('/a');
+  return {
+    env,
+    clusters,
+    handlers,
+    writer,
+    signal: closing.signal,
+    page(...paths: string[]) {
+      const left = new AbortController();
+      const items = handlers.watchZnodes({ paths }, left.signal)[Symbol.asyncIterator]();
+      const next = async () => {
+        const result = await items.next();
+        return result.done ? assert.fail('the stream has ended') : result.value;
+      };
+      return {
+        next,
+        async nextLive() {
+          for (;;) {
+            const item = await next();
+            if (item.state === 'live') return item;
+          }
+        },
+        async leave() {
+          left.abort();
+          await assert.rejects(items.next(), { name: 'AbortError' });
+        },
+      };
+    },
+    stopServer: () => server.close(),
+    async startServer() {
+      server = await zk.start();
+    },
+    async close() {
+      await Promise.all([writer.close(), clusters.close()]);
+      await server.close();
+    },
+  };
+}
+
+function story(name: string, tell: (on: Awaited<ReturnType<typeof stage>>) => Promise<void>): void {
+  test(name, async () => {
+    const zk = new ZkSimulation(1);
+    await zk.sim.run(async () => {
+      const on = await stage(zk);
+      await tell(on);
+      await on.close();
+    });
+  });
+}
+
+story('a storm of changes makes few items, and the last one is up to date', async ({ page, writer }) => {
+  const one = page('/a', '/b');
+  assert.deepEqual(
+    (await one.next()).marks.map(({ stamp }) => stamp === 'absent'),
+    [false, true],
+  );
+  const storm = Promise.all(Array.from({ length: 300 }, (_, at) => writer.create(`/a/${at}`)));
+  let items = 1;
+  while ((await one.next()).marks[0]?.numChildren !== 300) items += 1;
+  assert.ok(items <= 3, `${items} items`);
+  await storm;
+  await writer.create('/b');
+  assert.deepEqual(
+    (await one.next()).marks.map(({ path }) => path),
+    ['/b'],
+  );
+  await one.leave();
+});
+
+story('a page that leaves takes no watch of one that comes, and the last takes all', async (on) => {
+  const first = on.page('/a');
+  await first.next();
+  const second = on.page('/a');
+  await Promise.all([second.next(), first.leave()]);
+  const beforeMs = on.env.clock.monotonicMs();
+  await on.writer.setData('/a', 'x');
+  await second.next();
+  assert.ok(on.env.clock.monotonicMs() - beforeMs < 1000, 'heard by the watch');
+  await second.leave();
+  await pause(on.env.timers, 100);
+  await assert.rejects((await on.clusters.zookeeper()).removeWatches('/a', 'any'), { code: 'NOWATCHER' });
+});
+
+story('a page is told of a lost connection and of an expired session, and goes on', async (on) => {
+  const one = on.page('/a');
+  await one.next();
+  await on.stopServer();
+  assert.equal((await one.next()).state, 'disconnected');
+  await on.startServer();
+  await one.nextLive();
+
+  const { sessionId: id, sessionPassword: password } = await on.clusters.zookeeper();
+  // The console may take its session back before another has closed it.
+  const closeUntilGone = async () => {
+    for (;;)
+      await (await ZooKeeperClient.connect(on.env, { connectString, session: { id, password } })).close();
+  };
+  await assert.rejects(closeUntilGone, { code: 'SESSIONEXPIRED' });
+  const states = new Set<string>();
+  while (!states.has('live')) states.add((await one.next()).state);
+  assert.ok(states.has('expired'), [...states].join());
+  await on.writer.connected();
+  await on.writer.create('/a/later');
+  assert.equal((await one.next()).marks[0]?.numChildren, 1);
+  await one.leave();
+});
+
+story('a large node is listed again only after a rest, and says so until then', async (on) => {
+  const creates = Array.from({ length: 2000 }, (_, at) => ({ op: 'create' as const, path: `/a/n${at}` }));
+  await on.writer.multi(creates);
+  const look = async () => {
+    const { total, isBehind } = await on.handlers.znodeChildren(
+      { path: '/a', filter: '', from: 0, size: 1 },
+      on.signal,
+    );
+    return [total, isBehind];
+  };
+  assert.deepEqual(await look(), [2000, false]);
+  await on.writer.create('/a/more');
+  assert.deepEqual(await look(), [2000, true]);
+  await pause(on.env.timers, 5000);
+  assert.deepEqual(await look(), [2001, false]);
+});
