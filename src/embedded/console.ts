@@ -1,5 +1,6 @@
+import { isLoopback } from '../base/loopback.ts';
 import { type RunningConsole, startConsole } from '../console/server/console-server.ts';
-import { DEFAULT_CONSOLE_PORT, isLoopback, makeToken } from '../console/server/guard.ts';
+import { DEFAULT_CONSOLE_PORT, makeToken } from '../console/server/guard.ts';
 import type { Env } from '../env/env.ts';
 import type { ConsoleStartOptions } from './console-types.ts';
 import type { ClusterSecurity } from './security/security-types.ts';

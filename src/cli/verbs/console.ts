@@ -1,7 +1,8 @@
+import { isLoopback } from '../../base/loopback.ts';
 import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
 import type { ClusterAddresses } from '../../console/server/clusters.ts';
 import { startConsole } from '../../console/server/console-server.ts';
-import { isLoopback, makeToken } from '../../console/server/guard.ts';
+import { makeToken } from '../../console/server/guard.ts';
 import { closeOnSignal } from '../../env/node/processes.ts';
 import { kafkaOpts } from '../client-settings.ts';
 import { CliError } from '../failure.ts';

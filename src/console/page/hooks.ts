@@ -1,5 +1,5 @@
 import { createContext } from 'preact';
-import { useContext, useEffect, useState } from 'preact/hooks';
+import { useContext, useLayoutEffect, useState } from 'preact/hooks';
 import type { About } from '../api/about.ts';
 import type { Failure } from '../api/call.ts';
 import { call, failureOf, type Input, type NameOf, type Output } from './calls.ts';
@@ -35,7 +35,8 @@ export function useRead<Name extends NameOf<'read'>>(
     {},
   );
   const [round, setRound] = useState(0);
-  useEffect(() => {
+  // Not useEffect, which would wait for a frame before it asks.
+  useLayoutEffect(() => {
     const left = new AbortController();
     let timer: number | undefined;
     const again = () => {

@@ -1,4 +1,5 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
+import { isLoopback } from '../../base/loopback.ts';
 import type { Env } from '../../env/env.ts';
 import type { HttpRequest } from '../../http/http-server.ts';
 import { ConsoleError } from './console-error.ts';
@@ -16,10 +17,6 @@ export const SAFE_HEADERS = {
   'Cross-Origin-Opener-Policy': 'same-origin',
   'Cache-Control': 'no-store',
 } as const;
-
-export function isLoopback(host: string): boolean {
-  return /^(?:localhost|127(?:\.\d{1,3}){3}|::1|\[::1\])$/i.test(host);
-}
 
 export function makeToken({ random }: Pick<Env, 'random'>): string {
   return random.bytes(24).toString('base64url');

@@ -7,8 +7,8 @@ import type { Tour } from './tour.ts';
 import { znodesTour } from './znodes-tour.ts';
 
 export const allTours: readonly Tour[] = [
-  frameTour,
   overviewTour,
+  frameTour,
 
   topicsTour,
 

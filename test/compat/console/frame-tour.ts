@@ -5,6 +5,7 @@ export const frameTour: Tour = {
   name: 'frame',
   async run({ page, open, look }) {
     await open('nowhere');
+    await page.reload();
     await page.getByRole('heading', { name: 'There is no such page' }).waitFor();
     await page.keyboard.press('Tab');
     await page.getByRole('button', { name: 'Skip to content' }).and(page.locator(':focus')).press('Enter');

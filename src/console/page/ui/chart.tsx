@@ -36,7 +36,8 @@ export function Chart({
       </svg>
       <small class="row between faint">
         <span>
-          {spanMs < 120_000 ? `−${Math.round(spanMs / 1000)} s` : `−${Math.round(spanMs / 60_000)} min`}
+          {spanMs > 0 &&
+            (spanMs < 120_000 ? `−${Math.round(spanMs / 1000)} s` : `−${Math.round(spanMs / 60_000)} min`)}
         </span>
         <span>≤ {format(most)}</span>
       </small>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isLoopback } from '../../../../src/cli/doctor/addresses.ts';
+import { isLoopback } from '../../../../src/base/loopback.ts';
 import { checkController, compareVersions } from '../../../../src/cli/doctor/brokers.ts';
 import { fragileTopics, missingBrokers } from '../../../../src/cli/doctor/partitions.ts';
 import { judgeQuorum, type ServerAnswer } from '../../../../src/cli/doctor/quorum.ts';
