@@ -16,6 +16,7 @@ await build({
     ['zookeeper-client', 'dist/src/clients/zookeeper/index.js'],
     ['kafkajs', 'dist/src/clients/kafkajs/index.js'],
     ['schema-registry', 'dist/src/clients/schema-registry/index.js'],
+    ['sandbox-worker', 'dist/src/env/node/sandbox-worker.js'],
   ]),
   platform: 'node',
   // The global is a getter, which the engine calls anew at each use.
@@ -27,6 +28,7 @@ await build({
     'snappy',
     'lz4-napi',
     '@bokuweb/zstd-wasm',
+    /^(?:@jitl\/)?quickjs-/,
     /^(?:avsc|protobufjs|ajv)\b/,
   ],
   output: { dir: 'dist/bundle', format: 'esm', sourcemap: true, cleanDir: true },

@@ -1,3 +1,5 @@
+import type { SchemaRegistryOptions } from '../clients/schema-registry/options.ts';
+
 /** Refines `console: true`. */
 export interface ConsoleStartOptions {
   /** 0: any free one. Default 8080, and a free one where that is taken or the broker's port is 0. */
@@ -8,4 +10,6 @@ export interface ConsoleStartOptions {
   readOnly?: boolean | undefined;
   /** What the page has to show: 16 characters or more. Made at random for secured servers, and for any host but loopback. */
   token?: string | undefined;
+  /** For records in Avro, Protobuf and JSON Schema. */
+  schemaRegistry?: SchemaRegistryOptions | undefined;
 }

@@ -24,7 +24,7 @@ export async function startOwnConsole(
   given: ConsoleStartOptions,
   { bootstrapServers, zookeeperConnect, security, settings, takesFreePorts }: Behind,
 ): Promise<RunningConsole & { readonly token: string | undefined }> {
-  const { host = '127.0.0.1', readOnly: isReadOnly } = given;
+  const { host = '127.0.0.1', readOnly: isReadOnly, schemaRegistry } = given;
   const isGuarded =
     security !== undefined ||
     Object.entries(settings).some(([key, value]) => KEEPS_OUT.test(key.endsWith('listeners') ? value : key));
@@ -33,7 +33,7 @@ export async function startOwnConsole(
   const zookeeper = security?.zookeeper() ?? { connectString: zookeeperConnect };
   const listen = async (port: number) => ({
     token,
-    ...(await startConsole(env, { host, port, token, isReadOnly, kafka, zookeeper })),
+    ...(await startConsole(env, { host, port, token, isReadOnly, kafka, zookeeper, schemaRegistry })),
   });
   const port = given.port ?? (takesFreePorts ? 0 : DEFAULT_CONSOLE_PORT);
   try {

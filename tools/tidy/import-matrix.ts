@@ -129,6 +129,9 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   // Node reads neither JKS nor the parts of PKCS12, and writes no certificate. Of the libraries that do the whole job
   // node-forge knows no EC keys and PKI.js works by promises, without 3DES and RC2.
   asn1js: ['security/tls/der.ts'],
+  // An engine apart for what users type, for `node:vm` is no boundary.
+  'quickjs-emscripten-core': ['env/node/sandbox-worker.ts'],
+  '@jitl/quickjs-wasmfile-release-sync': ['env/node/sandbox-worker.ts'],
   '@node-rs/crc32': ['base', 'wire', 'kafka/log'],
   snappy: ['wire/kafka/records', 'zookeeper/persistence'],
   'lz4-napi': ['wire/kafka/records'],

@@ -7,6 +7,8 @@ const ENTRY_POINTS: readonly string[] = [
   'src/env/sim/simulation.ts',
   // The console's page, which tools/bundle.mjs bundles for browsers.
   'src/console/page/main.tsx',
+  // A thread is started by the name of its bundle.
+  'src/env/node/sandbox-worker.ts',
   // The protocol's schemas are complete, whether or not a part of the broker speaks them yet.
   'src/wire/kafka/catalog.ts',
   // The partitioner of Kafka's clients, kept equal to theirs by golden vectors.

@@ -8,6 +8,7 @@ import { kafkaOpts } from '../client-settings.ts';
 import { CliError } from '../failure.ts';
 import { securityOfVerb } from '../zookeeper-access.ts';
 import { type ConnectionFlags, clientProperties, tellNotes } from './connection.ts';
+import { takeRegistry } from './console-registry.ts';
 import { givenToken, tellConsole } from './console-token.ts';
 import { registeredBrokers } from './registered-brokers.ts';
 import { EXIT, type VerbContext } from './verb.ts';
@@ -19,6 +20,7 @@ interface ConsoleFlags extends ConnectionFlags {
   readonly port: number;
   readonly tokenFile?: string;
   readonly readOnly?: boolean;
+  readonly schemaRegistry?: string;
 }
 
 /** `console`: serves until it is told to end. */
@@ -26,11 +28,11 @@ export async function serveConsole(context: VerbContext<ConsoleFlags>): Promise<
   const { env, output, flags } = context;
   const { host, port, readOnly: isReadOnly } = flags;
   const given = givenToken(env, flags.tokenFile);
-  const { kafka, zookeeper, isSecured } = await clustersOf(context);
+  const { isSecured, ...clusters } = await clustersOf(context);
   // The other users of this machine must not get by the console what they have no credentials for.
   const made = given === undefined && (isSecured || !isLoopback(host)) ? makeToken(env) : undefined;
   const token = given ?? made;
-  const { url, close } = await startConsole(env, { host, port, token, isReadOnly, kafka, zookeeper }).catch(
+  const { url, close } = await startConsole(env, { host, port, token, isReadOnly, ...clusters }).catch(
     (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE') throw new CliError(error.message);
       throw new CliError(
@@ -55,6 +57,7 @@ async function clustersOf({
       ? undefined
       : { connectString, security: await securityOfVerb(env, flags.zookeeperConfig) };
   const properties = clientProperties(env, flags, zookeeper && '');
+  const schemaRegistry = takeRegistry(flags.schemaRegistry, properties);
   const protocol = properties.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT';
   const { logIn, shakeHands } = zookeeper?.security ?? {};
   const isSecured = protocol !== 'PLAINTEXT' || logIn !== undefined || shakeHands !== undefined;
@@ -71,5 +74,5 @@ async function clustersOf({
   const { options, notes } = parseAdminConfig(properties, kafkaOpts());
   tellNotes(output, notes);
   const kafka = flags.timeout === undefined ? options : { ...options, apiTimeoutMs: flags.timeout };
-  return { kafka, zookeeper, isSecured };
+  return { kafka, zookeeper, schemaRegistry, isSecured };
 }

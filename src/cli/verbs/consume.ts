@@ -2,6 +2,7 @@ import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadat
 import { parseConsumerConfig } from '../../clients/kafka/config/consumer-config.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
+import { recordJson } from '../../clients/kafka/consumer/record-json.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
 import { kafkaOpts } from '../client-settings.ts';
@@ -15,7 +16,7 @@ import {
   tellNotes,
 } from './connection.ts';
 import { jsonText } from './output.ts';
-import { recordFormat, recordJson } from './record-format.ts';
+import { recordFormat } from './record-format.ts';
 import { type Begin, parseBegin } from './record-range.ts';
 import { EXIT, UsageError, type VerbContext } from './verb.ts';
 

@@ -18,6 +18,11 @@ const ZOOKEEPER_CONFIG = [
   "properties of ZooKeeper's client: TLS, the JAAS file",
 ] as const;
 
+const REGISTRY = [
+  '--schema-registry <url>',
+  'for the console to read and write Avro, Protobuf and JSON Schema',
+] as const;
+
 const TOKEN_FILE = "the console's token (else STREAMKEEPER_CONSOLE_TOKEN, or made where one is needed)";
 
 function zookeeper(command: Command): Command {
@@ -68,6 +73,7 @@ export function declareStart(program: Command): void {
     .option('--console-host <address>', 'interface of the console (default: 127.0.0.1)')
     .option('--console-read-only', 'the console refuses every change')
     .option('--console-token-file <file>', TOKEN_FILE)
+    .option(...REGISTRY)
     .option('--override <key=value>', 'a key of server.properties', orUsage(collectOverride))
     .option('--zookeeper-override <key=value>', 'a key of zoo.cfg', orUsage(collectOverride))
     .option(
@@ -243,6 +249,7 @@ export function declareConsole(program: Command): void {
     .option('--host <address>', 'interface to bind; any but loopback needs a token', '127.0.0.1')
     .option('--token-file <file>', TOKEN_FILE)
     .option('--read-only', 'refuse every change')
+    .option(...REGISTRY)
     .action(action(async () => (await import('./console.ts')).serveConsole));
 }
 

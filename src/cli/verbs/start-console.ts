@@ -1,6 +1,7 @@
 /** The console of `start`: its flags, and what it says. */
 import type { ConsoleStartOptions, Servers } from '../../embedded/index.ts';
 import type { Env } from '../../env/env.ts';
+import { takeRegistry } from './console-registry.ts';
 import { givenToken, tellConsole } from './console-token.ts';
 
 export interface StartConsoleFlags {
@@ -9,11 +10,15 @@ export interface StartConsoleFlags {
   readonly consoleHost?: string;
   readonly consoleReadOnly?: boolean;
   readonly consoleTokenFile?: string;
+  readonly schemaRegistry?: string;
 }
 
 export function consoleOfFlags(env: Env, flags: StartConsoleFlags): ConsoleStartOptions | false {
   const { consolePort: port, consoleHost: host, consoleReadOnly: readOnly } = flags;
-  return flags.console && { port, host, readOnly, token: givenToken(env, flags.consoleTokenFile) };
+  const schemaRegistry = takeRegistry(flags.schemaRegistry);
+  return (
+    flags.console && { port, host, readOnly, schemaRegistry, token: givenToken(env, flags.consoleTokenFile) }
+  );
 }
 
 /** `facts` are for `--json`. */

@@ -3,6 +3,7 @@ import { accessCalls } from './access.ts';
 import { configCalls } from './configs.ts';
 import { groupCalls } from './groups.ts';
 import { overviewCalls } from './overview.ts';
+import { recordsCalls } from './records.ts';
 import { topicCalls } from './topics.ts';
 import { znodeCalls } from './znodes.ts';
 
@@ -14,6 +15,7 @@ export const allCalls = {
   ...configCalls,
   ...topicCalls,
   ...znodeCalls,
+  ...recordsCalls,
 };
 
 export type AllCalls = typeof allCalls;

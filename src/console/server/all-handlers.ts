@@ -4,6 +4,7 @@ import { accessHandlers } from './areas/access.ts';
 import { configHandlers } from './areas/configs.ts';
 import { groupHandlers } from './areas/groups.ts';
 import { overviewHandlers } from './areas/overview.ts';
+import { recordsHandlers } from './areas/records.ts';
 import { topicHandlers } from './areas/topics.ts';
 import { znodeHandlers } from './areas/znodes.ts';
 import type { AreaParts, Handlers } from './handlers.ts';
@@ -17,5 +18,6 @@ export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
     ...configHandlers(parts),
     ...topicHandlers(parts),
     ...znodeHandlers(parts),
+    ...recordsHandlers(parts),
   };
 }

@@ -1,5 +1,6 @@
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
+import type { SchemaRegistryOptions } from '../../clients/schema-registry/options.ts';
 import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
 import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
 import type { Env } from '../../env/env.ts';
@@ -8,10 +9,11 @@ import { ConsoleError } from './console-error.ts';
 /** Somebody is waiting in front of the page. */
 const PATIENCE_MS = 10_000;
 
-/** What a console looks at: either may be missing. */
+/** What a console looks at: any may be missing. */
 export interface ClusterAddresses {
   readonly kafka?: ClusterOptions | undefined;
   readonly zookeeper?: ZooKeeperClientOptions | undefined;
+  readonly schemaRegistry?: SchemaRegistryOptions | undefined;
 }
 
 /** The clients that all calls share. None connects before a call needs it. */

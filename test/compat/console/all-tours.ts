@@ -2,6 +2,7 @@ import { accessTour } from './access-tour.ts';
 import { frameTour } from './frame-tour.ts';
 import { groupsTour } from './groups-tour.ts';
 import { overviewTour } from './overview-tour.ts';
+import { recordsTour } from './records-tour.ts';
 import { topicsTour } from './topics-tour.ts';
 import type { Tour } from './tour.ts';
 import { znodesTour } from './znodes-tour.ts';
@@ -12,7 +13,7 @@ export const allTours: readonly Tour[] = [
 
   topicsTour,
 
-  // records
+  recordsTour,
 
   groupsTour,
 

@@ -14,6 +14,8 @@ const REFUSAL = /^Failed to load resource: the server responded with a status of
 export interface Visit {
   readonly page: Page;
   readonly url: string;
+  /** Of the console. */
+  readonly pid: number;
   open(address: string): Promise<void>;
   look(name: string): Promise<void>;
 }
@@ -56,7 +58,7 @@ export async function visitConsole<T>(
       assert.deepEqual(errors, []);
     };
     const open = async (address: string) => void (await page.goto(`${url}#/${address}`));
-    const result = await use({ page, url, open, look }).catch(async (error: unknown) => {
+    const result = await use({ page, url, pid: daemon.pid, open, look }).catch(async (error: unknown) => {
       await page.screenshot({ path: join(folder, 'failed.png'), fullPage: true });
       throw errors.length === 0 ? error : new Error(errors.join('\n'), { cause: error });
     });

@@ -9,6 +9,7 @@ import { Loaded } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';
 import type { View } from '../../view.ts';
 import { GroupList } from '../groups/groups.tsx';
+import { Records } from '../records/records.tsx';
 import { TopicChanges } from './changes.tsx';
 import { CopyProgress } from './copy.tsx';
 import { Partitions } from './partitions.tsx';
@@ -52,6 +53,7 @@ function Topic({ name, query }: { name: string; query: Address['query'] }) {
               }))}
             />
             <div class="stack" key={changes}>
+              {tab === 'records' && <Records topic={name} query={query} />}
               {tab === 'partitions' && <Partitions name={name} query={query} />}
               {tab === 'groups' && <GroupList topic={name} query={query} />}
               {tab === 'config' && <Configs type="TOPIC" name={name} />}

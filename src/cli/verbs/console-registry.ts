@@ -1,0 +1,29 @@
+import type { SchemaRegistryOptions } from '../../clients/schema-registry/options.ts';
+import { UsageError } from './verb.ts';
+
+const VARIABLE = 'SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO';
+
+/** By `--schema-registry` and the keys of Confluent's clients, which are taken out of `properties`: Kafka's clients know none of them. */
+export function takeRegistry(
+  flag: string | undefined,
+  properties = new Map<string, string>(),
+): SchemaRegistryOptions | undefined {
+  const take = (key: string): string | undefined => {
+    const value = properties.get(`schema.registry.${key}`) ?? properties.get(key);
+    properties.delete(`schema.registry.${key}`);
+    properties.delete(key);
+    return value;
+  };
+  const [inFile, userInfo, token] = ['url', 'basic.auth.user.info', 'bearer.auth.token'].map(take);
+  for (const kind of ['basic', 'bearer']) take(`${kind}.auth.credentials.source`);
+  if (flag?.includes('@')) {
+    const remedy = `give it by ${VARIABLE}, or to console as basic.auth.user.info in --command-config`;
+    throw new UsageError(`a password in --schema-registry would stand in the list of processes: ${remedy}`);
+  }
+  const url = flag ?? inFile?.split(',')[0]?.trim();
+  if (!url) return undefined;
+  const login = process.env[VARIABLE] || userInfo;
+  if (!login) return token ? { url, auth: { token } } : { url };
+  const [username = '', ...password] = login.split(':');
+  return { url, auth: { username, password: password.join(':') } };
+}

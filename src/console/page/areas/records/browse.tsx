@@ -1,0 +1,129 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Origin, RecordPage } from '../../../api/records.ts';
+import { follow, save } from '../../calls.ts';
+import { count } from '../../ui/format.ts';
+import { Field, FormDialog } from '../../ui/forms.tsx';
+import { Trouble } from '../../ui/notices.tsx';
+import type { Choice, Place } from './choice.ts';
+import { useFollowing } from './following.ts';
+import { RecordList, Remarks } from './list.tsx';
+import { t } from './texts.ts';
+
+interface BrowseProps {
+  readonly choice: Choice;
+  readonly first: Origin;
+  readonly buttons: ComponentChildren;
+  onWritten(place: Place): void;
+}
+
+export function Browse({ choice, first, buttons, onWritten }: BrowseProps) {
+  const { selection, isFiltered } = choice;
+  const [from, setFrom] = useState(first);
+  const [page, setPage] = useState<RecordPage>();
+  const [isExporting, setExporting] = useState(false);
+  const { isRunning, failure, start, stop } = useFollowing(
+    (signal) => follow('records.page', { ...selection, from }, signal),
+    setPage,
+  );
+  const turn = (to: Origin) => {
+    setFrom(to);
+    start();
+  };
+  const isNewestFirst = first === 'newest' || (typeof first === 'object' && 'before' in first);
+  // They keep the focus while a page is on its way, which a disabled button would lose.
+  const turner = (label: string, to: Origin | undefined) => (
+    <button type="button" disabled={to === undefined} onClick={() => to && !isRunning && turn(to)}>
+      {label}
+    </button>
+  );
+  const older = turner(t.older, page?.hasOlder ? { before: page.low } : undefined);
+  const newer = turner(t.newer, page?.hasNewer ? { after: page.high } : undefined);
+  const isScanning = isRunning && page?.isDone === false;
+  const isBare = !isFiltered && !page?.hasOlder && !page?.hasNewer;
+  return (
+    <>
+      <div class="row between">
+        <div class="row faint" role="status">
+          {isScanning && (
+            <progress value={page.scanned} max={page.scanned + page.left} aria-label={t.searching} />
+          )}
+          {page && (isFiltered || !page.isDone) && (
+            <span>
+              {!isRunning && !page.isDone && `${t.stopped} · `}
+              {t.scanned(count(page.records.length), count(page.scanned))}
+              {!page.isDone && ` · ${t.left(count(page.left))}`}
+            </span>
+          )}
+          {isRunning && (isFiltered || isScanning) && (
+            <button type="button" onClick={stop}>
+              {t.stop}
+            </button>
+          )}
+        </div>
+        <div class="row">
+          {buttons}
+          <button type="button" onClick={() => setExporting(true)}>
+            {t.export}
+          </button>
+          {isNewestFirst ? newer : older}
+          {isNewestFirst ? older : newer}
+        </div>
+      </div>
+      <Trouble failure={failure} onRetry={start} />
+      {page && <Remarks report={page} />}
+      {page !== undefined && page.heldBack > 0 && (
+        <p class="notice warn">{t.heldBack(count(page.heldBack))}</p>
+      )}
+      {(page !== undefined || isRunning) && (
+        <RecordList
+          topic={selection.topic}
+          records={(isNewestFirst ? page?.records.toReversed() : page?.records) ?? []}
+          empty={isRunning ? t.searching : isBare ? t.noRecords : t.noneHere}
+          onWritten={onWritten}
+        />
+      )}
+      {isExporting && <ExportDialog choice={choice} page={page} onClose={() => setExporting(false)} />}
+    </>
+  );
+}
+
+function ExportDialog({
+  choice,
+  page,
+  onClose,
+}: {
+  choice: Choice;
+  page: RecordPage | undefined;
+  onClose(): void;
+}) {
+  return (
+    <FormDialog
+      title={t.export}
+      verb={t.export}
+      onClose={onClose}
+      onSubmit={({ what, format }) =>
+        save('records.export', {
+          ...choice.selection,
+          ...(page && what === 'page'
+            ? { from: { after: page.low }, until: page.high }
+            : { from: choice.from }),
+          format: format === 'csv' ? format : 'ndjson',
+        })
+      }
+    >
+      <Field label={t.what}>
+        <select name="what">
+          <option value="all">{t.allSelected}</option>
+          {page && <option value="page">{t.thisPage}</option>}
+        </select>
+      </Field>
+      <Field label={t.format}>
+        <select name="format">
+          <option value="ndjson">{t.ndjson}</option>
+          <option value="csv">{t.csv}</option>
+        </select>
+      </Field>
+    </FormDialog>
+  );
+}

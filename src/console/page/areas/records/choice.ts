@@ -1,0 +1,35 @@
+import type { Origin, Selection } from '../../../api/records.ts';
+import { type Address, href } from '../../address.ts';
+
+export const FROM = ['newest', 'beginning', 'offset', 'time'] as const;
+
+/** What the address says of the records to show. */
+export interface Choice {
+  readonly selection: Selection;
+  readonly from: Origin;
+  readonly isFiltered: boolean;
+}
+
+export function choiceOf(topic: string, query: Address['query']): Choice {
+  const { partition, from, at, text = '', header = '', js: expression = '', uncommitted } = query;
+  const selection = {
+    topic,
+    ...(partition ? { partition: Number(partition) } : {}),
+    uncommitted: uncommitted !== undefined,
+    filter: { text, header, expression },
+  };
+  let origin: Origin = from === 'beginning' ? from : 'newest';
+  if (from === 'offset') origin = { offset: Number(at ?? 0) };
+  if (from === 'time') origin = { timeMs: Number(at ?? 0) };
+  return { selection, from: origin, isFiltered: `${text}${header}${expression}` !== '' };
+}
+
+export interface Place {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+export function recordHref({ topic, partition, offset }: Place): string {
+  return href('topic', { name: topic, tab: 'records', partition, from: 'offset', at: offset });
+}

@@ -1,0 +1,116 @@
+import { useRef, useState } from 'preact/hooks';
+import { type Address, go, href } from '../../address.ts';
+import { time } from '../../ui/format.ts';
+import { Field } from '../../ui/forms.tsx';
+import { FROM } from './choice.ts';
+import { t } from './texts.ts';
+
+const HOUR_MS = 3_600_000;
+
+interface ChooserProps {
+  readonly topic: string;
+  readonly query: Address['query'];
+  /** After the address was set, be it the same as before. */
+  onChosen(isLive: boolean): void;
+}
+
+/** Where to begin and what to look for. What is chosen goes into the address. */
+export function Chooser({ topic, query, onChosen }: ChooserProps) {
+  const here = href('topic', query);
+  const form = useRef({ address: here, key: 0, submitted: '' });
+  const { address, key, submitted } = form.current;
+  // Only an address from elsewhere fills the form anew: that takes the focus from who has just pressed Enter.
+  if (here !== address)
+    form.current = { address: here, key: here === submitted ? key : key + 1, submitted: '' };
+  const choose = (values: Address['query'], isLive: boolean) => {
+    form.current.submitted = href('topic', { name: topic, tab: 'records', ...values });
+    go(form.current.submitted);
+    onChosen(isLive);
+  };
+  return <ChoiceForm key={form.current.key} query={query} onSubmit={choose} />;
+}
+
+interface ChoiceFormProps {
+  readonly query: Address['query'];
+  onSubmit(values: Address['query'], isLive: boolean): void;
+}
+
+function ChoiceForm({ query, onSubmit }: ChoiceFormProps) {
+  const { partition, text, header, js, uncommitted, at } = query;
+  const [from, setFrom] = useState(query['from'] ?? 'newest');
+  const [hasMore, setMore] = useState(Boolean(header || js || uncommitted));
+  const givenAt = from === query['from'] ? at : undefined;
+  const submit = (event: SubmitEvent & { currentTarget: HTMLFormElement }) => {
+    event.preventDefault();
+    const given = [...new FormData(event.currentTarget)].filter(([, value]) => value !== '');
+    const values = Object.fromEntries(given.map(([name, value]) => [name, `${value}`]));
+    if (from === 'time') values['at'] = `${Math.max(0, new Date(values['at'] ?? 0).getTime())}`;
+    onSubmit(values, event.submitter?.getAttribute('value') === 'live');
+  };
+  return (
+    <form class="card chooser" onSubmit={submit}>
+      <div class="row">
+        <Field label={t.from}>
+          <select name="from" value={from} onChange={(event) => setFrom(event.currentTarget.value)}>
+            {FROM.map((one) => (
+              <option key={one} value={one}>
+                {t[one]}
+              </option>
+            ))}
+          </select>
+        </Field>
+        {from === 'offset' && (
+          <Field label={t.offset}>
+            <input name="at" type="number" min={0} required defaultValue={givenAt ?? '0'} />
+          </Field>
+        )}
+        {from === 'time' && (
+          <Field label={t.time}>
+            <input
+              name="at"
+              type="datetime-local"
+              step="any"
+              required
+              defaultValue={time(Number(givenAt ?? Date.now() - HOUR_MS)).slice(0, 19)}
+            />
+          </Field>
+        )}
+        <Field label={t.partition}>
+          <input name="partition" type="number" min={0} placeholder={t.all} defaultValue={partition ?? ''} />
+        </Field>
+        <Field label={t.contains}>
+          <input name="text" type="search" defaultValue={text ?? ''} />
+        </Field>
+        <button type="button" class="quiet" aria-expanded={hasMore} onClick={() => setMore(!hasMore)}>
+          {t.moreFilters}
+        </button>
+        <button type="submit" class="primary">
+          {t.show}
+        </button>
+        <button type="submit" value="live">
+          {t.live}
+        </button>
+      </div>
+      {hasMore && (
+        <div class="row more">
+          <Field label={t.expression} hint={t.expressionHint}>
+            <input
+              name="js"
+              class="mono"
+              spellcheck={false}
+              placeholder="value.total > 100 && headers.source === 'web'"
+              defaultValue={js ?? ''}
+            />
+          </Field>
+          <Field label={t.header}>
+            <input name="header" placeholder={t.headerHint} defaultValue={header ?? ''} />
+          </Field>
+          <label>
+            <input name="uncommitted" type="checkbox" defaultChecked={uncommitted !== undefined} />{' '}
+            {t.uncommitted}
+          </label>
+        </div>
+      )}
+    </form>
+  );
+}

@@ -1,0 +1,141 @@
+import { useEffect, useState } from 'preact/hooks';
+import type { ShownBytes, ShownRecord } from '../../../api/records.ts';
+import { call } from '../../calls.ts';
+import { useAbout, useAction } from '../../hooks.ts';
+import { fromBase64, hexOf, utf8Of } from '../../ui/byte-forms.ts';
+import { BytesView } from '../../ui/bytes.tsx';
+import { bytes, count, time } from '../../ui/format.ts';
+import { ChangeButton } from '../../ui/forms.tsx';
+import { Facts } from '../../ui/layout.tsx';
+import { Trouble } from '../../ui/notices.tsx';
+import { Table } from '../../ui/table.tsx';
+import { Text } from '../../ui/text.tsx';
+import { type Place, recordHref } from './choice.ts';
+import { ProduceDialog, TargetFields, targetOf } from './produce.tsx';
+import { t } from './texts.ts';
+
+/** Up to this a record is loaded whole as it is opened. */
+const SMALL_BYTES = 256 * 1024;
+
+interface DetailProps {
+  readonly topic: string;
+  readonly listed: ShownRecord;
+  onWritten(place: Place): void;
+}
+
+export function Detail({ topic, listed, onWritten }: DetailProps) {
+  const [whole, setWhole] = useState<ShownRecord>();
+  const [isEditing, setEditing] = useState(false);
+  const action = useAction();
+  const record = whole ?? listed;
+  const { partition, offset, key, value, headers, headerCount } = record;
+  const place = { topic, partition, offset };
+  const canLoad = listed.isCut && whole === undefined;
+  const load = async () => {
+    const loaded = canLoad ? await call('records.one', place) : record;
+    setWhole(loaded);
+    return loaded;
+  };
+  useEffect(() => {
+    if (canLoad && listed.size <= SMALL_BYTES) void action.run(load);
+  }, []);
+  const edit = async () => {
+    if ((await load()).isCut) throw new Error(t.tooLarge);
+    setEditing(true);
+  };
+  const resend = async (values: Readonly<Record<string, string | undefined>>) => {
+    const target = targetOf(values);
+    onWritten({ topic: target.topic, ...(await call('records.resend', { from: place, ...target })) });
+  };
+  const more = canLoad ? { onWhole: load } : {};
+  return (
+    <div class="stack">
+      <div class="row between">
+        <Facts
+          facts={[
+            [t.partition, partition],
+            [`${t.time} (${record.timestampType})`, `${time(record.timestamp)} · ${record.timestamp}`],
+            [t.size, bytes(record.size)],
+          ]}
+        />
+        <div class="row">
+          <a href={recordHref(place)}>{t.link}</a>
+          {canLoad && (
+            <button type="button" disabled={action.isBusy} onClick={() => action.run(load)}>
+              {t.loadWhole}
+            </button>
+          )}
+          <ChangeButton label={t.again} title={t.again} verb={t.send} onSubmit={resend}>
+            <p>{t.againHint}</p>
+            <TargetFields topic={topic} partition={partition} />
+          </ChangeButton>
+          {!useAbout().isReadOnly && (
+            <button type="button" onClick={() => action.run(edit)}>
+              {t.edit}
+            </button>
+          )}
+        </div>
+      </div>
+      <Trouble failure={action.failure} />
+      {key && <Part label={t.key} shown={key} {...more} />}
+      {value && <Part label={t.value} shown={value} {...more} />}
+      {headers.length > 0 && (
+        <Table
+          label={t.headers}
+          columns={[
+            { title: t.header, cell: ([, header]) => <Text>{header.key}</Text> },
+            { title: t.value, cell: ([, header]) => <HeaderValue shown={header.value} /> },
+          ]}
+          rows={[...headers.entries()]}
+          keyOf={([at]) => at}
+          empty=""
+        />
+      )}
+      {headerCount > headers.length && (
+        <p class="faint">{t.moreHeaders(count(headerCount - headers.length))}</p>
+      )}
+      {isEditing && (
+        <ProduceDialog topic={topic} like={record} onWritten={onWritten} onClose={() => setEditing(false)} />
+      )}
+    </div>
+  );
+}
+
+function Part({ label, shown, ...more }: { label: string; shown: ShownBytes; onWhole?(): Promise<unknown> }) {
+  const { decoded, undecoded } = shown;
+  const stored = <BytesView label={label} base64={shown.base64} size={shown.size} {...more} />;
+  if (decoded === undefined)
+    return (
+      <>
+        {stored}
+        {undecoded && (
+          <p class="warn">
+            {t.undecoded} <Text>{undecoded}</Text>
+          </p>
+        )}
+      </>
+    );
+  const title = `${label} · ${decoded.type} · schema ${decoded.schemaId}`;
+  return (
+    <>
+      <BytesView label={title} base64={decoded.base64} size={decoded.size} {...more} />
+      <details>
+        <summary class="faint">{t.stored}</summary>
+        {stored}
+      </details>
+    </>
+  );
+}
+
+function HeaderValue({ shown }: { shown: ShownBytes | null }) {
+  if (shown === null) return <i class="faint">{t.noValue}</i>;
+  const data = fromBase64(shown.base64);
+  const isCut = shown.size > data.length;
+  const text = utf8Of(data, isCut);
+  return (
+    <span class="mono">
+      {text === undefined && <span class="badge">{t.hex}</span>} <Text>{text ?? hexOf(data)}</Text>
+      {isCut && `… (${bytes(shown.size)})`}
+    </span>
+  );
+}

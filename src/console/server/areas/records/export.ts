@@ -1,0 +1,96 @@
+import { isUtf8 } from 'node:buffer';
+import { recordJson, type StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import type { Cursor, Decoded, Origin } from '../../../api/records.ts';
+import { ConsoleError } from '../../console-error.ts';
+import type { Reading } from './reading.ts';
+import { goesBackwards, type Lane, lanesAt, scan } from './scan.ts';
+
+interface Format {
+  readonly contentType: string;
+  readonly head: string;
+  line(record: StoredRecord, key: Decoded | undefined, value: Decoded | undefined): string;
+}
+
+export const FORMATS: Readonly<Record<'ndjson' | 'csv', Format>> = {
+  ndjson: {
+    contentType: 'application/x-ndjson',
+    head: '',
+    line(record, key, value) {
+      const more = member('keyDecoded', key) + member('valueDecoded', value);
+      return `${JSON.stringify(recordJson(record)).slice(0, -1)}${more}}\n`;
+    },
+  },
+  csv: {
+    contentType: 'text/csv; charset=utf-8',
+    // Without the mark Excel takes the file for one of the machine's code page.
+    head: '\ufeffpartition,offset,timestamp,key,value,headers,key_encoding,value_encoding\r\n',
+    line(record, decodedKey, decodedValue) {
+      const [key, value] = [written(record.key, decodedKey), written(record.value, decodedValue)];
+      const headers = record.headers.length === 0 ? '' : JSON.stringify(recordJson(record)['headers']);
+      const cells = [key.text, value.text, headers].map(cell);
+      const place = [record.partition, record.offset, dateOf(record)];
+      return `${[...place, ...cells, key.encoding, value.encoding].join(',')}\r\n`;
+    },
+  },
+};
+
+/** Parsing it would round its numbers. Line ends in JSON are blanks between tokens. */
+function member(name: string, decoded: Decoded | undefined): string {
+  return decoded === undefined ? '' : `,"${name}":${decoded.json.replace(/[\r\n]/g, ' ')}`;
+}
+
+function written(bytes: Buffer | null, decoded: Decoded | undefined) {
+  if (bytes === null) return { text: '', encoding: 'null' };
+  if (decoded !== undefined) return { text: decoded.json, encoding: decoded.type.toLowerCase() };
+  if (isUtf8(bytes) && !bytes.includes(0)) return { text: bytes.toString(), encoding: 'text' };
+  return { text: bytes.toString('base64'), encoding: 'base64' };
+}
+
+/** A spreadsheet would carry out what begins like a formula, also behind blanks and in the wide signs of East Asia. */
+function cell(text: string): string {
+  const guard = /^(?:[\t\r\n]|[\s\p{Cc}\p{Cf}]*[=+\-@＝＋－＠])/u.test(text) ? "'" : '';
+  return `"${guard}${text.replaceAll('"', '""')}"`;
+}
+
+function dateOf({ timestamp, exactTimestamp }: StoredRecord): string {
+  if (timestamp < 0) return '';
+  const date = new Date(timestamp);
+  return Number.isNaN(date.getTime()) ? `${exactTimestamp ?? timestamp}` : date.toISOString();
+}
+
+/** What there is now, from the origin on or, for one that looks back, up to it. */
+export async function lanesToExport(
+  { log }: Reading,
+  from: Origin,
+  until: Cursor | undefined,
+): Promise<Lane[]> {
+  if (log.leaderless > 0 && until === undefined) {
+    const text = `${log.leaderless} partitions have no leader and would be missing: wait, or export the others one by one`;
+    throw new ConsoleError('LEADER_NOT_AVAILABLE', text, 409);
+  }
+  const ends = until && new Map(until);
+  return (await lanesAt(log, from)).map((lane) => {
+    const { partition, start, end, position } = goesBackwards(from)
+      ? { ...lane, position: lane.start, end: lane.position }
+      : lane;
+    return { partition, start, position, end: ends ? Math.min(end, ends.get(partition) ?? 0) : end };
+  });
+}
+
+export async function* exported(
+  reading: Reading,
+  lanes: readonly Lane[],
+  format: Format,
+): AsyncGenerator<Buffer> {
+  const decoded = async (bytes: Buffer | null) => {
+    const outcome = bytes === null ? undefined : await reading.schemas.decode(bytes);
+    return typeof outcome === 'object' ? outcome : undefined;
+  };
+  yield Buffer.from(format.head);
+  for await (const { records } of scan(reading.log, lanes)) {
+    let lines = '';
+    for (const record of await reading.filter.pick(records))
+      lines += format.line(record, await decoded(record.key), await decoded(record.value));
+    yield Buffer.from(lines);
+  }
+}

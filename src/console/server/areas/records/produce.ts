@@ -1,0 +1,64 @@
+import { Producer } from '../../../../clients/kafka/producer/producer.ts';
+import type { ProducerRecord } from '../../../../clients/kafka/producer/producer-record.ts';
+import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
+import type { Content, Written } from '../../../api/records.ts';
+import { ConsoleError } from '../../console-error.ts';
+import type { AreaParts } from '../../handlers.ts';
+import { refusedByRegistry } from './schemas.ts';
+
+const PATIENCE_MS = 10_000;
+/** How large a record may be is for the topic to say. */
+const MOST_BYTES = 32 * 1024 * 1024;
+
+/** `name` is what errors call it. */
+export async function bytesOf(
+  content: Content,
+  name: string,
+  registry: SchemaRegistry | undefined,
+): Promise<Buffer | null> {
+  if (content === null) return null;
+  if (content.form === 'text') return Buffer.from(content.text);
+  if (content.form === 'hex') {
+    const digits = content.text.replace(/\s/g, '');
+    if (digits.length % 2 === 0 && !/[^0-9a-f]/i.test(digits)) return Buffer.from(digits, 'hex');
+    throw new ConsoleError('BAD_INPUT', `${name} is no hex: give two of 0-9 and a-f for each byte`);
+  }
+  try {
+    JSON.parse(content.text);
+  } catch (error) {
+    throw new ConsoleError('BAD_INPUT', `${name} is no JSON: ${(error as Error).message}`);
+  }
+  if (content.form !== 'schema') return Buffer.from(content.text);
+  if (registry === undefined)
+    throw new ConsoleError('NO_REGISTRY', 'this console knows no schemas: start it with --schema-registry');
+  const { subject, text, message } = content;
+  return registry.encodeJson({ subject }, text, { message }).catch(refusedByRegistry);
+}
+
+export async function produce(
+  { env, clusters }: AreaParts,
+  record: ProducerRecord<Buffer, Buffer>,
+  signal: AbortSignal,
+): Promise<Written> {
+  const { topic } = record;
+  // A producer would wait for what is not there to come.
+  const count =
+    (await clusters.admin().describeTopics([topic], { signal })).get(topic)?.partitions.length ?? 0;
+  if ((record.partition ?? 0) >= count)
+    throw new ConsoleError('NO_PARTITION', `${topic} has the partitions 0 to ${count - 1}`, 404);
+  const producer = new Producer(env, {
+    ...clusters.kafkaOptions(),
+    allowAutoTopicCreation: false,
+    lingerMs: 0,
+    maxRequestBytes: MOST_BYTES,
+    maxBlockMs: PATIENCE_MS,
+    requestTimeoutMs: PATIENCE_MS,
+    deliveryTimeoutMs: 2 * PATIENCE_MS,
+  });
+  try {
+    const { partition, offset } = await producer.send(record, { signal });
+    return { partition, offset };
+  } finally {
+    await producer.close();
+  }
+}

@@ -1,0 +1,56 @@
+import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
+import { Sandbox } from '../../../../env/node/sandbox.ts';
+import type { ScanReport, Selection } from '../../../api/records.ts';
+import { ConsoleError } from '../../console-error.ts';
+import type { AreaParts } from '../../handlers.ts';
+import { RecordFilter } from './record-filter.ts';
+import { type Lane, offsetsLeft } from './scan.ts';
+import { Schemas } from './schemas.ts';
+import { TopicLog } from './topic-log.ts';
+
+/** Each is a thread with its memory. */
+const MOST_SANDBOXES = 8;
+
+/** What a call reads a selection with. */
+export interface Reading {
+  readonly log: TopicLog;
+  readonly filter: RecordFilter;
+  readonly schemas: Schemas;
+}
+
+export function reportOf({ log, filter }: Reading, lanes: readonly Lane[], isBackwards = false): ScanReport {
+  const left = lanes.reduce((sum, lane) => sum + offsetsLeft(lane, isBackwards), 0);
+  const { scanned, thrown, undecoded } = filter;
+  return { scanned, thrown, undecoded, leaderless: log.leaderless, left };
+}
+
+export class Readings {
+  private readonly parts: AreaParts;
+  private readonly registry: SchemaRegistry | undefined;
+  private sandboxes = 0;
+
+  constructor(parts: AreaParts, registry: SchemaRegistry | undefined) {
+    this.parts = parts;
+    this.registry = registry;
+  }
+
+  /** Its connections and its thread end with `signal`, that is with the request. */
+  async open(selection: Selection, signal: AbortSignal): Promise<Reading> {
+    const { env, clusters } = this.parts;
+    signal.throwIfAborted();
+    const log = new TopicLog(env, clusters.kafkaOptions(), selection, signal);
+    signal.addEventListener('abort', () => log.close(), { once: true });
+    const schemas = new Schemas(this.registry, env.clock);
+    const filter = new RecordFilter(selection.filter, schemas);
+    await Promise.all([log.describe(), filter.open(() => this.startSandbox(signal))]);
+    return { log, filter, schemas };
+  }
+
+  private startSandbox(signal: AbortSignal): Sandbox {
+    if (this.sandboxes >= MOST_SANDBOXES)
+      throw new ConsoleError('BUSY', `${MOST_SANDBOXES} expressions are at work: stop one`, 429);
+    this.sandboxes++;
+    signal.addEventListener('abort', () => this.sandboxes--, { once: true });
+    return new Sandbox(signal);
+  }
+}

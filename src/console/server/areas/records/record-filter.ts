@@ -1,0 +1,132 @@
+import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import { type Sandbox, SandboxError } from '../../../../env/node/sandbox.ts';
+import type { Filter, ScanReport } from '../../../api/records.ts';
+import { ConsoleError } from '../../console-error.ts';
+import type { Schemas } from './schemas.ts';
+
+/** For a slice of records, which a sound expression does in milliseconds; and as much again for each MiB. */
+const TIME_LIMIT_MS = 1500;
+
+/** Runs in the sandbox. It answers with a sign for each record, followed by the first error. */
+const programOf = (expression: string) => `(() => {
+  const source = ${JSON.stringify(expression)};
+  const test = new Function('key', 'value', 'keyText', 'valueText', 'headers', 'partition', 'offset', 'timestamp',
+    'return (' + source + '\\n)');
+  const parsed = (text) => {
+    if (!/^\\s*[[{]/.test(text)) return text;
+    try { return JSON.parse(text); } catch (error) { if (error instanceof SyntaxError) return text; throw error; }
+  };
+  const [readKey, readValue] = [/\\bkey\\b/, /\\bvalue\\b/].map((name) => name.test(source) ? parsed : () => null);
+  return (input) => {
+    let signs = '', first;
+    for (const [key, value, headers, ...place] of JSON.parse(input)) {
+      try {
+        const named = Object.setPrototypeOf(Object.fromEntries(headers), null);
+        signs += test(readKey(key), readValue(value), key, value, named, ...place) ? '+' : '-';
+      } catch (error) {
+        if (error === null || error instanceof InternalError) throw error;
+        signs += '!';
+        first ??= String(error).slice(0, 300);
+      }
+    }
+    return signs + (first ?? '');
+  };
+})()`;
+
+interface Texts {
+  readonly record: StoredRecord;
+  readonly key: string | null;
+  readonly value: string | null;
+  readonly headers: readonly (readonly [string, string | null])[];
+}
+
+/** Picks the records of a scan that meet a filter, and counts. */
+export class RecordFilter {
+  scanned = 0;
+  undecoded = 0;
+  thrown: ScanReport['thrown'] = null;
+  private readonly filter: Filter;
+  private readonly schemas: Schemas;
+  private sandbox: Sandbox | undefined;
+
+  constructor(filter: Filter, schemas: Schemas) {
+    this.filter = filter;
+    this.schemas = schemas;
+  }
+
+  /** Rejects for an expression that is none. */
+  async open(startSandbox: () => Sandbox): Promise<void> {
+    if (this.filter.expression.trim() === '') return;
+    this.sandbox = startSandbox();
+    await this.sandbox.load(programOf(this.filter.expression), TIME_LIMIT_MS).catch(explained);
+  }
+
+  async pick(records: readonly StoredRecord[]): Promise<readonly StoredRecord[]> {
+    const { header } = this.filter;
+    const text = this.filter.text.toLowerCase();
+    this.scanned += records.length;
+    const left = header === '' ? records : records.filter((record) => hasHeader(record, header));
+    if (text === '' && this.sandbox === undefined) return left;
+    const found: Texts[] = [];
+    for (const record of left) {
+      const texts = {
+        record,
+        key: await this.textOf(record.key),
+        value: await this.textOf(record.value),
+        headers: record.headers.map(({ key, value }) => [key, value?.toString() ?? null] as const),
+      };
+      const holds = (one: string | null) => one?.toLowerCase().includes(text);
+      if (text === '' || holds(texts.value) || holds(texts.key) || texts.headers.flat().some(holds))
+        found.push(texts);
+    }
+    return (await this.byExpression(found)).map(({ record }) => record);
+  }
+
+  private async textOf(bytes: Buffer | null): Promise<string | null> {
+    if (bytes === null) return null;
+    const outcome = await this.schemas.decode(bytes);
+    if (typeof outcome === 'string') this.undecoded++;
+    if (typeof outcome !== 'object') return bytes.toString();
+    return outcome.json.startsWith('"') ? (JSON.parse(outcome.json) as string) : outcome.json;
+  }
+
+  private async byExpression(all: readonly Texts[]): Promise<readonly Texts[]> {
+    if (this.sandbox === undefined || all.length === 0) return all;
+    const input = JSON.stringify(
+      all.map(({ record, key, value, headers }) => [
+        key,
+        value,
+        headers,
+        record.partition,
+        record.offset,
+        record.timestamp,
+      ]),
+    );
+    const answer = await this.sandbox
+      .call(input, TIME_LIMIT_MS * (1 + input.length / 2 ** 20))
+      .catch(explained);
+    const count = all.filter((_, at) => answer[at] === '!').length;
+    if (count > 0) {
+      const message = this.thrown?.message ?? answer.slice(all.length, all.length + 300);
+      this.thrown = { count: count + (this.thrown?.count ?? 0), message };
+    }
+    return all.filter((_, at) => answer[at] === '+');
+  }
+}
+
+function hasHeader({ headers }: StoredRecord, wanted: string): boolean {
+  return headers.some(
+    ({ key, value }) =>
+      key === wanted || (value !== null && wanted.startsWith(key) && `${key}=${value}` === wanted),
+  );
+}
+
+function explained(error: unknown): never {
+  if (!(error instanceof SandboxError)) throw error;
+  const reasons = {
+    time: 'takes too long and was ended: look for an endless loop, or a regular expression that backtracks',
+    memory: 'needs more memory than it may have and was ended: have it build less, or filter by text first',
+    program: `has failed: ${error.message}`,
+  };
+  throw new ConsoleError('BAD_EXPRESSION', `the expression ${reasons[error.kind]}`);
+}

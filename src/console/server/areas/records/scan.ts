@@ -1,0 +1,205 @@
+import { MalformedError } from '../../../../base/malformed-error.ts';
+import { AbortedTransactions } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
+import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import { KafkaError } from '../../../../clients/kafka/kafka-error.ts';
+import { timestampFields } from '../../../../clients/kafka/timestamp-fields.ts';
+import { batchesIn, type RecordBatch } from '../../../../wire/kafka/records/batch.ts';
+import { readBatch } from '../../../../wire/kafka/records/records.ts';
+import type { Cursor, Origin } from '../../../api/records.ts';
+import type { Fetched, TopicLog } from './topic-log.ts';
+
+const PARTITIONS_AT_ONCE = 256;
+const FIRST_FETCH_BYTES = 64 * 1024;
+const USUAL_FETCH_BYTES = 1024 * 1024;
+const MOST_FETCH_BYTES = 8 * 1024 * 1024;
+const FIRST_SPAN = 64;
+const SLICE_RECORDS = 1000;
+const SLICE_BYTES = 1024 * 1024;
+
+/** The way of a scan through one partition. */
+export interface Lane {
+  readonly partition: number;
+  start: number;
+  end: number;
+  /** The line between what was handed out and what was not. */
+  position: number;
+}
+
+export interface Slice {
+  readonly lane: Lane;
+  /** In the direction of the scan; none where it has passed markers, aborted records or a gap. */
+  readonly records: readonly StoredRecord[];
+}
+
+interface Reader {
+  readonly lane: Lane;
+  maxBytes: number;
+  /** Brokers read forwards: so many offsets before the position a step backwards begins. */
+  span: number;
+  hasStepped: boolean;
+}
+
+export function goesBackwards(from: Origin): boolean {
+  return from === 'newest' || (typeof from === 'object' && 'before' in from);
+}
+
+/** A partition that a cursor does not name is younger than it. */
+export async function lanesAt(log: TopicLog, from: Origin): Promise<Lane[]> {
+  const [starts, ends] = await Promise.all([log.starts(), log.ends()]);
+  let wanted: (partition: number) => number;
+  if (typeof from === 'string') wanted = () => (from === 'newest' ? Number.POSITIVE_INFINITY : 0);
+  else if ('offset' in from) wanted = () => from.offset;
+  else {
+    const given =
+      'timeMs' in from
+        ? await log.offsetsAt(from.timeMs)
+        : new Map('before' in from ? from.before : from.after);
+    wanted = (partition) => {
+      const offset = given.get(partition) ?? 0;
+      return offset < 0 ? Number.POSITIVE_INFINITY : offset;
+    };
+  }
+  return log.partitions.map((partition) => {
+    const [start, end] = [starts.get(partition) ?? 0, ends.get(partition) ?? 0];
+    return { partition, start, end, position: Math.max(start, Math.min(end, wanted(partition))) };
+  });
+}
+
+/** Partitions that are without a leader for now stay where they were in `before`. */
+export function cursorOf(lanes: readonly Lane[], before: Cursor = []): Cursor {
+  return [...new Map([...before, ...lanes.map(({ partition, position }) => [partition, position] as const)])];
+}
+
+export function offsetsLeft({ start, end, position }: Lane, isBackwards: boolean): number {
+  return Math.max(0, isBackwards ? position - start : end - position);
+}
+
+/**
+ * Moves the lanes to their ends by turns, for as long as each `isWanted`. It holds one answer of the brokers and one unpacked batch,
+ * and others get their turn after each slice.
+ */
+export async function* scan(
+  log: TopicLog,
+  lanes: readonly Lane[],
+  isBackwards = false,
+  isWanted: (lane: Lane) => boolean = () => true,
+): AsyncGenerator<Slice> {
+  const goesOn = ({ lane }: Reader) => offsetsLeft(lane, isBackwards) > 0 && isWanted(lane);
+  let waiting = lanes.map((lane) => ({
+    lane,
+    maxBytes: FIRST_FETCH_BYTES,
+    span: FIRST_SPAN,
+    hasStepped: false,
+  }));
+  for (waiting = waiting.filter(goesOn); waiting.length > 0; waiting = waiting.filter(goesOn)) {
+    const turn = waiting.splice(0, PARTITIONS_AT_ONCE);
+    const answers = await log.fetch(
+      turn.map((reader) => ({
+        partition: reader.lane.partition,
+        offset: fetchOffset(reader, isBackwards),
+        maxBytes: reader.maxBytes,
+      })),
+    );
+    const [unserved, served]: [Reader[], Reader[]] = [[], []];
+    for (const reader of turn) {
+      const { lane } = reader;
+      const { position } = lane;
+      const answer = answers.get(lane.partition);
+      if (!goesOn(reader)) continue;
+      for (const records of answer === undefined ? [] : step(log.topic, reader, answer, isBackwards)) {
+        yield { lane, records };
+        await new Promise<void>((resolve) => log.env.timers.soon(resolve));
+        log.signal.throwIfAborted();
+        if (!goesOn(reader)) break;
+      }
+      (lane.position === position ? unserved : served).push(reader);
+    }
+    waiting = [...unserved, ...waiting, ...served];
+  }
+}
+
+function fetchOffset({ lane, span }: Reader, isBackwards: boolean): number {
+  return isBackwards ? Math.max(lane.start, lane.position - span) : lane.position;
+}
+
+/** Moves the lane with each slice that it gives. */
+function* step(
+  topic: string,
+  reader: Reader,
+  answer: Fetched,
+  isBackwards: boolean,
+): Generator<StoredRecord[]> {
+  const { lane } = reader;
+  try {
+    const range = rangeOf(reader, answer, isBackwards);
+    if (range === undefined) return;
+    let slice: StoredRecord[] = [];
+    let bytes = 0;
+    for (const batch of isBackwards ? range.batches.reverse() : range.batches) {
+      const records = recordsOf(topic, lane.partition, batch, range);
+      for (const record of isBackwards ? [...records].reverse() : records) {
+        slice.push(record);
+        bytes += sizeOf(record);
+        if (slice.length < SLICE_RECORDS && bytes < SLICE_BYTES) continue;
+        lane.position = isBackwards ? record.offset : record.offset + 1;
+        yield slice;
+        [slice, bytes] = [[], 0];
+      }
+    }
+    lane.position = isBackwards ? range.low : range.high;
+    yield slice;
+  } catch (error) {
+    if (!(error instanceof MalformedError)) throw error;
+    const where = `${topic}-${lane.partition} near offset ${lane.position}`;
+    throw new KafkaError('CORRUPT_MESSAGE', `${where}: ${error.message}: begin at an offset beyond it`);
+  }
+}
+
+interface Range {
+  readonly low: number;
+  readonly high: number;
+  /** Without markers and aborted ones. */
+  readonly batches: RecordBatch[];
+}
+
+/** What an answer tells in full, next to the position; undefined where it has to be asked otherwise. Sizes the next fetch. */
+function rangeOf(reader: Reader, answer: Fetched, isBackwards: boolean): Range | undefined {
+  const { lane, maxBytes } = reader;
+  const from = fetchOffset(reader, isBackwards);
+  const bound = isBackwards ? lane.position : lane.end;
+  const all = 'bytes' in answer ? [...batchesIn(answer.bytes)] : [];
+  const reached = 'bytes' in answer ? (all.at(-1)?.nextOffset ?? from) : answer.emptyUntil;
+  const most = reached > from ? Math.max(maxBytes, USUAL_FETCH_BYTES) : MOST_FETCH_BYTES;
+  reader.maxBytes = Math.min(most, 4 * maxBytes);
+  if (reached <= from) return undefined;
+  if (isBackwards && reached < bound) {
+    reader.span = Math.min(bound - reached, reached - from);
+    return undefined;
+  }
+  const inside = all.filter((_, at) => (all[at - 1]?.nextOffset ?? from) < bound);
+  const aborted = new AbortedTransactions('bytes' in answer ? answer.aborted : []);
+  const batches = inside.filter((batch) => !aborted.covers(batch));
+  if (!isBackwards) return { low: from, high: Math.min(bound, reached), batches };
+  // The first step may be the only one; those of a longer scan take whole batches, lest each be unpacked many times.
+  const low = reader.hasStepped ? Math.max(lane.start, Math.min(from, all[0]?.baseOffset ?? from)) : from;
+  const growth = Math.min(4, (0.75 * reader.maxBytes) / (inside.at(-1)?.end ?? 1));
+  reader.span = Math.ceil((bound - low) * growth);
+  reader.hasStepped = true;
+  return { low, high: bound, batches };
+}
+
+function* recordsOf(topic: string, partition: number, batch: RecordBatch, { low, high }: Range) {
+  batch.ensureValid();
+  const { timestampType } = batch;
+  for (const { offset, timestamp, key, value, headers } of readBatch(batch)) {
+    if (offset >= high) return;
+    if (offset >= low)
+      yield { topic, partition, offset, timestampType, key, value, headers, ...timestampFields(timestamp) };
+  }
+}
+
+export function sizeOf({ key, value, headers }: StoredRecord): number {
+  let size = (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) size += Buffer.byteLength(header.key) + (header.value?.length ?? 0);
+  return size;
+}

@@ -1,0 +1,72 @@
+import { SchemaRegistryError } from '../../../../clients/schema-registry/registry-error.ts';
+import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
+import { schemaIdOf } from '../../../../clients/schema-registry/wire-format.ts';
+import type { Clock } from '../../../../env/clock.ts';
+import type { Decoded } from '../../../api/records.ts';
+import { ConsoleError } from '../../console-error.ts';
+
+/** Any binary value may begin with a zero: a topic of those must not become a request for each. */
+const MOST_FAILED_IDS = 50;
+/** Registries count from below, so ids that come of chance have an allowance of their own. */
+const isLikely = (id: number) => id < 2 ** 20;
+const ASK_AGAIN_MS = 30_000;
+
+/** Decodes the keys and values of one call. */
+export class Schemas {
+  private readonly registry: SchemaRegistry | undefined;
+  private readonly clock: Clock;
+  private readonly known = new Set<number>();
+  private readonly failed = new Map<number, string>();
+  /** Why no other id is asked for, for now, by whether it {@link isLikely}. */
+  private readonly givenUp = new Map<boolean, string>();
+  private failedAtMs = 0;
+
+  constructor(registry: SchemaRegistry | undefined, clock: Clock) {
+    this.registry = registry;
+    this.clock = clock;
+  }
+
+  /** Undefined without a registry and for bytes that name no schema; a text says why they are not decoded. */
+  async decode(bytes: Buffer): Promise<Decoded | string | undefined> {
+    const id = this.registry && schemaIdOf(bytes);
+    if (this.registry === undefined || id === undefined) return undefined;
+    const reason = this.known.has(id) ? undefined : this.reasonNotToAsk(id);
+    if (reason !== undefined) return reason;
+    try {
+      const schema = await this.registry.schema({ id });
+      this.known.add(id);
+      const { json, ...origin } = schema.decodeJson(bytes);
+      return { json: json.trim(), ...origin };
+    } catch (error) {
+      if (!(error instanceof SchemaRegistryError)) throw error;
+      if (error.code !== 'INVALID_RECORD') this.remember(id, error);
+      return error.message;
+    }
+  }
+
+  private reasonNotToAsk(id: number): string | undefined {
+    if (this.clock.monotonicMs() - this.failedAtMs < ASK_AGAIN_MS)
+      return this.failed.get(id) ?? this.givenUp.get(isLikely(id));
+    this.failed.clear();
+    this.givenUp.clear();
+    return undefined;
+  }
+
+  private remember(id: number, { code, message }: SchemaRegistryError): void {
+    this.known.delete(id);
+    this.failed.set(id, message);
+    this.failedAtMs = this.clock.monotonicMs();
+    const alike = [...this.failed.keys()].filter((other) => isLikely(other) === isLikely(id));
+    if (code === 'UNAVAILABLE') this.givenUp.set(true, message).set(false, message);
+    else if (alike.length >= MOST_FAILED_IDS)
+      this.givenUp.set(
+        isLikely(id),
+        `the registry was not asked, for it has failed for ${MOST_FAILED_IDS} other ids`,
+      );
+  }
+}
+
+/** Makes a refusal of the registry one of the console. */
+export function refusedByRegistry(error: unknown): never {
+  throw error instanceof SchemaRegistryError ? new ConsoleError(error.code, error.message, 409) : error;
+}

@@ -1,0 +1,48 @@
+import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import type { ShownBytes, ShownRecord } from '../../../api/records.ts';
+import { sizeOf } from './scan.ts';
+import type { Schemas } from './schemas.ts';
+
+interface Limits {
+  readonly bytes: number;
+  readonly headers: number;
+  /** Of each name and value. */
+  readonly headerBytes: number;
+}
+
+export const IN_LIST: Limits = { bytes: 1024, headers: 10, headerBytes: 128 };
+export const ALONE: Limits = { bytes: 8 * 1024 * 1024, headers: 1000, headerBytes: 16 * 1024 };
+
+/** It keeps nothing of the buffers that the record lies in. */
+export async function shownRecord(
+  record: StoredRecord,
+  schemas: Schemas,
+  limits: Limits,
+): Promise<ShownRecord> {
+  const { partition, offset, timestamp, timestampType } = record;
+  let isCut = record.headers.length > limits.headers;
+  const cut = (bytes: Buffer, most: number) => {
+    isCut ||= bytes.length > most;
+    return { base64: bytes.toString('base64', 0, most), size: bytes.length };
+  };
+  const part = async (bytes: Buffer | null): Promise<ShownBytes | null> => {
+    if (bytes === null) return null;
+    const shown = cut(bytes, limits.bytes);
+    const outcome = await schemas.decode(bytes);
+    if (outcome === undefined) return shown;
+    if (typeof outcome === 'string') return { undecoded: outcome, ...shown };
+    const { json, ...schema } = outcome;
+    return { decoded: { ...schema, ...cut(Buffer.from(json), limits.bytes) }, ...shown };
+  };
+  const [key, value] = [await part(record.key), await part(record.value)];
+  const headers = record.headers.slice(0, limits.headers).map((header) => {
+    const isLong = header.key.length > limits.headerBytes;
+    isCut ||= isLong;
+    return {
+      key: isLong ? `${header.key.slice(0, limits.headerBytes)}…` : header.key,
+      value: header.value && cut(header.value, limits.headerBytes),
+    };
+  });
+  const [size, headerCount] = [sizeOf(record), record.headers.length];
+  return { partition, offset, timestamp, timestampType, key, value, headers, headerCount, size, isCut };
+}

@@ -1,0 +1,51 @@
+import { parentPort } from 'node:worker_threads';
+import variant from '@jitl/quickjs-wasmfile-release-sync';
+import {
+  newQuickJSWASMModuleFromVariant,
+  newVariant,
+  type QuickJSHandle,
+  type QuickJSSyncVariant,
+} from 'quickjs-emscripten-core';
+import type { SandboxAnswer, SandboxRequest } from './sandbox.ts';
+
+declare const WebAssembly: { Memory: new (pages: { initial: number; maximum: number }) => never };
+
+const PAGES_IN_MIB = 16;
+const STACK_BYTES = 256 * 1024;
+const MOST_ERROR_CHARS = 300;
+
+// The engine's own limit does not count all that it allocates; beyond this memory there is nothing.
+const wasmMemory = new WebAssembly.Memory({ initial: 16 * PAGES_IN_MIB, maximum: 128 * PAGES_IN_MIB });
+const engine = await newQuickJSWASMModuleFromVariant(
+  newVariant(variant as unknown as QuickJSSyncVariant, { wasmMemory }),
+);
+const context = engine.newContext();
+context.runtime.setMaxStackSize(STACK_BYTES);
+let loaded: QuickJSHandle = context.undefined;
+
+function carryOut(request: SandboxRequest): string {
+  if ('program' in request) {
+    loaded = context.unwrapResult(context.evalCode(request.program));
+    return '';
+  }
+  return context
+    .newString(request.input)
+    .consume((input) => context.unwrapResult(context.callFunction(loaded, context.undefined, input)))
+    .consume((output) => context.getString(output));
+}
+
+function answerTo(request: SandboxRequest): SandboxAnswer {
+  try {
+    return { output: carryOut(request) };
+  } catch (error) {
+    const text = error instanceof Error ? error.message : String(error);
+    // Without memory for an error the engine throws null.
+    return {
+      error: text.slice(0, MOST_ERROR_CHARS),
+      isOfMemory: /out of memory|too long|^(?:null)?$/.test(text),
+    };
+  }
+}
+
+parentPort?.on('message', (request: SandboxRequest) => parentPort?.postMessage(answerTo(request)));
+parentPort?.postMessage({ output: '' } satisfies SandboxAnswer);

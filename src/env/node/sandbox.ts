@@ -1,0 +1,82 @@
+import { Worker } from 'node:worker_threads';
+import { builtPath } from './package-file.ts';
+
+export type SandboxRequest = { readonly program: string } | { readonly input: string };
+export type SandboxAnswer =
+  | { readonly output: string }
+  | { readonly error: string; readonly isOfMemory: boolean };
+
+export class SandboxError extends Error {
+  readonly kind: 'time' | 'memory' | 'program';
+
+  constructor(kind: SandboxError['kind'], message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
+/**
+ * Runs a user's JavaScript function from text to text. `node:vm` is no boundary, so it runs in another engine, QuickJS in WebAssembly,
+ * which is given no function of ours; and in a thread, which can be ended whatever it does. One request at a time.
+ */
+export class Sandbox {
+  private readonly worker: Worker;
+  private readonly ready: Promise<SandboxAnswer>;
+  private waiting: { resolve(answer: SandboxAnswer): void; reject(error: unknown): void } | undefined;
+  private ended: { readonly reason: unknown } | undefined;
+
+  /** It ends with `signal`. */
+  constructor(signal: AbortSignal) {
+    // What the engine prints when it gives up is not for the output of a server.
+    const apart = { env: {}, execArgv: [], stdout: true, stderr: true };
+    this.worker = new Worker(builtPath('bundle/sandbox-worker.js'), apart);
+    this.worker.on('message', (answer: SandboxAnswer) => this.waiting?.resolve(answer));
+    this.worker.on('error', (error) => this.end(error));
+    this.ready = this.answer();
+    // Whoever loads a program hears of it.
+    this.ready.catch(() => undefined);
+    if (signal.aborted) this.end(signal.reason);
+    else signal.addEventListener('abort', () => this.end(signal.reason), { once: true });
+  }
+
+  /** `program` is an expression that gives the function. Rejects with a {@link SandboxError}. */
+  async load(program: string, limitMs: number): Promise<void> {
+    await this.ready;
+    await this.ask({ program }, limitMs);
+  }
+
+  /** Rejects with a {@link SandboxError}. */
+  call(input: string, limitMs: number): Promise<string> {
+    return this.ask({ input }, limitMs);
+  }
+
+  private async ask(request: SandboxRequest, limitMs: number): Promise<string> {
+    if (this.ended !== undefined) throw this.ended.reason;
+    // An answer that has come while this thread was busy is taken first.
+    const late = () =>
+      setImmediate(() => isAnswered || this.end(new SandboxError('time', `over ${limitMs} ms`)));
+    const timer = setTimeout(late, limitMs);
+    let isAnswered = false;
+    try {
+      this.worker.postMessage(request);
+      const answer = await this.answer();
+      if ('output' in answer) return answer.output;
+      throw new SandboxError(answer.isOfMemory ? 'memory' : 'program', answer.error);
+    } finally {
+      isAnswered = true;
+      clearTimeout(timer);
+    }
+  }
+
+  private answer(): Promise<SandboxAnswer> {
+    return new Promise((resolve, reject) => {
+      this.waiting = { resolve, reject };
+    });
+  }
+
+  private end(reason: unknown): void {
+    this.ended ??= { reason };
+    this.waiting?.reject(reason);
+    void this.worker.terminate();
+  }
+}

@@ -1,0 +1,280 @@
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { createAdmin, createConsumer, createProducer } from '../../../src/clients/kafka/index.ts';
+import type { Sent } from '../../../src/console/api/call.ts';
+import type {
+  Origin,
+  RecordPage,
+  recordsCalls,
+  ShownBytes,
+  TailStep,
+} from '../../../src/console/api/records.ts';
+import { createNodeEnv } from '../../../src/embedded/index.ts';
+import { until } from '../../../tools/until.ts';
+import { HOSTILE } from '../../support/hostile-texts.ts';
+import { MockSchemaRegistry } from '../../support/mock-schema-registry.ts';
+import { serve } from './served.ts';
+
+const registry = await MockSchemaRegistry.start(createNodeEnv({ logLevel: 'error' }));
+after(() => registry.close());
+after(() => Promise.all([admin.close(), producer.close()]));
+const { caller, bootstrapServers } = await serve(
+  { 'log.cleaner.backoff.ms': '20', 'transaction.state.log.num.partitions': '1' },
+  { schemaRegistry: { url: registry.url } },
+);
+const admin = createAdmin({ bootstrapServers });
+const producer = createProducer({ bootstrapServers });
+
+type Asked = Sent<(typeof recordsCalls)['records.page']>;
+
+async function create(name: string, partitions = 1, configs: Record<string, string> = {}): Promise<string> {
+  await admin.createTopics([{ name, partitions, replicationFactor: 1, configs }]);
+  return name;
+}
+
+async function pageOf(input: Asked): Promise<RecordPage> {
+  for await (const page of caller.follow('records.page', input)) if (page.isDone) return page;
+  return assert.fail('the scan has not ended');
+}
+
+const textOf = (shown: Pick<ShownBytes, 'base64'> | null | undefined) =>
+  shown && Buffer.from(shown.base64, 'base64').toString();
+const keysOf = ({ records }: Pick<RecordPage, 'records'>) => records.map(({ key }) => textOf(key));
+const placeOf = ({ partition, offset }: { partition: number; offset: number }) => `${partition}-${offset}`;
+const times = <T>(length: number, make: (at: number) => T) => Array.from({ length }, (_, at) => make(at));
+
+/** Pages to the other end, and from there back. */
+async function assertPagesHold(input: Asked, expected: readonly string[]): Promise<void> {
+  for (const isBackwards of [true, false]) {
+    const seen: string[] = [];
+    let from: Origin = isBackwards ? 'newest' : 'beginning';
+    for (let hasMore = true; hasMore; ) {
+      const page = await pageOf({ ...input, from });
+      seen.push(...page.records.map(placeOf));
+      hasMore = isBackwards ? page.hasOlder : page.hasNewer;
+      if (hasMore) assert.equal(page.records.length, input.limit);
+      from = isBackwards ? { before: page.low } : { after: page.high };
+    }
+    assert.deepEqual(seen.sort(), expected.toSorted());
+  }
+}
+
+test('pages go by time across partitions, from an end, an offset or a time', async () => {
+  const topic = await create('ordered', 3, { 'retention.ms': '-1' });
+  await producer.sendMany(
+    times(30, (at) => ({ topic, partition: at % 3, key: `${at}`, timestamp: 1000 + at })),
+  );
+  const newest = await pageOf({ topic, limit: 4 });
+  assert.deepEqual(
+    [keysOf(newest), newest.hasOlder, newest.hasNewer],
+    [['26', '27', '28', '29'], true, false],
+  );
+  const older = await pageOf({ topic, limit: 4, from: { before: newest.low } });
+  assert.deepEqual(keysOf(older), ['22', '23', '24', '25']);
+  assert.deepEqual(keysOf(await pageOf({ topic, limit: 4, from: { after: older.high } })), keysOf(newest));
+  assert.deepEqual(keysOf(await pageOf({ topic, limit: 2, from: { timeMs: 1010 } })), ['10', '11']);
+  assert.deepEqual(keysOf(await pageOf({ topic, limit: 2, partition: 1, from: { offset: 5 } })), [
+    '16',
+    '19',
+  ]);
+  assert.deepEqual(keysOf(await pageOf({ topic, from: { timeMs: 5000 } })), []);
+});
+
+test('paging misses and repeats nothing, whatever the timestamps and sizes', async () => {
+  const topic = await create('disordered', 12, { 'retention.ms': '-1' });
+  const sent = await producer.sendMany(
+    times(260, (at) => ({
+      topic,
+      partition: at < 200 ? at % 2 : (at * 7) % 12,
+      key: at % 5 === 0 ? 'fifth' : null,
+      value: 'x'.repeat(at % 9 === 0 && at < 200 ? 70_000 : 10),
+      timestamp: 1000 + ((at * 31) % 17),
+    })),
+  );
+  await assertPagesHold({ topic, limit: 90 }, sent.map(placeOf));
+  await assertPagesHold(
+    { topic, limit: 20, filter: { text: 'FIFTH' } },
+    sent.filter((_, at) => at % 5 === 0).map(placeOf),
+  );
+});
+
+test('markers and aborted records are passed over, and an open transaction is told of', async () => {
+  const topic = await create('transactional');
+  await using writer = createProducer({ bootstrapServers, transactionalId: 'console' });
+  await writer.initTransactions();
+  const [committed, all]: [string[], string[]] = [[], []];
+  for (const end of ['commit', 'abort', 'commit', 'open']) {
+    writer.beginTransaction();
+    const places = (
+      await writer.sendMany(times(end === 'abort' ? 200 : 3, () => ({ topic, value: end })))
+    ).map(placeOf);
+    all.push(...places);
+    if (end === 'commit') committed.push(...places);
+    if (end !== 'open') await (end === 'commit' ? writer.commitTransaction() : writer.abortTransaction());
+  }
+  await assertPagesHold({ topic, limit: 2 }, committed);
+  await assertPagesHold({ topic, limit: 150, uncommitted: true }, all);
+  assert.equal((await pageOf({ topic })).heldBack, 3);
+  await writer.abortTransaction();
+});
+
+test('the gaps of a compacted topic are crossed', async () => {
+  const config = {
+    'cleanup.policy': 'compact',
+    'segment.bytes': '1000000',
+    'min.cleanable.dirty.ratio': '0',
+  };
+  const topic = await create('compacted', 1, config);
+  for (let round = 0; round < 6; round++)
+    await producer.sendMany(
+      times(500, (at) => ({ topic, key: at === 7 ? `kept ${round}` : 'same', value: 'v' })),
+    );
+  // A segment for each, and more than the broker keeps in memory of a log that nobody reads.
+  await producer.sendMany(times(10, () => ({ topic, key: 'last', value: Buffer.alloc(900_000) })));
+  const expected = [...times(6, (round) => 500 * round + 7), 2999, 3008, 3009].map((offset) => `0-${offset}`);
+  await until(
+    'compaction',
+    async () => (await pageOf({ topic, limit: 10 })).records.length === expected.length,
+  );
+  await assertPagesHold({ topic, limit: 3 }, expected);
+  await assert.rejects(caller.call('records.one', { topic, partition: 0, offset: 8 }), {
+    code: 'NO_RECORD',
+  });
+});
+
+test('looking makes no topic and no group', async () => {
+  await assert.rejects(pageOf({ topic: 'absent' }), { code: 'UNKNOWN_TOPIC_OR_PARTITION' });
+  await assert.rejects(caller.call('records.produce', { topic: 'absent', key: null, value: null }), {
+    code: 'UNKNOWN_TOPIC_OR_PARTITION',
+  });
+  await assert.rejects(pageOf({ topic: await create('single'), partition: 1 }), { code: 'NO_PARTITION' });
+  assert.equal((await admin.listTopics()).has('absent'), false);
+  assert.deepEqual(await admin.listGroups(), []);
+});
+
+test('filters by text, header and expression; an expression reaches nothing, and is ended at its limits', async () => {
+  const topic = await create('filtered');
+  await producer.sendMany([
+    { topic, key: 'a', value: '{"total":150,"city":"Zürich"}', headers: { source: 'web' } },
+    { topic, key: 'b', value: '{"total":5}', headers: { source: 'app', ['__proto__']: 'x' } },
+    { topic, key: 'c', value: null },
+  ]);
+  const found = async (filter: NonNullable<Asked['filter']>) =>
+    keysOf(await pageOf({ topic, filter })).join('');
+  assert.equal(await found({ text: 'zÜrich' }), 'a');
+  assert.equal(await found({ header: 'source' }), 'ab');
+  assert.equal(await found({ header: 'source=app' }), 'b');
+  const alone =
+    "['process', 'require', 'fetch', 'std', 'os'].every((name) => !(name in this.constructor.constructor('return this')()))";
+  const expression = `${alone} && (value.total > 100 || headers.__proto__ === 'x' && offset === 1)`;
+  const page = await pageOf({ topic, filter: { expression } });
+  assert.deepEqual([keysOf(page), page.thrown?.count], [['a', 'b'], 1]);
+  assert.match(page.thrown?.message ?? '', /TypeError/);
+  const refused = (expression: string, message: RegExp) =>
+    assert.rejects(found({ expression }), { code: 'BAD_EXPRESSION', message });
+  await Promise.all([
+    refused('value ===', /has failed: unexpected token/),
+    refused("/(a+)+$/.test('a'.repeat(50) + 'b')", /takes too long/),
+    refused('new ArrayBuffer(500e6)', /more memory/),
+  ]);
+});
+
+test('a tail counts what it does not show, and goes on where it was stopped', async () => {
+  const topic = await create('tailed', 2);
+  await producer.send({ topic, key: 'before' });
+  let last: TailStep | undefined;
+  for await (last of caller.follow('records.tail', { topic })) break;
+  await producer.sendMany(
+    times(1000, (at) => ({ topic, key: `${at}`, partition: at % 2, timestamp: 1e12 + at })),
+  );
+  let [shown, skipped] = [0, 0];
+  for await (last of caller.follow('records.tail', { topic, after: last?.cursor })) {
+    [shown, skipped] = [shown + last.records.length, skipped + last.skipped];
+    if (shown + skipped >= 1000) break;
+  }
+  assert.deepEqual([shown + skipped, last?.left, skipped > 0], [1000, 0, true]);
+});
+
+test('a large record is cut in lists, whole on request, and sent again byte for byte', async () => {
+  const [topic, copy] = [await create('large'), await create('large-copy')];
+  const value = Buffer.alloc(300_000, 0xfe);
+  const headers = [
+    { key: 'twice', value: null },
+    { key: 'twice', value: { form: 'text', text: '' } },
+  ] as const;
+  const from = { topic, partition: 0, offset: 0 };
+  await caller.call('records.produce', {
+    topic,
+    key: null,
+    value: { form: 'hex', text: value.toString('hex') },
+    headers: [...headers],
+  });
+  const [listed] = (await pageOf({ topic })).records;
+  assert.deepEqual([listed?.isCut, listed?.value?.size, listed?.value?.base64.length], [true, 300_000, 1368]);
+  assert.equal((await caller.call('records.one', from)).value?.base64, value.toString('base64'));
+  await caller.call('records.resend', { from, topic: copy });
+  await using consumer = createConsumer({ bootstrapServers });
+  consumer.assign([{ topic: copy, partition: 0 }]);
+  consumer.seekToBeginning();
+  const [again] = await consumer.poll({ timeoutMs: 30_000 });
+  assert.deepEqual(
+    [again?.key, again?.value, again?.headers.map((one) => one.value)],
+    [null, value, [null, Buffer.alloc(0)]],
+  );
+  for (const form of ['hex', 'json'] as const)
+    await assert.rejects(caller.call('records.produce', { topic, key: { form, text: 'f' }, value: null }), {
+      message: /the key is no/,
+    });
+});
+
+test('exports are those of the selection, and formulas stay text', async () => {
+  const topic = await create('exported', 1, { 'retention.ms': '-1' });
+  await producer.sendMany([
+    { topic, timestamp: 0, key: HOSTILE.formula, value: ' +1,\n中' },
+    { topic, timestamp: 1, key: Buffer.of(0xff), value: null, headers: { a: 'b' } },
+  ]);
+  const csv = Buffer.from(
+    await (await caller.download('records.export', { topic, format: 'csv' })).arrayBuffer(),
+  );
+  assert.deepEqual(csv.toString().split('\r\n'), [
+    '\ufeffpartition,offset,timestamp,key,value,headers,key_encoding,value_encoding',
+    `0,0,1970-01-01T00:00:00.000Z,"'=HYPERLINK(""http://127.0.0.1/"",""click"")","' +1,\n中","",text,text`,
+    '0,1,1970-01-01T00:00:00.001Z,"/w==","","[{""key"":""a"",""value"":""b""}]",base64,null',
+    '',
+  ]);
+  const { low, high } = await pageOf({ topic, limit: 1 });
+  for (const part of [{ filter: { header: 'a' } }, { from: { after: low }, until: high }])
+    assert.equal(
+      await (await caller.download('records.export', { topic, format: 'ndjson', ...part })).text(),
+      '{"topic":"exported","partition":0,"offset":1,"timestamp":1,"timestampType":"CreateTime","keyBase64":"/w==","value":null,"headers":[{"key":"a","value":"b"}]}\n',
+    );
+});
+
+test('records are written, shown, filtered and exported by their schemas, or say why not', async () => {
+  const topic = await create('typed');
+  registry.add('avro', {
+    type: 'AVRO',
+    schema: { type: 'record', name: 'A', fields: [{ name: 'n', type: 'int' }] },
+  });
+  registry.add('proto', { type: 'PROTOBUF', schema: 'syntax = "proto3"; message P { int32 n = 1; }' });
+  const subjects = (await caller.call('records.subjects', {})) ?? [];
+  const send = (subject: string, text: string) =>
+    caller.call('records.produce', { topic, key: null, value: { form: 'schema', subject, text } });
+  for (const subject of subjects) await send(subject, '{"n":7}');
+  await assert.rejects(send('avro', '{"n":"seven"}'), { code: 'INVALID_VALUE' });
+  await producer.sendMany(times(60, (at) => ({ topic, value: Buffer.of(0, 1, 0, 0, at) })));
+  const asked = registry.requests.length;
+  const { records, undecoded } = await pageOf({ topic, filter: { text: '"n":7' } });
+  assert.deepEqual(
+    records.map(({ value }) => [value?.decoded?.type, textOf(value?.decoded)]),
+    [
+      ['AVRO', '{"n":7}'],
+      ['PROTOBUF', '{"n":7}'],
+    ],
+  );
+  assert.deepEqual([undecoded, new Set(registry.requests.slice(asked)).size], [60, 50]);
+  const unknown = await caller.call('records.one', { topic, partition: 0, offset: 2 });
+  assert.match(unknown.value?.undecoded ?? '', /not found/i);
+  const file = await caller.download('records.export', { topic, format: 'ndjson', until: [[0, 1]] });
+  assert.deepEqual(JSON.parse(await file.text()).valueDecoded, { n: 7 });
+});
