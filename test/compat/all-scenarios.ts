@@ -41,6 +41,7 @@ import { ourSecuredZooKeeperClientScenario } from './scenarios/our-secured-zooke
 import { ourShellScenario } from './scenarios/our-shell.ts';
 import { ourToolsScenario } from './scenarios/our-tools.ts';
 import { programScenarios } from './scenarios/programs.ts';
+import { schemaRegistryScenario } from './scenarios/schema-registry.ts';
 import { securedStartScenario } from './scenarios/secured-start.ts';
 import { shareConsoleScenarios } from './scenarios/share-console.ts';
 import { shareFailoverScenario } from './scenarios/share-failover.ts';
@@ -63,6 +64,7 @@ export const allScenarios: readonly Scenario[] = [
   ...programScenarios,
   ...kafkajsFacadeScenarios,
   kcatScenario,
+  schemaRegistryScenario,
   ...ourProducerScenarios,
   ...ourConsumerScenarios,
   ourSecuredClientsScenario,

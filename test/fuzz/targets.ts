@@ -4,6 +4,7 @@ import { httpRequests } from './http-requests.ts';
 import { kafkaLogins } from './kafka-logins.ts';
 import { kafkaMessages } from './kafka-messages.ts';
 import { saslMessages } from './sasl.ts';
+import { schemaRecords } from './schemas.ts';
 import { tlsHandshakes } from './tls-handshakes.ts';
 import { certificateNames, tlsStores } from './tls-stores.ts';
 import { zooKeeperLogins } from './zookeeper-logins.ts';
@@ -21,4 +22,5 @@ export const fuzzTargets: readonly (() => FuzzTarget)[] = [
   tlsHandshakes,
   tlsStores,
   certificateNames,
+  schemaRecords,
 ];

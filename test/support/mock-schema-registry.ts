@@ -1,11 +1,6 @@
 import type { SchemaDefinition, SchemaReference } from '../../src/clients/schema-registry/index.ts';
 import type { Env } from '../../src/env/env.ts';
-import {
-  type HttpRequest,
-  type HttpResponse,
-  HttpServer,
-  type HttpServerOptions,
-} from '../../src/http/http-server.ts';
+import { type HttpRequest, type HttpResponse, HttpServer } from '../../src/http/http-server.ts';
 
 interface Stored {
   readonly schema: string;
@@ -20,7 +15,6 @@ export interface MockRegistryOptions {
   readonly prefix?: string;
   /** The header that every request has to have. */
   readonly authorization?: string;
-  readonly listen?: HttpServerOptions['listen'];
 }
 
 export const jsonAnswer = (status: number, body: unknown): HttpResponse => ({
@@ -44,7 +38,7 @@ export class MockSchemaRegistry {
   private readonly server: HttpServer;
 
   private constructor(env: Env, options: MockRegistryOptions) {
-    const { host = '127.0.0.1', listen } = options;
+    const { host = '127.0.0.1' } = options;
     const answer = (request: HttpRequest) => this.answer(request);
     this.options = options;
     this.server = new HttpServer({
@@ -53,7 +47,6 @@ export class MockSchemaRegistry {
       port: 0,
       idleTimeoutMs: 60_000,
       answer,
-      ...(listen && { listen }),
     });
   }
 
@@ -64,8 +57,8 @@ export class MockSchemaRegistry {
   }
 
   get url(): string {
-    const { host = '127.0.0.1', prefix = '', listen } = this.options;
-    return `${listen ? 'https' : 'http'}://${host}:${this.server.port}${prefix}`;
+    const { host = '127.0.0.1', prefix = '' } = this.options;
+    return `http://${host}:${this.server.port}${prefix}`;
   }
 
   /** Registers without a request; gives the id. */

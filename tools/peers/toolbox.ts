@@ -162,6 +162,15 @@ export class Toolbox {
     ]);
   }
 
+  /** Class path of Apache Avro and of Protobuf with its JSON. */
+  avroAndProtobuf(): Promise<string> {
+    return this.jars('avro-protobuf', [
+      'org.apache.avro:avro:1.12.1',
+      'com.google.protobuf:protobuf-java:4.36.2',
+      'com.google.protobuf:protobuf-java-util:4.36.2',
+    ]);
+  }
+
   /** Compiles Java programs (paths from the project's root); resolves to the class path to run them with. */
   async compileJava(name: string, classPath: string, files: readonly string[]): Promise<string> {
     const sources = files.map((file) => join(this.root, file));

@@ -4,6 +4,7 @@ import { Budget, type Compile } from '../format.ts';
 import { AvroReader } from './avro-reader.ts';
 import { type AvroType, parseAvro } from './avro-types.ts';
 import { AvroWriter, type Form } from './avro-writer.ts';
+import { parseExactly } from './exact-json.ts';
 
 export const compileAvro: Compile = (text, referred, maxValues) => {
   const parsed = parseAvro(text, referred);
@@ -28,6 +29,6 @@ export const compileAvro: Compile = (text, referred, maxValues) => {
     read: (reader) => ({ name, value: read(reader, false) }),
     readJson: (reader) => ({ name, json: JSON.stringify(read(reader, true)) }),
     write: (writer, value) => write(writer, value, 'value'),
-    writeJson: (writer, json) => write(writer, JSON.parse(json), 'json'),
+    writeJson: (writer, json) => write(writer, parseExactly(json), 'json'),
   };
 };

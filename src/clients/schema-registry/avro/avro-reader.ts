@@ -1,15 +1,10 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
+import { put } from '../definitions.ts';
 import type { Budget } from '../format.ts';
 import { type AvroType, MOST_DEPTH } from './avro-types.ts';
 
 /** Names and symbols are printed anew for each value that has them: long ones cost as several values do. */
 const CHARACTERS_A_VALUE = 64;
-
-function put(object: Record<string, unknown>, key: string, value: unknown): void {
-  if (key === '__proto__')
-    Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true });
-  else object[key] = value;
-}
 
 /** Reads one record. The reader of avsc believes every count, and has no long beyond 2^53. */
 export class AvroReader {

@@ -1,6 +1,7 @@
 import avsc from 'avsc';
 import { isObject } from '../definitions.ts';
 import type { Source } from '../format.ts';
+import { parseExactly } from './exact-json.ts';
 
 export interface Field {
   readonly name: string;
@@ -69,7 +70,7 @@ export function parseAvro(text: string, referred: readonly Source[]): AvroType {
   };
   // One schema may be referred to by the names of several of its types.
   for (const one of new Set(referred.map((source) => source.text)))
-    avsc.Type.forSchema(JSON.parse(one), options);
+    avsc.Type.forSchema(parseExactly(one) as avsc.Schema, options);
   const records = new Map<avsc.Type, AvroType>();
   const { types } = avsc;
   const convert = (type: avsc.Type): AvroType => {
@@ -96,5 +97,5 @@ export function parseAvro(text: string, referred: readonly Source[]): AvroType {
     if (type instanceof types.FixedType) return { kind: 'fixed', name, size: type.size };
     return { kind: type.typeName, name } as AvroType;
   };
-  return convert(avsc.Type.forSchema(JSON.parse(text), options));
+  return convert(avsc.Type.forSchema(parseExactly(text) as avsc.Schema, options));
 }

@@ -112,13 +112,13 @@ export class AvroWriter {
     const wide = isDigits ? BigInt(value) : value;
     if (typeof wide === 'bigint' && BigInt.asIntN(64, wide) === wide) return wide;
     throw this.misfit(
-      `has to be a whole number of 64 bits, beyond 2^53 as a ${form === 'value' ? 'bigint' : 'string'}`,
+      `has to be a whole number of 64 bits${form === 'value' ? ', beyond 2^53 as a bigint' : ''}`,
     );
   }
 
   private real(kind: 'float' | 'double', value: unknown, form: Form): void {
-    if (typeof value !== 'number' && (form === 'value' || !REALS_AS_TEXT.includes(value as string)))
-      throw this.misfit('has to be a number');
+    const isOfJson = typeof value === 'bigint' || REALS_AS_TEXT.includes(value as string);
+    if (typeof value !== 'number' && (form === 'value' || !isOfJson)) throw this.misfit('has to be a number');
     const binary = Buffer.allocUnsafe(kind === 'float' ? 4 : 8);
     if (kind === 'float') binary.writeFloatLE(Number(value));
     else binary.writeDoubleLE(Number(value));

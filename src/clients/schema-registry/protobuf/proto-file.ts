@@ -21,24 +21,45 @@ function messagesIn(namespace: protobuf.NamespaceBase, outer: readonly number[])
     });
 }
 
-/** Two bytes are a message, which is made with room for all its fields, however many. */
-function charge(namespace: protobuf.NamespaceBase, budget: Budget): void {
-  for (const inner of namespace.nestedArray) {
-    if (inner instanceof protobuf.Namespace || inner instanceof protobuf.Type) charge(inner, budget);
-    if (!(inner instanceof protobuf.Type)) continue;
-    const cost = inner.fieldsArray.reduce(
-      (sum, field) => sum + (field.repeated || field.map ? 1 : 1 / 16) + ((field.jsonName?.length ?? 0) >> 6),
-      1,
-    );
-    inner.setup = () => {
-      const { decode } = protobuf.Type.prototype.setup.call(inner);
-      inner.decode = (...all) => {
-        budget.spend(cost);
-        return decode.apply(inner, all);
-      };
-      return inner;
+function typesIn(namespace: protobuf.NamespaceBase): protobuf.Type[] {
+  return namespace.nestedArray.flatMap((inner) => {
+    if (inner instanceof protobuf.Type) return [inner, ...typesIn(inner)];
+    return inner instanceof protobuf.Namespace ? typesIn(inner) : [];
+  });
+}
+
+/** Names and symbols are printed anew for each value that has them: long ones cost as several values do. */
+function costOf({ jsonName = '', resolvedType }: protobuf.Field): number {
+  const symbols = resolvedType instanceof protobuf.Enum ? Object.keys(resolvedType.values) : [];
+  return 1 + (symbols.reduce((most, { length }) => Math.max(most, length), jsonName.length) >> 6);
+}
+
+/** Two bytes are a message, which is made with all its fields, however many. */
+function charge(type: protobuf.Type, budget: Budget): void {
+  type.setup = () => {
+    const { decode } = protobuf.Type.prototype.setup.call(type);
+    const cost = type.fieldsArray.reduce((sum, field) => sum + costOf(field), 1);
+    const lists = type.fieldsArray
+      .filter((field) => field.repeated && !(field.resolvedType instanceof protobuf.Type))
+      .map((field) => [field.name, costOf(field)] as const);
+    type.decode = (...all) => {
+      budget.spend(cost);
+      const message = decode.apply(type, all);
+      for (const [name, each] of lists) budget.spend(each * Reflect.get(message, name).length);
+      return message;
     };
-  }
+    return type;
+  };
+}
+
+/** Stands for what an `Any` holds where the schema does not know its type: the bytes, under `@value`. */
+function unknownType(): protobuf.Type {
+  const text = 'syntax = "proto3"; message Unknown { bytes value = 1 [json_name = "@value"]; }';
+  const type = protobuf.parse(text).root.resolveAll().lookupType('Unknown');
+  return Object.assign(type, {
+    decode: (value: Uint8Array) => ({ value }),
+    encode: ({ value = Buffer.alloc(0) }) => ({ finish: () => value }),
+  });
 }
 
 /** The messages that a file declares, in their order. Whatever they decode is paid from `budget`. */
@@ -65,6 +86,13 @@ export function parseProto(text: string, referred: readonly Source[], budget: Bu
     if (source !== undefined) parse(source);
   }
   root.resolveAll();
-  charge(root, budget);
+  const types = new Map(typesIn(root).map((type) => [type.fullName.slice(1), type]));
+  for (const type of types.values()) charge(type, budget);
+  // Asked with the names that records have in an `Any`, all of which the library's own would remember.
+  let unknown: protobuf.Type | undefined;
+  root.lookupType = (path) => {
+    unknown ??= unknownType();
+    return types.get(String(path)) ?? unknown;
+  };
   return messages;
 }

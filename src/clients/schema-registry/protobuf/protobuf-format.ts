@@ -5,10 +5,10 @@ import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { shortened } from '../../../base/shortened.ts';
 import { Budget, type Compile } from '../format.ts';
 import { checkMessage } from './check-message.ts';
+import { valueOfMessage, withoutInherited } from './message-value.ts';
 import { type Message, parseProto } from './proto-file.ts';
 
 const MOST_INDEXES = 100;
-const AS_VALUE: protobuf.IConversionOptions = { longs: BigInt, enums: String };
 
 /** The first message of a file, which most are, is a single zero. */
 function readIndexes(reader: ByteReader): number[] {
@@ -20,7 +20,7 @@ function readIndexes(reader: ByteReader): number[] {
 function write(writer: ByteWriter, { type, indexes }: Message, message: protobuf.Message): void {
   const isFirst = indexes.length === 1 && indexes[0] === 0;
   for (const number of isFirst ? [0] : [indexes.length, ...indexes]) writer.varint(number);
-  writer.copy(type.encode(message).finish());
+  writer.copy(type.encode(withoutInherited(message) as object).finish());
 }
 
 export const compileProtobuf: Compile = (text, referred, maxValues) => {
@@ -33,8 +33,7 @@ export const compileProtobuf: Compile = (text, referred, maxValues) => {
     const found = byIndexes.get(indexes);
     if (found === undefined) throw new Error(`the schema has no message at [${indexes}]`);
     budget.renew();
-    // A copy, for the bytes of the value are views of it.
-    return { message: found.type.decode(Buffer.from(reader.bytes(reader.remaining))), ...found };
+    return { message: found.type.decode(reader.bytes(reader.remaining)), ...found };
   };
   const chosen = (wanted: string | undefined): Message => {
     const exact = wanted === undefined ? messages[0] : messages.find(({ name }) => name === wanted);
@@ -46,7 +45,7 @@ export const compileProtobuf: Compile = (text, referred, maxValues) => {
     names,
     read(reader) {
       const { name, type, message } = read(reader);
-      return { name, value: type.toObject(message, AS_VALUE) };
+      return { name, value: valueOfMessage(type, message) };
     },
     readJson(reader) {
       const { name, type, message } = read(reader);
@@ -55,11 +54,14 @@ export const compileProtobuf: Compile = (text, referred, maxValues) => {
     write(writer, value, options) {
       const target = chosen(options.message);
       checkMessage(target.type, value, []);
-      write(writer, target, target.type.fromObject(value as object));
+      write(writer, target, target.type.fromObject(withoutInherited(value) as object));
     },
     writeJson(writer, json, options) {
       const target = chosen(options.message);
-      write(writer, target, protojson.fromJsonString(target.type, json));
+      const message = protojson.fromJsonString(target.type, json);
+      // The library does not miss a required field.
+      checkMessage(target.type, valueOfMessage(target.type, message), []);
+      write(writer, target, message);
     },
   };
 };

@@ -1,0 +1,18 @@
+import { isObject } from '../definitions.ts';
+
+const MARK = '\0whole';
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+/** As `JSON.parse`, with a bigint for a whole number of up to 19 digits beyond 2^53: Java writes longs so. */
+export function parseExactly(text: string): unknown {
+  const rounded: unknown = JSON.parse(text);
+  if (!/\d{16}/.test(text)) return rounded;
+  const marked = text.replace(STRING_OR_NUMBER, (token) =>
+    /^-?\d{16,19}$/.test(token) && !Number.isSafeInteger(Number(token))
+      ? JSON.stringify({ [MARK]: token })
+      : token,
+  );
+  return JSON.parse(marked, (_, value) =>
+    isObject(value) && MARK in value ? BigInt(String(value[MARK])) : value,
+  );
+}

@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { inspect } from 'node:util';
+import { SchemaRegistry, type SchemaRegistryOptions } from '../../../../src/clients/schema-registry/index.ts';
+import { Simulation } from '../../../../src/env/sim/simulation.ts';
+import { jsonAnswer, MockSchemaRegistry } from '../../../support/mock-schema-registry.ts';
+import { goldenExchange, SCHEMA_CASES } from '../../../support/schema-cases.ts';
+// A simulation does not wait for modules to load.
+import '../../../support/compiled-schema.ts';
+
+const INT = { type: 'AVRO', schema: '"int"' } as const;
+const LONG = { type: 'AVRO', schema: '"long"' } as const;
+
+interface Stage {
+  readonly mock: MockSchemaRegistry;
+  readonly sim: Simulation;
+  client(options?: Partial<SchemaRegistryOptions>): SchemaRegistry;
+}
+
+function story(name: string, play: (stage: Stage) => Promise<void>): void {
+  test(name, () => {
+    const sim = new Simulation({ seed: 1 });
+    return sim.run(async () => {
+      const mock = await MockSchemaRegistry.start(sim.host('registry').env, { host: 'registry' });
+      mock.add('a', INT);
+      await play({
+        mock,
+        sim,
+        client: (options) => new SchemaRegistry(sim.host('client').env, { url: mock.url, ...options }),
+      });
+    });
+  });
+}
+
+story(
+  "what Confluent's serializers and Java's libraries have written is read, and ours is what they have read",
+  async ({ mock, client }) => {
+    const { answers, records } = goldenExchange();
+    mock.intercept = ({ path }) => jsonAnswer(200, answers[path]);
+    const registry = client();
+    assert.equal(records.length, 16);
+    for (const { name, by, hex } of records) {
+      const { value, json, message, type } = SCHEMA_CASES[name] ?? assert.fail();
+      const bytes = Buffer.from(hex, 'hex');
+      const decoded = await registry.decode(bytes);
+      assert.deepEqual([decoded.type, decoded.value], [type, value], `${name} of ${by}`);
+      if (by !== 'ours') continue;
+      const schema = await registry.schema({ id: decoded.schemaId });
+      assert.deepEqual(schema.encode(value, { message }), bytes, name);
+      for (const text of [json, schema.decodeJson(bytes).json])
+        assert.deepEqual(schema.encodeJson(text, { message }), bytes, name);
+    }
+  },
+);
+
+story(
+  'a schema is fetched once, a failure is repeated for a while, and the cache is bounded',
+  async ({ mock, sim, client }) => {
+    const registry = client({ cacheSize: 2 });
+    await Promise.all([1, 1, 1].map((id) => registry.schema({ id })));
+    for (const _ of [1, 2])
+      await assert.rejects(registry.schema({ id: 2 }), { code: 'NOT_FOUND', errorCode: 40403 });
+    assert.equal(mock.requests.length, 2);
+    mock.add('a', LONG);
+    await sim.advance(5001);
+    assert.equal((await registry.schema({ id: 2 })).text, '"long"');
+    await assert.rejects(registry.schema({ id: 3 }));
+    await registry.schema({ id: 1 });
+    assert.deepEqual(mock.requests.map((one) => one.at(-1)).join(''), '12231');
+  },
+);
+
+story(
+  'the latest version is asked for anew after a minute, and at once after one was registered',
+  async ({ mock, sim, client }) => {
+    const registry = client();
+    const latest = async () => (await registry.schema({ subject: 'a' })).id;
+    assert.equal(await latest(), 1);
+    mock.add('a', LONG);
+    assert.equal(await latest(), 1);
+    await sim.advance(60_001);
+    assert.equal(await latest(), 2);
+    assert.equal(await registry.register('a', { type: 'AVRO', schema: { type: 'string' } }), 3);
+    assert.equal(await latest(), 3);
+    assert.deepEqual(await registry.versions('a'), [1, 2, 3]);
+    assert.equal((await registry.lookUp('a', LONG)).version, 2);
+    assert.equal((await registry.encode({ subject: 'a', version: 1 }, -1)).toString('hex'), '000000000101');
+    mock.intercept = () => jsonAnswer(200, { is_compatible: false });
+    assert.equal(await registry.isCompatible('a', INT), false);
+    assert.equal(mock.requests.at(-1), 'POST /compatibility/subjects/a/versions/latest');
+  },
+);
+
+story('only what may pass is tried again', async ({ mock, client }) => {
+  for (const [answer, code, tries] of [
+    [jsonAnswer(503, {}), 'UNAVAILABLE', 3],
+    [new Promise<never>(() => undefined), 'UNAVAILABLE', 3],
+    [jsonAnswer(409, {}), 'INCOMPATIBLE', 1],
+    [jsonAnswer(422, {}), 'REFUSED', 1],
+    [{ status: 200, body: '<html>' }, 'BAD_ANSWER', 1],
+    [jsonAnswer(200, ['x'.repeat(2000)]), 'BAD_ANSWER', 1],
+  ] as const) {
+    mock.requests.length = 0;
+    mock.intercept = () => answer;
+    await assert.rejects(client({ maxAnswerBytes: 1000 }).subjects(), { code });
+    assert.equal(mock.requests.length, tries, code);
+  }
+  mock.requests.length = 0;
+  mock.intercept = () => (mock.requests.length < 3 ? jsonAnswer(429, {}) : undefined);
+  assert.deepEqual(await client().subjects(), ['a']);
+});
+
+story('eight requests are under way at the most, and closing ends all', async ({ mock, sim, client }) => {
+  mock.intercept = () => new Promise(() => undefined);
+  const registry = client();
+  const ended = Array.from({ length: 20 }, (_, id) =>
+    assert.rejects(registry.schema({ id }), { code: 'CLOSED' }),
+  );
+  await sim.advance(1000);
+  registry.close();
+  await Promise.all(ended);
+  assert.equal(mock.requests.length, 8);
+});
+
+story(
+  'credentials are in no error, and follow no redirect to another server',
+  async ({ mock, sim, client }) => {
+    mock.intercept = ({ headers }) => jsonAnswer(401, { message: `${headers.get('authorization')} hush` });
+    for (const options of [
+      { url: mock.url.replace('//', '//ann:hush@') },
+      { auth: { token: async () => 'hush' } },
+    ]) {
+      const registry = client(options);
+      await assert.rejects(registry.subjects(), { code: 'UNAUTHORIZED', message: /\(B\w+ \*\*\* \*\*\*\)/ });
+      assert.doesNotMatch(inspect(registry, { depth: 2 }), /hush/);
+    }
+    const other = await MockSchemaRegistry.start(sim.host('other').env, { host: 'other' });
+    const to = (location: string) => ({ status: 307, headers: { location }, body: '' });
+    const registry = client({ auth: { token: 'hush' } });
+    mock.intercept = () => to(`${other.url}/subjects`);
+    await assert.rejects(registry.subjects(), /another server/);
+    assert.deepEqual(other.requests, []);
+    mock.intercept = () => to('/subjects');
+    await assert.rejects(registry.subjects(), /without end/);
+    mock.intercept = ({ path }) => (path === '/subjects' ? to('/moved') : jsonAnswer(200, ['b']));
+    assert.deepEqual(await registry.subjects(), ['b']);
+    await assert.rejects(
+      client({ auth: { token: () => new Promise(() => undefined) } }).subjects(),
+      /gave no token/,
+    );
+  },
+);
+
+story('references in a circle end, and a schema that is none is named', async ({ mock, client }) => {
+  const id = mock.add('b', {
+    type: 'AVRO',
+    schema: '"B"',
+    references: [{ name: 'B', subject: 'b', version: 1 }],
+  });
+  await assert.rejects(client().schema({ id }), {
+    code: 'INVALID_SCHEMA',
+    message: /schema 2 cannot be used/,
+  });
+});
+
+story('what cannot be meant is refused before anything is sent', async ({ mock, client }) => {
+  const code = 'INVALID_ARGUMENT';
+  for (const options of [
+    { url: 'registry:8081' },
+    { url: 'http://a:1/2@registry' },
+    { ssl: {} },
+    { retries: -1 },
+    { auth: { token: 'a\r\nb' } },
+    { headers: { a: 'b\nc' } },
+  ])
+    assert.throws(() => client(options), { code });
+  for (const choice of [{ id: -1 }, { subject: '..' }, { subject: 'a', version: 1.5 }])
+    await assert.rejects(client().schema(choice), { code });
+  await assert.rejects(client().decode(Buffer.from('plain text')), { code: 'INVALID_RECORD' });
+  assert.deepEqual(mock.requests, []);
+});
