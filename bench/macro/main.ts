@@ -8,6 +8,7 @@ import { clientFigures, clientTable, measureClients } from './clients.ts';
 import { clusterFigures, measureClusters } from './clusters.ts';
 import { Curves, curves } from './curves/measure-curves.ts';
 import { ensembleFigures, measureEnsembles } from './ensembles.ts';
+import { measureMetricsCost, metricsLoads } from './metrics-cost.ts';
 import { measurePairs, pairFigures } from './pairs.ts';
 import { measureProcesses, processFigures } from './processes.ts';
 import { measureRestarts, restartFigure } from './restart.ts';
@@ -24,7 +25,7 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --quick    small loads, one round: shows that the benchmark works, not how fast anything is
   --only     the measures whose names contain one of these texts; whole tables: clients, servers, or of those
              servers:single, servers:processes, servers:ensembles, servers:clusters, servers:restart, servers:tls,
-             servers:shares
+             servers:shares, servers:metrics
   --write    puts each table that is measured whole into docs/BENCHMARKS.md, and the plots beside it; not with --quick`;
 
 const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
@@ -62,12 +63,22 @@ interface Section {
   measure(job: Job, isWritten: boolean): Promise<string>;
 }
 
+const metrics: Section = {
+  marker: 'metrics',
+  rows: metricsLoads,
+  async measure(job) {
+    const measured = await measureMetricsCost(job);
+    return `Pairs of brokers: ${measured.pairs}, on ${MACHINE}.\n\n${measured.table}`;
+  },
+};
+
 const tables: readonly Section[] = [
   ...parts.map((part) => ({
     marker: part.marker,
     rows: part.figures,
     measure: (job: Job) => measureServers({ ...job, rounds: part.rounds ?? job.rounds }, part),
   })),
+  metrics,
   { marker: 'clients', rows: clientFigures, measure: async (job) => clientTable(await measureClients(job)) },
 ];
 const growth: Section = { marker: 'curves', rows: curves, measure: measureCurves };
@@ -115,7 +126,8 @@ async function measureCurves(job: Job, isWritten: boolean): Promise<string> {
 }
 
 function matches(name: string, text: string): boolean {
-  const named = parts.filter(({ marker }) => text === 'servers' || text === `servers:${marker}`);
+  const ofServers = [...parts, { marker: metrics.marker, figures: metrics.rows }];
+  const named = ofServers.filter(({ marker }) => text === 'servers' || text === `servers:${marker}`);
   if (named.length === 0) return name.toLowerCase().includes(text);
   return named.some(({ figures }) => figures.some((figure) => figure.name === name));
 }
@@ -162,7 +174,7 @@ async function main(): Promise<number> {
     throw new Error('--write puts whole tables of full loads: no --quick, and --only with names of tables');
   const toolbox = new Toolbox();
   try {
-    if (sections.some((section) => section !== stalls)) await toolbox.apache();
+    if (sections.some((section) => section !== stalls && section !== metrics)) await toolbox.apache();
   } catch (error) {
     if (!(error instanceof Missing)) throw error;
     console.log(

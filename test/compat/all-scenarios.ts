@@ -23,6 +23,7 @@ import { kafkaKillsScenarios } from './scenarios/kafka-kills.ts';
 import { kafkaLastReplicaScenarios } from './scenarios/kafka-last-replica.ts';
 import { kafkaListenersScenarios } from './scenarios/kafka-listeners.ts';
 import { kafkaLoginsScenario } from './scenarios/kafka-logins.ts';
+import { kafkaMetricsScenario } from './scenarios/kafka-metrics.ts';
 import { kafkaMixedScenarios } from './scenarios/kafka-mixed.ts';
 import { kafkaQuotasScenario } from './scenarios/kafka-quotas.ts';
 import { kafkaRequestTimeScenario } from './scenarios/kafka-request-time.ts';
@@ -99,6 +100,7 @@ export const allScenarios: readonly Scenario[] = [
   kafkaSecuringScenario,
   ...kafkaClusterToolsScenarios,
   kafkaQuotasScenario,
+  kafkaMetricsScenario,
   kafkaRequestTimeScenario,
   ...exactlyOnceKillsScenarios,
   ...exactlyOnceProgramsScenarios,

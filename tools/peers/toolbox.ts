@@ -154,6 +154,12 @@ export class Toolbox {
     ]);
   }
 
+  /** The jar of Prometheus' agent for JMX, in the last version that leaves the names of its rules as they are. */
+  async jmxExporter(): Promise<string> {
+    const jars = await this.jars('jmx-exporter', ['io.prometheus.jmx:jmx_prometheus_javaagent:0.20.0']);
+    return jars.replace(/\*$/, 'jmx_prometheus_javaagent-0.20.0.jar');
+  }
+
   /** Class path of Kafka Streams. */
   kafkaStreams(version: string = versions.kafka): Promise<string> {
     return this.jars(`kafka-streams-${version}`, [
