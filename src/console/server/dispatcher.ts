@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import * as v from 'valibot';
 import type { Env } from '../../env/env.ts';
 import type { HttpRequest, HttpResponse } from '../../http/http-server.ts';
@@ -50,6 +51,8 @@ export class Dispatcher {
     this.countBody(request);
     const input = await inputOf(call, request);
     const { signal } = request;
+    // A page of a list is many requests at once, and each of them listens.
+    setMaxListeners(0, signal);
     if (call.kind === 'stream') {
       this.countStream(signal);
       const chunks = this.lines(handler(input, signal) as AsyncIterable<unknown>, signal);

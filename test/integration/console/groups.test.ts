@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { Cluster } from '../../../src/clients/kafka/cluster/cluster.ts';
 import { createAdmin, createConsumer, createProducer } from '../../../src/clients/kafka/index.ts';
+import { createNodeEnv } from '../../../src/embedded/index.ts';
+import { JoinGroupRequest, JoinGroupResponse } from '../../../src/wire/kafka/messages/11-join-group.ts';
 import { serve } from './served.ts';
 
 const { caller, bootstrapServers } = await serve({
@@ -87,6 +90,29 @@ for (const groupProtocol of ['classic', 'consumer'] as const) {
     await assert.rejects(caller.call('resetGroup', { id, rows }), { code: 'NON_EMPTY_GROUP' });
   });
 }
+
+test("a group of Connect's workers is listed and described", async (t) => {
+  const id = 'workers';
+  const cluster = new Cluster(createNodeEnv({ logLevel: 'error' }), { bootstrapServers, clientId: 'worker' });
+  t.after(() => cluster.close());
+  await commit('makes the topic of offsets', 0);
+  await cluster.request(
+    { coordinator: 'group', key: id },
+    { request: JoinGroupRequest, response: JoinGroupResponse },
+    {
+      groupId: id,
+      sessionTimeoutMs: 60_000,
+      rebalanceTimeoutMs: 60_000,
+      memberId: '',
+      protocolType: 'connect',
+      protocols: [{ name: 'sessioned', metadata: Buffer.of(1) }],
+    },
+    { versions: { min: 1, max: 3 } },
+  );
+  const [row] = (await caller.call('groups', { search: id })).rows;
+  assert.deepEqual([row?.kind, row?.members, row?.lag, row?.failure], ['connect', 1, null, null]);
+  assert.equal((await caller.call('group', { id })).memberRows.rows[0]?.clientId, 'worker');
+});
 
 test('a share group is listed, reset, and forgets a topic', async () => {
   const id = 'queue';
