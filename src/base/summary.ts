@@ -33,9 +33,7 @@ export class Summary {
 
   /** Several for the price of one; NaN before the first value. */
   quantiles(fractions: readonly number[]): number[] {
-    const sorted = new Float64Array(this.latest).sort();
-    const at = (fraction: number) => Math.min(sorted.length - 1, Math.floor(fraction * sorted.length));
-    return fractions.map((fraction) => sorted[at(fraction)] ?? Number.NaN);
+    return quantilesOf(new Float64Array(this.latest), fractions);
   }
 
   reset(): void {
@@ -45,6 +43,13 @@ export class Summary {
     this.max = 0;
     this.latest.length = 0;
   }
+}
+
+/** Sorts `values`. NaN without any. */
+export function quantilesOf(values: Float64Array, fractions: readonly number[]): number[] {
+  const sorted = values.sort();
+  const at = (fraction: number) => Math.min(sorted.length - 1, Math.floor(fraction * sorted.length));
+  return fractions.map((fraction) => sorted[at(fraction)] ?? Number.NaN);
 }
 
 /** A summary for each of several things, by name: there have to be few of them. */

@@ -1,6 +1,6 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import { RefusalLog } from '../../../base/refusal-log.ts';
-import { Summary } from '../../../base/summary.ts';
+import { quantilesOf, type Summary } from '../../../base/summary.ts';
 import type { Env } from '../../../env/env.ts';
 import { type Api, ApiKey } from '../../../wire/kafka/apis.ts';
 import type { Message } from '../../../wire/kafka/schema/index.ts';
@@ -43,20 +43,28 @@ export class RequestTrace {
   }
 }
 
+const COLUMN = {
+  total: 0,
+  requestQueue: 1,
+  local: 2,
+  remote: 3,
+  responseQueue: 4,
+  responseSend: 5,
+  throttle: 6,
+  bytes: 7,
+} as const;
+const WIDTH = 8;
+const ROWS = 1024;
+
 /** All requests of one name. */
 export class RequestKind {
   readonly name: string;
   readonly byVersion: number[] = [];
   readonly errors: ErrorCounts = [];
   readonly errorPlaces: ErrorPlaces[] = [];
-  readonly total = new Summary();
-  readonly requestQueue = new Summary();
-  readonly local = new Summary();
-  readonly remote = new Summary();
-  readonly responseQueue = new Summary();
-  readonly responseSend = new Summary();
-  readonly throttle = new Summary();
-  readonly bytes = new Summary();
+  private count = 0;
+  /** A row for each of the latest requests, which is cheaper to write than a summary for each column. */
+  private latest: Float64Array | undefined;
 
   constructor(name: string) {
     this.name = name;
@@ -64,14 +72,30 @@ export class RequestKind {
 
   add(trace: RequestTrace, sentMs: number): void {
     this.byVersion[trace.version] = (this.byVersion[trace.version] ?? 0) + 1;
-    this.total.add(sentMs - trace.arrivedMs);
-    this.requestQueue.add(trace.beganMs - trace.arrivedMs);
-    this.local.add(trace.handledMs - trace.beganMs);
-    this.remote.add(trace.readyMs - trace.handledMs);
-    this.responseQueue.add(trace.leavingMs - trace.readyMs);
-    this.responseSend.add(sentMs - trace.leavingMs);
-    this.throttle.add(trace.throttleMs);
-    this.bytes.add(trace.bytes);
+    this.latest ??= new Float64Array(ROWS * WIDTH);
+    const { latest } = this;
+    const row = (this.count++ % ROWS) * WIDTH;
+    latest[row + COLUMN.total] = sentMs - trace.arrivedMs;
+    latest[row + COLUMN.requestQueue] = trace.beganMs - trace.arrivedMs;
+    latest[row + COLUMN.local] = trace.handledMs - trace.beganMs;
+    latest[row + COLUMN.remote] = trace.readyMs - trace.handledMs;
+    latest[row + COLUMN.responseQueue] = trace.leavingMs - trace.readyMs;
+    latest[row + COLUMN.responseSend] = sentMs - trace.leavingMs;
+    latest[row + COLUMN.throttle] = trace.throttleMs;
+    latest[row + COLUMN.bytes] = trace.bytes;
+  }
+
+  column(name: keyof typeof COLUMN): Pick<Summary, 'count' | 'quantiles'> {
+    const { count, latest } = this;
+    return {
+      count,
+      quantiles(fractions) {
+        const values = new Float64Array(Math.min(count, ROWS));
+        const column = COLUMN[name];
+        for (let row = 0; row < values.length; row++) values[row] = latest?.[row * WIDTH + column] ?? 0;
+        return quantilesOf(values, fractions);
+      },
+    };
   }
 }
 

@@ -22,7 +22,7 @@ export function* requestMetrics(counts: RequestCounts, listeners: readonly strin
   yield counter(`${PREFIX}_requests_total`, 'Requests that have been served.', kinds.flatMap(versionsOf));
   yield counter(`${PREFIX}_errors_total`, 'Error codes in answers, NONE included.', kinds.flatMap(errorsOf));
   for (const [which, name, help] of HISTOGRAMS) {
-    const series = kinds.map((kind) => ({ summary: kind[which], labels: { request: kind.name } }));
+    const series = kinds.map((kind) => ({ summary: kind.column(which), labels: { request: kind.name } }));
     yield* histogram(`${PREFIX}_${name}`, help, series);
   }
   let [requests, responses] = [0, 0];

@@ -32,7 +32,7 @@ export function countOf<T>(things: Iterable<T>, counts: (thing: T) => boolean): 
 export function histogram(
   name: string,
   help: string,
-  series: readonly { readonly summary: Summary; readonly labels?: Labels }[],
+  series: readonly { readonly summary: Pick<Summary, 'count' | 'quantiles'>; readonly labels?: Labels }[],
 ): MetricFamily[] {
   function* quantiles(): Iterable<Sample> {
     for (const { summary, labels } of series) {
