@@ -31,7 +31,8 @@ await build({
     /^(?:@jitl\/)?quickjs-/,
     /^(?:avsc|protobufjs|ajv)\b/,
   ],
-  output: { dir: 'dist/bundle', format: 'esm', sourcemap: true, cleanDir: true },
+  // Editors find the documentation in the declarations; here it would be an eighth of the package.
+  output: { dir: 'dist/bundle', format: 'esm', sourcemap: true, cleanDir: true, comments: { jsdoc: false } },
 });
 
 // The console's page: one script and one style sheet, from the sources themselves.
