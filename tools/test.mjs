@@ -17,7 +17,7 @@ const PROCESS_TIMEOUT_MS = 10 * 60_000;
  * Groups whose tests live in virtual time or none, with how many files share a process: loading the sources takes longer
  * than most of them.
  */
-const FILES_TOGETHER = { unit: 12, scenario: 8, sim: 6 };
+const FILES_TOGETHER = { unit: 12, golden: 6, scenario: 8, sim: 6 };
 /** Its tests wait for real timers and for other processes half of the time. */
 const WAITING_GROUP = 'integration';
 /** Take longest: they begin first, or all others wait for them in the end. */
@@ -57,10 +57,12 @@ function together(group, files, count) {
   for (const [index, file] of files.entries()) batches[index % batches.length].push(file);
   return batches.map((batch, index) => {
     const path = join(folder, `${group}-${index}.js`);
-    writeFileSync(
-      path,
-      batch.map((file) => `await import(${JSON.stringify(pathToFileURL(file))});\n`).join(''),
-    );
+    const lines = [
+      `import { stopTracking } from ${JSON.stringify(import.meta.resolve('./test-tracking.mjs'))};`,
+      ...batch.map((file) => `import ${JSON.stringify(pathToFileURL(file))};`),
+      'stopTracking();',
+    ];
+    writeFileSync(path, lines.join('\n'));
     return path;
   });
 }
@@ -90,7 +92,11 @@ async function runFile(path, result) {
   stream.on('test:diagnostic', (event) => {
     // A rejection that nobody handles fails no test when it comes after the test's end: it is a bug all the same.
     if (!event.message.includes('generated asynchronous activity after the test ended')) return;
-    result.failures.push({ file: event.file ?? '', name: 'after the end of a test', error: event.message });
+    result.failures.push({
+      file: event.file ?? '',
+      name: 'an error that nobody caught',
+      error: event.message,
+    });
   });
   stream.on('test:stderr', (event) => process.stderr.write(event.message));
   stream.resume();
