@@ -15,7 +15,7 @@ async function openLog(initial: Partial<LogConfig> = {}) {
   let config = logConfig({ segmentMs: 1e15, retentionMs: -1, ...initial });
   const manager = await loadedManager(env, {
     configFor: () => config,
-    flushSchedulerIntervalMs: 10,
+    flushSchedulerIntervalMs: 500,
     cleaner: { ...DEFAULT_CLEANER_CONFIG, backoffMs: 100 },
     hotTailBytes: 0,
   });
