@@ -5,6 +5,8 @@ export interface ProcessFacts {
   environment(): readonly (readonly [name: string, value: string])[];
   /** For how long the event loop has had nothing to do, in all. */
   idleSeconds?(): number;
+  /** What has gone past the page cache, in all; undefined where the system does not count bytes. */
+  diskBytes?(): { readonly read: number; readonly written: number } | undefined;
   watchEventLoop?(): EventLoopWatch;
 }
 

@@ -42,6 +42,7 @@ import { ourSecuredZooKeeperClientScenario } from './scenarios/our-secured-zooke
 import { ourShellScenario } from './scenarios/our-shell.ts';
 import { ourToolsScenario } from './scenarios/our-tools.ts';
 import { programScenarios } from './scenarios/programs.ts';
+import { prometheusScenario } from './scenarios/prometheus.ts';
 import { schemaRegistryScenario } from './scenarios/schema-registry.ts';
 import { securedStartScenario } from './scenarios/secured-start.ts';
 import { shareConsoleScenarios } from './scenarios/share-console.ts';
@@ -113,6 +114,7 @@ export const allScenarios: readonly Scenario[] = [
   shareGroupsToolScenario,
   tokensMixedScenario,
   securedStartScenario,
+  prometheusScenario,
   ...consoleScenarios,
   consoleTopicsScenario,
   largeNodeScenario,

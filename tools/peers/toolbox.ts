@@ -301,6 +301,24 @@ export class Toolbox {
     return (await run('which', [await this.ofSystem('chromium', '--version')])).stdout.trim();
   }
 
+  /** Debian's Prometheus, unpacked: installed, it would be started as a service. */
+  async prometheus(): Promise<{ prometheus: string; promtool: string }> {
+    const dir = await this.once('prometheus', (target) =>
+      exclusively('apt', async () => {
+        try {
+          if (process.getuid?.() === 0) await run('apt-get', ['update', '-qq'], { timeoutMs: 300_000 });
+          await run('apt-get', ['download', 'prometheus'], { cwd: target, timeoutMs: 600_000 });
+        } catch {
+          throw new Missing('prometheus');
+        }
+        for (const name of readdirSync(target).filter((file) => file.endsWith('.deb'))) {
+          await run('dpkg-deb', ['-x', name, '.'], { cwd: target });
+        }
+      }),
+    );
+    return { prometheus: join(dir, 'usr/bin/prometheus'), promtool: join(dir, 'usr/bin/promtool') };
+  }
+
   /** A program that Debian has under the same name; installed where this process may do that. */
   private ofSystem(name: string, versionFlag: string): Promise<string> {
     return exclusively('apt', async () => {

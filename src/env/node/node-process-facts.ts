@@ -42,6 +42,12 @@ export const nodeProcessFacts: ProcessFacts = {
     };
   },
   idleSeconds: () => performance.nodeTiming.idleTime / 1000,
+  diskBytes() {
+    if (process.platform !== 'linux') return undefined;
+    // Linux counts blocks of 512 bytes here, other systems operations.
+    const { fsRead, fsWrite } = process.resourceUsage();
+    return { read: fsRead * 512, written: fsWrite * 512 };
+  },
   watchEventLoop,
   environment() {
     const { name, home } = user();

@@ -43,11 +43,14 @@ export function* requestMetrics(counts: RequestCounts, listeners: readonly strin
   );
   const byListener = (read: (listener: string) => number) =>
     each(listeners, (listener) => ({ listener }), read);
-  yield gauge(
-    'streamkeeper_connections',
-    'Connections that are open, and logged in where that is asked for.',
-    byListener((listener) => countOf(counts.connections, ({ info }) => info.listenerName === listener)),
-  );
+  // The second is the name by Strimzi's rules.
+  for (const name of ['streamkeeper_connections', 'kafka_server_socket_server_metrics_connection_count']) {
+    yield gauge(
+      name,
+      'Connections that are open, and logged in where that is asked for.',
+      byListener((listener) => countOf(counts.connections, ({ info }) => info.listenerName === listener)),
+    );
+  }
   yield counter(
     'streamkeeper_connections_accepted_total',
     'Connections that have come that far.',

@@ -74,6 +74,17 @@ export class ServingMetrics implements MetricSource {
     const listeners = presence.listeners.map(({ listenerName }) => listenerName);
     yield* requestMetrics(this.requests, listeners);
     yield* this.idleMetrics();
+    const disk = this.process?.diskBytes?.();
+    yield gauge(
+      'kafka_server_kafkaserver_linux_disk_read_bytes',
+      'Read from disks by the process.',
+      disk?.read,
+    );
+    yield gauge(
+      'kafka_server_kafkaserver_linux_disk_write_bytes',
+      'Written to disks by the process.',
+      disk?.written,
+    );
     yield* replicaMetrics(replicas);
     yield* logMetrics(logs, this.env.clock.nowMs());
     yield* controllerMetrics(controller);
@@ -89,11 +100,12 @@ export class ServingMetrics implements MetricSource {
     if (idleSeconds === undefined) return;
     const { before } = this;
     this.before = { atMs: this.env.clock.monotonicMs(), idleSeconds };
-    yield gauge(
-      'kafka_network_socketserver_networkprocessoravgidlepercent',
-      'Share of the time since the last scrape in which the event loop was idle, from 0 to 1.',
-      Math.min(1, ((idleSeconds - before.idleSeconds) * 1000) / (this.before.atMs - before.atMs)),
-    );
+    const share = Math.min(1, ((idleSeconds - before.idleSeconds) * 1000) / (this.before.atMs - before.atMs));
+    const help = 'Share of the time since the last scrape in which the event loop was idle, from 0 to 1.';
+    yield gauge('kafka_network_socketserver_networkprocessoravgidlepercent', help, share);
+    // As Strimzi's rules spell them.
+    yield gauge('kafka_network_socketserver_networkprocessoravgidle_percent', help, share);
+    yield gauge('kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent', help, share);
     yield counter(
       'kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_count',
       'Nanoseconds in which the event loop was idle.',

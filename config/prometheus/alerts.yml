@@ -1,0 +1,126 @@
+# Alerts for Prometheus (docs/metrics.md). Thresholds and waiting times are a beginning: make them yours.
+groups:
+  - name: streamkeeper-servers
+    rules:
+      - alert: ServerDown
+        expr: up{job=~"kafka|zookeeper"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer. See whether its process runs, and its log."
+      - alert: EventLoopDelayed
+        expr: nodejs_eventloop_lag_p99_seconds > 0.25
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} lets every request wait. Give it a core of its own, or less load."
+      - alert: FileDescriptorsRunOut
+        expr: process_open_fds / process_max_fds > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses most of its file descriptors. Raise ulimit -n."
+  - name: streamkeeper-kafka
+    rules:
+      - alert: KafkaNotOneController
+        expr: sum by (cluster) (kafka_controller_kafkacontroller_activecontrollercount) != 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster has {{ $value }} controllers. See whether the brokers reach ZooKeeper."
+      - alert: KafkaOfflinePartitions
+        expr: sum by (cluster) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} partitions have no leader. Bring back a broker of their ISRs."
+      - alert: KafkaBelowMinIsr
+        expr: sum by (cluster) (kafka_server_replicamanager_underminisrpartitioncount) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} partitions refuse writes with acks=all. Bring back their followers."
+      - alert: KafkaUnderReplicated
+        expr: sum by (cluster) (kafka_server_replicamanager_underreplicatedpartitions) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} partitions lack a replica. Look for a broker that is down or slow."
+      - alert: KafkaUncleanElection
+        expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A replica that was not in sync has become leader. Records may be lost."
+      - alert: KafkaLogDirectoryOffline
+        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A log directory of {{ $labels.instance }} has failed. Free or repair the disk, then restart the broker."
+      - alert: KafkaIsrsFlap
+        expr: increase(kafka_server_replicamanager_isrshrinks_total[10m]) > 0 and increase(kafka_server_replicamanager_isrexpands_total[10m]) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "Followers of {{ $labels.instance }} keep falling behind. Look at their disks and the network."
+      - alert: KafkaGroupStalled
+        expr: sum by (cluster, consumergroup, topic) (kafka_consumergroup_lag) > 0
+          and sum by (cluster, consumergroup, topic) (changes(kafka_consumergroup_current_offset[15m])) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.consumergroup }} is behind in {{ $labels.topic }} and commits nothing."
+  - name: streamkeeper-zookeeper
+    rules:
+      - alert: ZooKeeperNoLeader
+        expr: count by (cluster) (looking_count > 0) unless count by (cluster) (leader_uptime)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The ensemble has no leader. A majority of its servers has to run and reach each other."
+      - alert: ZooKeeperFollowerMissing
+        expr: quorum_size - 1 > synced_followers
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Not all followers are in sync with {{ $labels.instance }}."
+      - alert: ZooKeeperElections
+        expr: increase(election_time_count[15m]) > 2
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps losing its leader. Look at disks, the network and syncLimit."
+      - alert: ZooKeeperSlowDisk
+        expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "An fsync takes {{ $value }} ms at {{ $labels.instance }}. Give dataLogDir a disk of its own."
+      - alert: ZooKeeperSlowWrites
+        expr: rate(updatelatency_sum[5m]) / rate(updatelatency_count[5m]) > 200
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A write takes {{ $value }} ms at {{ $labels.instance }}."
+      - alert: ZooKeeperDigestMismatch
+        expr: digest_mismatches_count > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The data of {{ $labels.instance }} differs from what the leader had."
+      - alert: ZooKeeperManyZnodes
+        expr: znode_count > 1000000
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} znodes, all in memory."
+  - name: streamkeeper-clients
+    rules:
+      - alert: ProducerLosesRecords
+        expr: increase(kafka_producer_producer_metrics_record_error_total[5m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Records of {{ $labels.client_id }} at {{ $labels.instance }} have failed."
+      - alert: ZooKeeperClientDisconnected
+        expr: zookeeper_client_connected == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.client_id }} at {{ $labels.instance }} reaches no server."
