@@ -69,6 +69,7 @@ function kafkaConfigs(
         await until(`${key} is gone`, async () => !(await isShown()));
       }
       await refusals(configs);
+      await loggers(configs);
       await credentials(configs);
       if (isOld) await pastTheBrokers(zookeeper, (args, options) => java(CONFIGS, args, options));
       await topics('--delete');
@@ -90,6 +91,14 @@ async function refusals(configs: Configs): Promise<void> {
 }
 
 /** SCRAM credentials, whose password the command salts itself. */
+async function loggers(configs: Configs): Promise<void> {
+  const broker = ['--entity-type', 'broker-loggers', '--entity-name', '0'];
+  await configs(['--alter', ...broker, '--add-config', 'kafka.log=ERROR']);
+  assert.match(await configs(['--describe', ...broker]), /kafka\.log\.LogCleaner=ERROR /);
+  await configs(['--alter', ...broker, '--delete-config', 'kafka.log']);
+  assert.match(await configs(['--describe', ...broker]), /kafka\.log\.LogCleaner=INFO /);
+}
+
 async function credentials(configs: Configs): Promise<void> {
   const bob = ['--user', 'bob'];
   const setting = 'SCRAM-SHA-256=[iterations=8192,password=secret],SCRAM-SHA-512=[password=secret]';

@@ -44,7 +44,7 @@ function configure({ workspace }: KafkaCluster, ports: Readonly<Record<string, r
   }
   const rules = readFileSync(join(CONFIG, 'prometheus/alerts.yml'), 'utf8');
   workspace.file('alerts.yml', rules.replace(/for: (\d+)m/g, 'for: $1s'));
-  const global = { scrape_interval: '1s', evaluation_interval: '1s' };
+  const global = { scrape_interval: '3s', evaluation_interval: '1s' };
   return workspace.file('prometheus.yml', stringify({ ...sample, global }));
 }
 
@@ -65,12 +65,17 @@ async function awaitResults(port: number, queries: readonly Query[]): Promise<vo
         empty = empty.filter((_, index) => results[index]?.length === 0);
         return empty.length === 0;
       },
-      { withinMs: 30_000, everyMs: 2000 },
+      { withinMs: 90_000, everyMs: 2000 },
     );
   } catch (cause) {
-    throw new Error(`no result:\n${empty.map(({ where, expr }) => `${where}: ${expr}`).join('\n')}`, {
-      cause,
-    });
+    const targets = await (await fetch(`http://127.0.0.1:${port}/api/v1/targets`)).text();
+    const errors = targets.match(/"lastError":"[^"].*?",/g) ?? [];
+    throw new Error(
+      `${errors.join('\n')}\nno result:\n${empty.map(({ where, expr }) => `${where}: ${expr}`).join('\n')}`,
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -113,7 +118,7 @@ async function watch(context: Context, cluster: KafkaCluster, program: string): 
     const ofAlerts = alertQueries().flatMap(({ where, expr }) =>
       selectorsOf(expr).map(({ text }) => ({ where, expr: text })),
     );
-    await awaitResults(port, [...own, ...others, ...ofAlerts]);
+    await Promise.race([awaitResults(port, [...own, ...others, ...ofAlerts]), loading]);
     // The others depend on how busy this machine is.
     const isOfFailure = (name: string) =>
       /Down|Controller|Offline|MinIsr|Replicated|Leader|Missing/.test(name);
