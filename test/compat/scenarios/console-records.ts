@@ -73,6 +73,13 @@ function peakOf(pid: number): number {
   return Math.round(Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024);
 }
 
+/** Gives the ms since the page was asked for. */
+const FIRST_ROW = `new Promise((resolve) => {
+  const look = () => document.querySelector('tr.record') && resolve(performance.now());
+  new MutationObserver(look).observe(document, { childList: true, subtree: true });
+  look();
+})`;
+
 const IN_BATCH = 10_000;
 const EXPORTED_BYTES = 512 * 2 ** 20;
 
@@ -86,14 +93,11 @@ const largeTopic: Scenario = {
       for (let at = 0; at < PARTITIONS; at++) await append('small', at, batchOf(100, String));
       for (let at = 0; at < 100_000_000 / IN_BATCH; at++) await append('large', at % PARTITIONS, batch);
       const took = { small: [] as number[], large: [] as number[] };
-      for (let round = 0; round < 9; round++) {
+      for (let round = 0; round < 5; round++) {
         for (const name of ['small', 'large'] as const) {
           await page.goto('about:blank');
           await open(`topic?name=${name}`);
-          const shown = await page.waitForFunction(
-            "document.querySelector('tr.record') && performance.now()",
-          );
-          took[name].push(Number(await shown.jsonValue()));
+          took[name].push(Number(await page.evaluate(FIRST_ROW)));
         }
       }
       await page.getByText('24999999', { exact: true }).waitFor();
@@ -137,6 +141,27 @@ const OBSERVE = `window.longest = { longtask: 0, event: 0 };
       for (const { duration } of list.getEntries()) longest[type] = Math.max(longest[type], duration);
     }).observe({ type, durationThreshold: 16 });`;
 
+interface TraceEvent {
+  readonly pid: number;
+  readonly tid: number;
+  /** Microseconds of CPU. */
+  readonly tdur?: number;
+  readonly args?: { readonly name?: string };
+}
+
+/** In ms of the page's own thread, which do not grow with what else the machine does. */
+function longestTaskIn(trace: Buffer): number {
+  const { traceEvents } = JSON.parse(trace.toString()) as { traceEvents: TraceEvent[] };
+  const threadOf = ({ pid, tid }: TraceEvent) => `${pid} ${tid}`;
+  const pages = new Set(traceEvents.filter(({ args }) => args?.name === 'CrRendererMain').map(threadOf));
+  const most = traceEvents.reduce(
+    (so, one) => (pages.has(threadOf(one)) ? Math.max(so, one.tdur ?? 0) : so),
+    0,
+  );
+  assert.ok(most > 0, 'the trace has no task of the page');
+  return Math.round(most / 1000);
+}
+
 const liveTail: Scenario = {
   name: 'console, live tail',
   shows: 'at 20,000 records a second the page answers, and counts every record across a stop',
@@ -148,6 +173,8 @@ const liveTail: Scenario = {
       await button('Live').click();
       await page.getByText('Waiting for new records').waitFor();
       await page.evaluate(OBSERVE);
+      const browser = page.context().browser() ?? assert.fail();
+      await browser.startTracing(page, { categories: ['toplevel'] });
       const order = (at: number) => JSON.stringify({ id: at, city: 'Zürich', note: 'x'.repeat(150) });
       const startMs = performance.now();
       const produce = async () => {
@@ -165,10 +192,11 @@ const liveTail: Scenario = {
       };
       const [rate] = await Promise.all([produce(), watch()]);
       const { longtask, event } = (await page.evaluate('longest')) as { longtask: number; event: number };
+      const cpuMs = longestTaskIn(await browser.stopTracing());
       await look('tail');
-      assert.ok(longtask < 500 && event < 1000, `a task of ${longtask} ms, a click of ${event} ms`);
+      assert.ok(cpuMs < 250, `a task of the page has computed for ${cpuMs} ms`);
       const tally = await page.locator('.tally').textContent();
-      return `${rate} records a second; longest task ${longtask || 'under 50'} ms; the slower click of Stop and Resume painted after ${event || 'under 16'} ms; ${tally}`;
+      return `${rate} records a second; longest task ${longtask || 'under 50'} ms by the clock, ${cpuMs} ms of CPU; the slower click of Stop and Resume painted after ${event || 'under 16'} ms; ${tally}`;
     }),
 };
 

@@ -3,9 +3,16 @@ import { language } from '../language.ts';
 /** For what is not known. */
 export const NONE = '–';
 
+/** Making one takes far longer than using it. */
+const formats = new Map<string, Intl.NumberFormat>();
+
 export function count(value: number | null | undefined): string {
   if (value === null || value === undefined) return NONE;
-  return value.toLocaleString(language(), { maximumFractionDigits: Math.abs(value) < 10 ? 1 : 0 });
+  const maximumFractionDigits = Math.abs(value) < 10 ? 1 : 0;
+  const key = `${language()} ${maximumFractionDigits}`;
+  const format = formats.get(key) ?? new Intl.NumberFormat(language(), { maximumFractionDigits });
+  formats.set(key, format);
+  return format.format(value);
 }
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];

@@ -11,7 +11,7 @@ interface ChooserProps {
   readonly topic: string;
   readonly query: Address['query'];
   /** After the address was set, be it the same as before. */
-  onChosen(isLive: boolean): void;
+  onChosen(address: string, isLive: boolean): void;
 }
 
 /** Where to begin and what to look for. What is chosen goes into the address. */
@@ -25,7 +25,7 @@ export function Chooser({ topic, query, onChosen }: ChooserProps) {
   const choose = (values: Address['query'], isLive: boolean) => {
     form.current.submitted = href('topic', { name: topic, tab: 'records', ...values });
     go(form.current.submitted);
-    onChosen(isLive);
+    onChosen(form.current.submitted, isLive);
   };
   return <ChoiceForm key={form.current.key} query={query} onSubmit={choose} />;
 }

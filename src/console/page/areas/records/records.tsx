@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Cursor } from '../../../api/records.ts';
-import type { Address } from '../../address.ts';
+import { type Address, href } from '../../address.ts';
 import { useAbout } from '../../hooks.ts';
 import { Browse } from './browse.tsx';
 import { choiceOf, type Place, recordHref } from './choice.ts';
@@ -10,7 +10,8 @@ import { Tail } from './tail.tsx';
 import { t } from './texts.ts';
 
 interface Mode {
-  readonly isLive: boolean;
+  /** The address whose records are tailed: a link to another one ends that. */
+  readonly liveAt?: string | undefined;
   /** Each begins anew. */
   readonly round: number;
   /** Where a tail was left, and under which address. */
@@ -18,15 +19,16 @@ interface Mode {
 }
 
 export function Records({ topic, query }: { topic: string; query: Address['query'] }) {
-  const [mode, setMode] = useState<Mode>({ isLive: false, round: 0 });
+  const [mode, setMode] = useState<Mode>({ round: 0 });
   const [isProducing, setProducing] = useState(false);
   const [written, setWritten] = useState<Place>();
-  const address = JSON.stringify([topic, query]);
+  const address = href('topic', query);
+  const isLive = mode.liveAt === address;
   const choice = choiceOf(topic, query);
   const round = mode.round + 1;
   const onWritten = (place: Place) => {
     setWritten(place);
-    if (!mode.isLive && choice.from === 'newest') setMode({ isLive: false, round });
+    if (!isLive && choice.from === 'newest') setMode({ round });
   };
   const produce = !useAbout().isReadOnly && (
     <button type="button" onClick={() => setProducing(true)}>
@@ -37,19 +39,23 @@ export function Records({ topic, query }: { topic: string; query: Address['query
   const from = mode.left?.address === address ? { before: mode.left.before } : choice.from;
   return (
     <div class="stack">
-      <Chooser topic={topic} query={query} onChosen={(isLive) => setMode({ isLive, round })} />
+      <Chooser
+        topic={topic}
+        query={query}
+        onChosen={(to, live) => setMode({ liveAt: live ? to : undefined, round })}
+      />
       {written && (
         <p class="notice good" role="status">
-          <a href={recordHref(written)} onClick={() => setMode({ isLive: false, round })}>
+          <a href={recordHref(written)} onClick={() => setMode({ round })}>
             {t.written(written.topic, written.partition, written.offset)}
           </a>
         </p>
       )}
-      {mode.isLive ? (
+      {isLive ? (
         <Tail
           key={`${round}${address}`}
           selection={choice.selection}
-          onBrowse={(before) => setMode({ isLive: false, round, left: { before, address } })}
+          onBrowse={(before) => setMode({ round, left: { before, address } })}
           {...common}
         />
       ) : (
