@@ -115,6 +115,7 @@ export class UnifiedLog {
       offsets: this.bounds,
       producers: this.producers,
       failures: context.failures,
+      hotTail: this.hotTail,
       isClosed: () => this.closed,
     });
   }

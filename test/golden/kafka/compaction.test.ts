@@ -60,7 +60,6 @@ describe('compaction of what Apache has compacted', () => {
     const manager = await loadedManager(env, {
       configFor: (topic) => compactedConfig({ compact: COMPACTED.includes(topic), segmentBytes: 2000 }),
       cleaner: { ...DEFAULT_CLEANER_CONFIG, backoffMs: 100 },
-      hotTailBytes: 0,
     });
     const logs = [...manager.allLogs()].filter((log) => COMPACTED.includes(log.topicPartition.topic));
     assert.equal(logs.length, 5);

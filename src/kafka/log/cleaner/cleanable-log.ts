@@ -1,4 +1,5 @@
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
+import type { HotTail } from '../hot-tail.ts';
 import type { LocalLog } from '../local-log.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { LogDirFailures } from '../log-dir-failures.ts';
@@ -18,6 +19,7 @@ export interface CleanableLogParts {
   readonly offsets: LogOffsets;
   readonly producers: ProducerStateManager;
   readonly failures: LogDirFailures;
+  readonly hotTail: HotTail;
   readonly isClosed: () => boolean;
 }
 
@@ -34,6 +36,7 @@ export class CleanableLog {
   private readonly producers: ProducerStateManager;
   private readonly failures: LogDirFailures;
   private readonly isClosed: () => boolean;
+  private readonly hotTail: HotTail;
 
   constructor(parts: CleanableLogParts) {
     this.topicPartition = parts.topicPartition;
@@ -42,6 +45,7 @@ export class CleanableLog {
     this.producers = parts.producers;
     this.failures = parts.failures;
     this.isClosed = parts.isClosed;
+    this.hotTail = parts.hotTail;
   }
 
   get config(): LogConfig {
@@ -147,6 +151,8 @@ export class CleanableLog {
       if (!isDecided) for (const segment of segments) this.discardCleaned(segment);
     }
     const removeOld = (): void => {
+      // It may hold what was cleaned away, and places in the old files.
+      this.hotTail.clear();
       local.discard(old);
       const bases = new Set(segments.map(({ baseOffset }) => baseOffset));
       const gone = old.map(({ baseOffset }) => baseOffset).filter((baseOffset) => !bases.has(baseOffset));

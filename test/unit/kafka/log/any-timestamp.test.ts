@@ -98,7 +98,7 @@ describe('a log with a timestamp beyond 2^53', () => {
 
   it('is compacted', async () => {
     const env = logEnv(NOW);
-    const manager = await loadedManager(env, { configFor: () => compactedConfig(), hotTailBytes: 0 });
+    const manager = await loadedManager(env, { configFor: () => compactedConfig() });
     const log = manager.getOrCreate(TOPIC, { isNew: true, topicId: undefined });
     for (const value of ['old', 'new']) {
       appendKeyed(log, {

@@ -17,7 +17,6 @@ async function openLog(initial: Partial<LogConfig> = {}) {
     configFor: () => config,
     flushSchedulerIntervalMs: 500,
     cleaner: { ...DEFAULT_CLEANER_CONFIG, backoffMs: 100 },
-    hotTailBytes: 0,
   });
   const log = manager.getOrCreate(TOPIC, { isNew: true, topicId: undefined });
   /** What AlterConfigs does in the end. */

@@ -66,7 +66,6 @@ describe('log cleaner against a model', () => {
         const manager = await loadedManager(env, {
           configFor: () => compactedConfig({ segmentBytes: 700, deleteRetentionMs: 1e12 }),
           cleaner: { ...DEFAULT_CLEANER_CONFIG, dedupeBufferBytes: slots * 24, ioBufferBytes: 600 },
-          hotTailBytes: 0,
         });
         const log = manager.getOrCreate(TOPIC, { isNew: true, topicId: undefined });
         const clean = async () => {

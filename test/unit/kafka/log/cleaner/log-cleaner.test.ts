@@ -26,8 +26,6 @@ async function openTable(changes: Partial<LogConfig> = {}, cleaner: Partial<Clea
   const manager = await loadedManager(env, {
     configFor: () => config,
     cleaner: { ...DEFAULT_CLEANER_CONFIG, ...cleaner },
-    // Reads see the files.
-    hotTailBytes: 0,
   });
   const log = manager.getOrCreate(TOPIC, { isNew: true, topicId: undefined });
   const files = (suffix: string) => env.disk.list(log.directory).filter((name) => name.endsWith(suffix));
@@ -433,7 +431,7 @@ describe('log cleaner', () => {
       };
       await clean();
       assert.ok(log.isClosed);
-      const again = await loadedManager(env, { configFor: () => compactedConfig({}), hotTailBytes: 0 });
+      const again = await loadedManager(env, { configFor: () => compactedConfig({}) });
       const loaded = again.get(TOPIC);
       assert.ok(loaded !== undefined);
       loaded.updateHighWatermark(3);
