@@ -13,6 +13,7 @@ import type { Output } from './output.ts';
 import type { CommonFlags, VerbContext } from './verb.ts';
 
 const DEFAULT_BOOTSTRAP_SERVERS = '127.0.0.1:9092';
+const REGISTRY_SECRET = /(?:basic\.auth\.user\.info|bearer\.auth\.token)$/;
 
 /** How to reach a cluster. A flag counts before the environment, that before a file. */
 export interface ConnectionFlags extends CommonFlags {
@@ -44,10 +45,11 @@ export function clientProperties(
   return properties;
 }
 
-/** Every user of a machine can read a command line. Under PLAINTEXT no secret is used, and a note says so. */
+/** Every user of a machine can read a command line. Under PLAINTEXT no secret of Kafka's is used, and a note says so. */
 function refuseShownSecrets(properties: ReadonlyMap<string, string>, shown: readonly string[]): void {
-  const secret = shown.find(isSecretKey);
-  if (secret === undefined || !/SSL|SASL/i.test(properties.get('security.protocol') ?? '')) return;
+  const isSecured = /SSL|SASL/i.test(properties.get('security.protocol') ?? '');
+  const secret = shown.find((key) => REGISTRY_SECRET.test(key) || (isSecured && isSecretKey(key)));
+  if (secret === undefined) return;
   throw new ConfigError(
     `${secret} would stand in the list of processes: put it into a file, and name that by --command-config`,
     secret,
