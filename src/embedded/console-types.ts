@@ -2,7 +2,7 @@ import type { SchemaRegistryOptions } from '../clients/schema-registry/options.t
 
 /** Refines `console: true`. */
 export interface ConsoleStartOptions {
-  /** 0: any free one. Default 8080, and a free one where that is taken or the broker's port is 0. */
+  /** 0: any free one. Default 9480, and a free one where that is taken or the broker's port is 0. */
   port?: number | undefined;
   /** Interface to bind. Default 127.0.0.1, whatever that of the servers is. */
   host?: string | undefined;

@@ -4,7 +4,8 @@ import type { Env } from '../../env/env.ts';
 import type { HttpRequest } from '../../http/http-server.ts';
 import { ConsoleError } from './console-error.ts';
 
-export const DEFAULT_CONSOLE_PORT = 8080;
+/** Not 8080, which users' own programs and ZooKeeper's AdminServer take. */
+export const DEFAULT_CONSOLE_PORT = 9480;
 
 /** The page loads nothing but its own files, and no text can become markup or a script in it. */
 export const SAFE_HEADERS = {

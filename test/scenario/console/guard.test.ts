@@ -18,12 +18,12 @@ const calls = Object.entries(allCalls as Calls);
 type Headers = Readonly<Record<string, string>>;
 
 describe('who gets into a console', () => {
-  const own = { host: '127.0.0.1:8080' };
+  const own = { host: '127.0.0.1:9480' };
   const bearer = { authorization: `Bearer ${TOKEN}` };
   const cases: [what: string, headers: Headers, token: string | undefined, refusal?: string][] = [
     ['a program on this machine', own, undefined],
     ['its page as localhost', { host: 'localhost:1', origin: 'http://localhost:1' }, undefined],
-    ['its page by IPv6', { host: '[::1]:8080', 'sec-fetch-site': 'same-origin' }, undefined],
+    ['its page by IPv6', { host: '[::1]:9480', 'sec-fetch-site': 'same-origin' }, undefined],
     ['another site', { ...own, origin: 'http://other.example' }, undefined, 'OTHER_SITE'],
     ['another port', { ...own, origin: 'http://127.0.0.1:3000' }, undefined, 'OTHER_SITE'],
     ['a page without origin', { ...own, origin: 'null' }, undefined, 'OTHER_SITE'],

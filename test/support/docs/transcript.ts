@@ -14,7 +14,7 @@ const SHOWN_PORTS = [
   ...[2181, 2182, 2183, 2184],
   ...[2888, 2889, 2890, 3888, 3889, 3890],
   ...[9092, 9093, 9094, 9095],
-  ...[7000, 8080],
+  ...[7000, 8080, 9480],
 ];
 const PATIENCE_MS = 60_000;
 /** What zkCli.sh and the console producer show in front of what is typed. */
