@@ -75,6 +75,7 @@ export type { ItemResults } from './admin/item-results.ts';
 export { partitionKey } from './admin/item-results.ts';
 export type { ListedOffset, ListOffsetsOptions, OffsetQuery, OffsetSpec } from './admin/list-offsets.ts';
 export type {
+  DescribeLogDirsOptions,
   LogDirDescription,
   LogDirReplica,
   Replica,

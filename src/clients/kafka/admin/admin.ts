@@ -276,9 +276,9 @@ export class Admin implements AsyncDisposable {
   /** What is in the log directories of brokers, by broker id. */
   describeLogDirs(
     brokerIds: readonly number[],
-    options: CallOptions = {},
+    options: logDirs.DescribeLogDirsOptions = {},
   ): ItemResults<number, readonly logDirs.LogDirDescription[]> {
-    return logDirs.describeLogDirs(this.call(options), brokerIds);
+    return logDirs.describeLogDirs(this.call(options), brokerIds, options);
   }
 
   /** In which log directories replicas are, by {@link replicaKey}. */

@@ -12,6 +12,7 @@ import type { Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
+import type { CallOptions } from './call-options.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
 /** One broker's copy of a partition. */
@@ -42,6 +43,11 @@ export interface LogDirDescription {
   readonly replicas: readonly LogDirReplica[];
 }
 
+export interface DescribeLogDirsOptions extends CallOptions {
+  /** Only the replicas of these are told. Default all. */
+  readonly partitions?: readonly TopicPartition[];
+}
+
 /** Where a replica is; undefined where the broker does not have it. */
 export interface ReplicaLogDirs extends Replica {
   readonly current: ReplicaLogDir | undefined;
@@ -65,16 +71,25 @@ const DESCRIBE = { request: DescribeLogDirsRequest, response: DescribeLogDirsRes
 export function describeLogDirs(
   call: AdminCall,
   brokerIds: readonly number[],
+  { partitions }: DescribeLogDirsOptions,
 ): ItemResults<number, readonly LogDirDescription[]> {
+  const topics = partitions === undefined ? null : topicsOf(partitions);
   return call.toBrokers(
     keyed(brokerIds, (id) => id),
     (id) => id,
     async (target, open) => {
-      const response = await call.request(target, DESCRIBE, { topics: null });
+      const response = await call.request(target, DESCRIBE, { topics });
       throwIfError(response.errorCode, `log directories of broker ${target}`);
       return new Map([...open.keys()].map((id) => [id, response.results.map(logDir)]));
     },
   );
+}
+
+function topicsOf(partitions: Iterable<TopicPartition>) {
+  return byTopic(partitions).map(([topic, group]) => ({
+    topic,
+    partitions: group.map(({ partition }) => partition),
+  }));
 }
 
 function logDir(answer: Infer<typeof DescribeLogDirsResponse>['results'][number]): LogDirDescription {
@@ -105,11 +120,7 @@ export function describeReplicaLogDirs(
     keyed(replicas, replicaKey),
     ({ brokerId }): Target => brokerId,
     async (target, open) => {
-      const topics = byTopic(open.values()).map(([topic, group]) => ({
-        topic,
-        partitions: group.map(({ partition }) => partition),
-      }));
-      const response = await call.request(target, DESCRIBE, { topics });
+      const response = await call.request(target, DESCRIBE, { topics: topicsOf(open.values()) });
       throwIfError(response.errorCode, `log directories of broker ${target}`);
       const found = response.results.map(logDir);
       return new Map([...open].map(([key, replica]) => [key, whereIs(replica, found)]));

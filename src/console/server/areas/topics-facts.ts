@@ -45,7 +45,9 @@ export async function factsOf(admin: Admin, topics: readonly TopicDescription[],
   const [begins, ends, directories, configs] = await Promise.all([
     offsets('earliest'),
     offsets('latest'),
-    admin.describeLogDirs([...new Set(led.map(({ leader }) => leader))], options).settled(),
+    admin
+      .describeLogDirs([...new Set(led.map(({ leader }) => leader))], { partitions: led, ...options })
+      .settled(),
     admin
       .describeConfigs(
         topics.map(({ name }) => ({ type: 'TOPIC', name, keys })),
