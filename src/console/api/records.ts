@@ -1,14 +1,14 @@
 import * as v from 'valibot';
 import { change, download, read, stream } from './call.ts';
+import { whole } from './lists.ts';
 
 const MOST_PARTITIONS = 200_000;
 const MOST_HEADERS = 1000;
 
-const whole = (most: number) => v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(most));
 const upTo = (chars: number) => v.pipe(v.string(), v.maxLength(chars));
 const topic = v.pipe(upTo(249), v.nonEmpty());
-const partition = whole(2 ** 31 - 1);
-const offset = whole(Number.MAX_SAFE_INTEGER);
+const partition = whole(0, 2 ** 31 - 1);
+const offset = whole(0, Number.MAX_SAFE_INTEGER);
 
 /** A line across a topic: partitions, each with the offset of the first record behind the line. */
 const cursor = v.pipe(v.array(v.strictTuple([partition, offset])), v.maxLength(MOST_PARTITIONS));
@@ -135,7 +135,7 @@ export const recordsCalls = {
     v.strictObject({
       ...selection.entries,
       from: v.optional(origin, 'newest'),
-      limit: v.optional(v.pipe(whole(500), v.minValue(1)), 50),
+      limit: v.optional(whole(1, 500), 50),
     }),
   ).gives<RecordPage>(),
   'records.tail': stream(

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { change, download, read, stream } from './call.ts';
+import { whole } from './lists.ts';
 
 /** Of a node's data no more is shown; servers take 1 MiB unless they are told otherwise. */
 export const MOST_DATA_BYTES = 4 * 1024 * 1024;
@@ -106,8 +107,6 @@ export interface SearchProgress {
 }
 
 const text = (most: number) => v.pipe(v.string(), v.maxLength(most));
-const whole = (least: number, most: number) =>
-  v.pipe(v.number(), v.integer(), v.minValue(least), v.maxValue(most));
 const path = text(8192);
 const data = v.nullable(
   v.pipe(text(Math.ceil(MOST_DATA_BYTES / 3) * 4), v.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'is no Base64')),

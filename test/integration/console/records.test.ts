@@ -278,3 +278,31 @@ test('records are written, shown, filtered and exported by their schemas, or say
   const file = await caller.download('records.export', { topic, format: 'ndjson', until: [[0, 1]] });
   assert.deepEqual(JSON.parse(await file.text()).valueDecoded, { n: 7 });
 });
+
+test('a few bytes that stand for very many values are shown as bytes', async () => {
+  const topic = await create('swollen');
+  registry.add('nulls', { type: 'AVRO', schema: { type: 'array', items: 'null' } });
+  const text = JSON.stringify(times(10_000, () => null));
+  await caller.call('records.produce', {
+    topic,
+    key: null,
+    value: { form: 'schema', subject: 'nulls', text },
+  });
+  const { value } = await caller.call('records.one', { topic, partition: 0, offset: 0 });
+  assert.match(value?.undecoded ?? '', /50001 characters of these 9 bytes/);
+});
+
+test('a batch of very many records is gone through backwards in parts, each record once', async () => {
+  const topic = await create('dense');
+  await using packer = createProducer({ bootstrapServers, batchBytes: 1_000_000, lingerMs: 60_000 });
+  const headers = [{ key: 'mark', value: null }];
+  const sent = packer.sendMany(
+    times(45_000, (at) => ({ topic, value: null, ...(at % 10_000 === 0 && { headers }) })),
+  );
+  await Promise.all([sent, packer.flush()]);
+  const { records, scanned } = await pageOf({ topic, filter: { header: 'mark' } });
+  assert.deepEqual(
+    [records.map(({ offset }) => offset), scanned],
+    [[0, 10_000, 20_000, 30_000, 40_000], 45_000],
+  );
+});

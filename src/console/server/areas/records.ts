@@ -29,7 +29,7 @@ export function recordsHandlers(parts: AreaParts): Handlers<typeof recordsCalls>
     signal: AbortSignal,
   ): Promise<StoredRecord> => {
     const { log } = await readings.open({ topic, partition, uncommitted: true, filter: NO_FILTER }, signal);
-    if (log.leaderless > 0)
+    if (log.leaderless.length > 0)
       throw new ConsoleError(
         'LEADER_NOT_AVAILABLE',
         `${topic}-${partition} has no leader: try again later`,
@@ -52,7 +52,7 @@ export function recordsHandlers(parts: AreaParts): Handlers<typeof recordsCalls>
       yield* tail(await readings.open(input, signal), input.after);
     },
     'records.one': async (place, signal) =>
-      shownRecord(await recordAt(place, signal), new Schemas(registry, env.clock), ALONE),
+      shownRecord(await recordAt(place, signal), new Schemas(registry, env), ALONE),
     async 'records.export'(input, signal) {
       // Now, while a refusal can still be shown in the page.
       const lanes = await lanesToExport(await readings.open(input, signal), input.from, input.until);

@@ -1,7 +1,7 @@
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import type { Origin, RecordPage, ShownRecord } from '../../../api/records.ts';
 import { type Reading, reportOf } from './reading.ts';
-import { cursorOf, goesBackwards, type Lane, lanesAt, type Slice, scan } from './scan.ts';
+import { cursorOf, givenCursor, goesBackwards, type Lane, lanesAt, type Slice, scan } from './scan.ts';
 import { IN_LIST, shownRecord } from './shown-record.ts';
 
 const PROGRESS_EVERY_MS = 250;
@@ -12,8 +12,7 @@ export async function* browse(reading: Reading, from: Origin, limit: number): As
   const isBackwards = goesBackwards(from);
   const watermarks = await log.ends(true);
   const lanes = await lanesAt(log, from);
-  const given =
-    typeof from === 'string' ? [] : 'before' in from ? from.before : 'after' in from ? from.after : [];
+  const given = givenCursor(log, from);
   const near = cursorOf(lanes, given);
   const hasBehind = lanes.some(({ position, start, end }) =>
     isBackwards ? position < end : position > start,

@@ -64,8 +64,8 @@ export async function lanesToExport(
   from: Origin,
   until: Cursor | undefined,
 ): Promise<Lane[]> {
-  if (log.leaderless > 0 && until === undefined) {
-    const text = `${log.leaderless} partitions have no leader and would be missing: wait, or export the others one by one`;
+  if (log.leaderless.length > 0 && until === undefined) {
+    const text = `${log.leaderless.length} partitions have no leader and would be missing: wait, or export the others one by one`;
     throw new ConsoleError('LEADER_NOT_AVAILABLE', text, 409);
   }
   const ends = until && new Map(until);

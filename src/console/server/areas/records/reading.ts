@@ -21,7 +21,7 @@ export interface Reading {
 export function reportOf({ log, filter }: Reading, lanes: readonly Lane[], isBackwards = false): ScanReport {
   const left = lanes.reduce((sum, lane) => sum + offsetsLeft(lane, isBackwards), 0);
   const { scanned, thrown, undecoded } = filter;
-  return { scanned, thrown, undecoded, leaderless: log.leaderless, left };
+  return { scanned, thrown, undecoded, leaderless: log.leaderless.length, left };
 }
 
 export class Readings {
@@ -40,7 +40,7 @@ export class Readings {
     signal.throwIfAborted();
     const log = new TopicLog(env, clusters.kafkaOptions(), selection, signal);
     signal.addEventListener('abort', () => log.close(), { once: true });
-    const schemas = new Schemas(this.registry, env.clock);
+    const schemas = new Schemas(this.registry, env);
     const filter = new RecordFilter(selection.filter, schemas);
     await Promise.all([log.describe(), filter.open(() => this.startSandbox(signal))]);
     return { log, filter, schemas };

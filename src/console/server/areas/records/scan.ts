@@ -15,6 +15,8 @@ const MOST_FETCH_BYTES = 8 * 1024 * 1024;
 const FIRST_SPAN = 64;
 const SLICE_RECORDS = 1000;
 const SLICE_BYTES = 1024 * 1024;
+/** A compressed batch can hold millions. */
+const MOST_REVERSED = 20_000;
 
 /** The way of a scan through one partition. */
 export interface Lane {
@@ -63,6 +65,14 @@ export async function lanesAt(log: TopicLog, from: Origin): Promise<Lane[]> {
     const [start, end] = [starts.get(partition) ?? 0, ends.get(partition) ?? 0];
     return { partition, start, end, position: Math.max(start, Math.min(end, wanted(partition))) };
   });
+}
+
+/** What is known of the line at an origin without asking leaders: else a partition that has none would pass for a new one, with all its records. */
+export function givenCursor({ leaderless }: TopicLog, from: Origin): Cursor {
+  const all = (offset: number): Cursor => leaderless.map((partition) => [partition, offset]);
+  if (typeof from === 'string') return from === 'newest' ? all(Number.MAX_SAFE_INTEGER) : [];
+  if ('offset' in from) return all(from.offset);
+  return 'before' in from ? from.before : 'after' in from ? from.after : [];
 }
 
 /** Partitions that are without a leader for now stay where they were in `before`. */
@@ -137,7 +147,8 @@ function* step(
     let bytes = 0;
     for (const batch of isBackwards ? range.batches.reverse() : range.batches) {
       const records = recordsOf(topic, lane.partition, batch, range);
-      for (const record of isBackwards ? [...records].reverse() : records) {
+      const last = isBackwards ? lastOf(records) : undefined;
+      for (const record of last?.records.toReversed() ?? records) {
         slice.push(record);
         bytes += sizeOf(record);
         if (slice.length < SLICE_RECORDS && bytes < SLICE_BYTES) continue;
@@ -145,6 +156,9 @@ function* step(
         yield slice;
         [slice, bytes] = [[], 0];
       }
+      if (last?.cutAt === undefined) continue;
+      lane.position = last.cutAt;
+      return yield slice;
     }
     lane.position = isBackwards ? range.low : range.high;
     yield slice;
@@ -153,6 +167,18 @@ function* step(
     const where = `${topic}-${lane.partition} near offset ${lane.position}`;
     throw new KafkaError('CORRUPT_MESSAGE', `${where}: ${error.message}: begin at an offset beyond it`);
   }
+}
+
+/** As many as may be held. Those before the offset `cutAt` are for the next step. */
+function lastOf(all: Iterable<StoredRecord>): { records: StoredRecord[]; cutAt: number | undefined } {
+  const records: StoredRecord[] = [];
+  let isCut = false;
+  for (const record of all) {
+    if (records.push(record) < 2 * MOST_REVERSED) continue;
+    records.splice(0, MOST_REVERSED);
+    isCut = true;
+  }
+  return { records, cutAt: isCut ? records[0]?.offset : undefined };
 }
 
 interface Range {

@@ -1,7 +1,10 @@
+import { Pace } from '../../../../base/pace.ts';
 import { SchemaRegistryError } from '../../../../clients/schema-registry/registry-error.ts';
+import type { Schema } from '../../../../clients/schema-registry/schema.ts';
 import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
 import { schemaIdOf } from '../../../../clients/schema-registry/wire-format.ts';
 import type { Clock } from '../../../../env/clock.ts';
+import type { Env } from '../../../../env/env.ts';
 import type { Decoded } from '../../../api/records.ts';
 import { ConsoleError } from '../../console-error.ts';
 
@@ -10,20 +13,24 @@ const MOST_FAILED_IDS = 50;
 /** Registries count from below, so ids that come of chance have an allowance of their own. */
 const isLikely = (id: number) => id < 2 ** 20;
 const ASK_AGAIN_MS = 30_000;
+/** A scan holds a thousand records at a time, and a few bytes can stand for a million values that take none. */
+const mostCharactersOf = (bytes: Buffer) => 32 * 1024 + 100 * bytes.length;
 
 /** Decodes the keys and values of one call. */
 export class Schemas {
   private readonly registry: SchemaRegistry | undefined;
   private readonly clock: Clock;
+  private readonly pace: Pace;
   private readonly known = new Set<number>();
   private readonly failed = new Map<number, string>();
   /** Why no other id is asked for, for now, by whether it {@link isLikely}. */
   private readonly givenUp = new Map<boolean, string>();
   private failedAtMs = 0;
 
-  constructor(registry: SchemaRegistry | undefined, clock: Clock) {
+  constructor(registry: SchemaRegistry | undefined, { clock, timers }: Pick<Env, 'clock' | 'timers'>) {
     this.registry = registry;
     this.clock = clock;
+    this.pace = new Pace(timers);
   }
 
   /** Undefined without a registry and for bytes that name no schema; a text says why they are not decoded. */
@@ -35,12 +42,23 @@ export class Schemas {
     try {
       const schema = await this.registry.schema({ id });
       this.known.add(id);
-      const { json, ...origin } = schema.decodeJson(bytes);
-      return { json: json.trim(), ...origin };
+      if (this.pace.isSpent) await this.pace.nextTurn();
+      return this.decodeBy(schema, bytes);
     } catch (error) {
       if (!(error instanceof SchemaRegistryError)) throw error;
       if (error.code !== 'INVALID_RECORD') this.remember(id, error);
       return error.message;
+    }
+  }
+
+  private decodeBy(schema: Schema, bytes: Buffer): Decoded | string {
+    const beganMs = this.clock.monotonicMs();
+    try {
+      const { json, ...origin } = schema.decodeJson(bytes);
+      if (json.length <= mostCharactersOf(bytes)) return { json: json.trim(), ...origin };
+      return `schema ${schema.id} makes ${json.length} characters of these ${bytes.length} bytes, too many to show`;
+    } finally {
+      this.pace.spend(1000 * (this.clock.monotonicMs() - beganMs));
     }
   }
 

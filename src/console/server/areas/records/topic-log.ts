@@ -44,7 +44,7 @@ export class TopicLog {
   partitionCount = 0;
   /** Those of the selection that have a leader. */
   partitions: readonly number[] = [];
-  leaderless = 0;
+  leaderless: readonly number[] = [];
 
   constructor(env: Env, options: ClusterOptions, selection: Omit<Selection, 'filter'>, signal: AbortSignal) {
     this.env = env;
@@ -69,8 +69,9 @@ export class TopicLog {
       throw new ConsoleError('NO_PARTITION', `${topic} has the partitions 0 to ${all.length - 1}`, 404);
     const chosen = only === undefined ? all : [only];
     this.partitionCount = all.length;
-    this.partitions = chosen.filter((partition) => metadata.leaderOf(topic, partition) !== undefined);
-    this.leaderless = chosen.length - this.partitions.length;
+    const isLed = (partition: number) => metadata.leaderOf(topic, partition) !== undefined;
+    this.partitions = chosen.filter(isLed);
+    this.leaderless = chosen.filter((partition) => !isLed(partition));
   }
 
   starts(partitions = this.partitions): Promise<Offsets> {
