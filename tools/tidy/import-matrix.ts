@@ -84,7 +84,15 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   kafka: [],
   'console/api': ['wire/kafka/acl.ts'],
   'console/page': ['console/api'],
-  'console/server': ['console/api', 'http', 'clients', 'wire', 'kafka/zk', 'env/node'],
+  'console/server': [
+    'console/api',
+    'http',
+    'clients',
+    'wire',
+    'kafka/zk',
+    'kafka/metadata/topic-name.ts',
+    'env/node',
+  ],
   embedded: [
     'zookeeper/server',
     'kafka/server',

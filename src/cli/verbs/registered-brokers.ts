@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/address.ts';
 import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
 import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
 import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
@@ -21,8 +22,8 @@ export async function registeredBrokers(
   for (const id of (await client.getChildren(brokerIdsPath).catch(unlessMissing)) ?? []) {
     const node = await client.getData(brokerIdPath(Number(id))).catch(unlessMissing);
     const endpoints = node === undefined ? [] : decodeBrokerId(Number(id), node.data).endpoints;
-    const { host, port } = endpoints.find(({ securityProtocol }) => securityProtocol === protocol) ?? {};
-    if (host !== undefined) found.push(`${host.includes(':') ? `[${host}]` : host}:${port}`);
+    const endpoint = endpoints.find(({ securityProtocol }) => securityProtocol === protocol);
+    if (endpoint !== undefined) found.push(addressOf(endpoint));
   }
   return found;
 }

@@ -23,6 +23,7 @@ export class Clusters {
   private isClosed = false;
   private sharedAdmin: Admin | undefined;
   private session: Promise<ZooKeeperClient> | undefined;
+  private readonly unfinished = new Set<Promise<void>>();
 
   constructor(env: Env, addresses: ClusterAddresses) {
     this.env = env;
@@ -64,12 +65,19 @@ export class Clusters {
     return session;
   }
 
+  /** For work that has to put something in order when the console ends. It must not reject, nor take long then. */
+  keepOpenFor(work: Promise<void>): void {
+    this.unfinished.add(work);
+    void work.then(() => this.unfinished.delete(work));
+  }
+
   /** A call that outlives the console must not open a client that nobody would close. */
   private refuseClosed(): void {
     if (this.isClosed) throw new ConsoleError('CLOSED', 'the console has ended', 503);
   }
 
   async close(): Promise<void> {
+    await Promise.all(this.unfinished);
     this.isClosed = true;
     // Whoever waited for a session that never came has been told.
     const client = await this.session?.catch(() => undefined);

@@ -13,6 +13,11 @@ export class ConsoleError extends HttpError {
   }
 }
 
+/** An error without what else it carries: as a part of an answer, or in its place. */
+export function told({ code, message }: Failure): Failure {
+  return { code, message };
+}
+
 /** What the page is told of an error; undefined for a bug. */
 export function failureOf(error: unknown): (Failure & { readonly status: number }) | undefined {
   if (error instanceof HttpError) {

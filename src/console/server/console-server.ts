@@ -1,7 +1,8 @@
+import { addressOf } from '../../base/address.ts';
 import type { Env } from '../../env/env.ts';
 import { readBuilt } from '../../env/node/package-file.ts';
 import { type HttpRequest, type HttpResponse, HttpServer } from '../../http/http-server.ts';
-import { ConsoleError, failureOf } from './console-error.ts';
+import { ConsoleError, failureOf, told } from './console-error.ts';
 import type { ConsoleOptions } from './console-options.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import { admit, checkToken, SAFE_HEADERS } from './guard.ts';
@@ -56,8 +57,7 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
   const answer = async (request: HttpRequest): Promise<HttpResponse> => {
     const response = await route(request).catch((error: unknown) => {
       const failure = failureOf(error);
-      if (failure !== undefined)
-        return json(failure.status, { error: { code: failure.code, message: failure.message } });
+      if (failure !== undefined) return json(failure.status, { error: told(failure) });
       // Nobody reads it.
       if (request.signal.aborted) return json(400, null);
       throw error;
@@ -70,7 +70,7 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
   await server.start();
   const shown = host === '0.0.0.0' || host === '::' ? env.net.hostname() : host;
   return {
-    url: `http://${shown.includes(':') ? `[${shown}]` : shown}:${server.port}/`,
+    url: `http://${addressOf({ host: shown, port: server.port })}/`,
     async close() {
       await server.close();
       await (await loading)?.close();

@@ -3,10 +3,10 @@ import * as v from 'valibot';
 import type { Env } from '../../env/env.ts';
 import type { HttpRequest, HttpResponse } from '../../http/http-server.ts';
 import { allCalls } from '../api/all-calls.ts';
-import type { Call, Calls, Failure } from '../api/call.ts';
+import type { Call, Calls } from '../api/call.ts';
 import { allHandlers } from './all-handlers.ts';
 import { Clusters } from './clusters.ts';
-import { ConsoleError, failureOf } from './console-error.ts';
+import { ConsoleError, failureOf, told } from './console-error.ts';
 import type { ConsoleOptions } from './console-options.ts';
 import { Downloads } from './downloads.ts';
 import type { AreaParts, Download } from './handlers.ts';
@@ -34,6 +34,8 @@ export class Dispatcher {
   constructor(env: Env, options: ConsoleOptions) {
     const parts = { env, options, clusters: new Clusters(env, options), closing: this.closing.signal };
     this.parts = parts;
+    // A sample asks all brokers at once.
+    setMaxListeners(0, parts.closing);
     this.handlers = new Map(Object.entries(allHandlers(parts)) as [string, AnyHandler][]);
     this.downloads = new Downloads(parts.env);
   }
@@ -64,6 +66,7 @@ export class Dispatcher {
   }
 
   download(ticket: string, { signal }: HttpRequest): HttpResponse {
+    setMaxListeners(0, signal);
     this.countStream(signal);
     return this.downloads.take(ticket, signal);
   }
@@ -99,7 +102,7 @@ export class Dispatcher {
     } catch (error) {
       const failure = failureOf(error);
       if (failure === undefined || signal.aborted) throw error;
-      yield line({ error: { code: failure.code, message: failure.message } satisfies Failure });
+      yield line({ error: told(failure) });
     }
   }
 }

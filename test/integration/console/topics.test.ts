@@ -49,6 +49,18 @@ test('topics are searched, sorted and paged on the server', async () => {
   assert.ok((most?.sizeBytes ?? 0) > 0);
 });
 
+test('sizes are asked for the partitions that are shown', async () => {
+  await caller.call('createTopic', { name: 'sized', partitions: 3 });
+  const partitions = [{ topic: 'sized', partition: 1 }];
+  const [directories = []] = (await admin.describeLogDirs([0], { partitions })).values();
+  assert.deepEqual(
+    directories.flatMap(({ replicas }) => replicas.map(({ topic, partition }) => ({ topic, partition }))),
+    partitions,
+  );
+  const [widest] = (await caller.call('topics', { sort: 'partitions', isDescending: true })).rows;
+  assert.deepEqual([widest?.name, widest?.sizeBytes], ['sized', 0]);
+});
+
 test('a topic is created, grown, emptied and deleted', async () => {
   const name = '__proto__';
   await caller.call('createTopic', { name, partitions: 2, configs: [['min.insync.replicas', '2']] });

@@ -2,9 +2,11 @@ import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../../clients/kafka/admin/group-description.ts';
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
 import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { groupMetadataTopic } from '../../../kafka/metadata/topic-name.ts';
 import type { Failure, Given, Taken } from '../../api/call.ts';
 import type { GroupRow, groupCalls, PositionRow } from '../../api/groups.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
+import { told } from '../console-error.ts';
 import { describeGroups, type Group, lagOf, positionsOf } from './groups-facts.ts';
 import { unlessFailed } from './topics-facts.ts';
 
@@ -12,14 +14,16 @@ const GROUPS_AT_ONCE = 500;
 
 type ListCall = typeof groupCalls.groups;
 
-const plain = ({ code, message }: KafkaError): Failure => ({ code, message });
-
 export async function listGroups(
   admin: Admin,
   { search, from, topic }: Taken<ListCall>,
   signal: AbortSignal,
 ): Promise<Given<ListCall>> {
-  const byBroker = [...(await admin.listGroups({ signal }).settled()).values()];
+  const [listings, unserved] = await Promise.all([
+    admin.listGroups({ signal }).settled(),
+    withoutCoordinator(admin, signal),
+  ]);
+  const byBroker = [...listings.values()];
   const silent = byBroker.find((outcome) => outcome instanceof KafkaError);
   // A group that is just moving may be listed by two brokers.
   const byId = new Map(
@@ -48,7 +52,17 @@ export async function listGroups(
       return bareRow(listing, error);
     }
   });
-  return { ...page, rows: await Promise.all(rows), failure: silent === undefined ? null : plain(silent) };
+  return { ...page, rows: await Promise.all(rows), failure: silent === undefined ? unserved : told(silent) };
+}
+
+/** No broker lists the groups of a partition that nobody leads, and none says so. */
+async function withoutCoordinator(admin: Admin, signal: AbortSignal): Promise<Failure | null> {
+  const found = await admin.describeTopics([groupMetadataTopic], { signal }).settled();
+  const partitions = unlessFailed(found.get(groupMetadataTopic))?.partitions ?? [];
+  const offline = partitions.filter(({ leader }) => leader < 0).length;
+  if (offline === 0) return null;
+  const message = `${offline} of the ${partitions.length} partitions of ${groupMetadataTopic} have no leader: their groups are missing here`;
+  return { code: 'COORDINATOR_NOT_AVAILABLE', message };
 }
 
 export function rowOf(
@@ -63,7 +77,7 @@ function bareRow(
   { groupId: id, type = 'Classic', state = '' }: GroupListing,
   error: KafkaError | undefined,
 ): GroupRow {
-  const failure = error === undefined ? null : plain(error);
+  const failure = error === undefined ? null : told(error);
   return { id, kind: type.toLowerCase(), state, members: null, topics: null, lag: null, failure };
 }
 

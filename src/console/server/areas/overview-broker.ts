@@ -1,8 +1,7 @@
 import { byText } from '../../api/lists.ts';
 import type { overviewCalls } from '../../api/overview.ts';
-import { ConsoleError } from '../console-error.ts';
+import { ConsoleError, told } from '../console-error.ts';
 import type { AreaParts, Handlers } from '../handlers.ts';
-import { told } from './overview-words.ts';
 
 type Calls = Pick<typeof overviewCalls, 'brokerLogDirectories' | 'brokerLoggers' | 'setLogLevel'>;
 

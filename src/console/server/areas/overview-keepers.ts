@@ -1,3 +1,4 @@
+import { addressOf } from '../../../base/address.ts';
 import { securityOf } from '../../../clients/zookeeper/client-options.ts';
 import { parseConnectString } from '../../../clients/zookeeper/connect-string.ts';
 import { parseServer } from '../../../clients/zookeeper/four-letter-answers.ts';
@@ -5,7 +6,6 @@ import { fourLetterWord } from '../../../clients/zookeeper/four-letter-word.ts';
 import { isZooKeeperError } from '../../../clients/zookeeper/zookeeper-error.ts';
 import type { KeeperMember, overviewCalls } from '../../api/overview.ts';
 import type { AreaParts, Handlers } from '../handlers.ts';
-import { addressOf } from './overview-words.ts';
 
 type Calls = Pick<typeof overviewCalls, 'keeperServers' | 'keeperMembers'>;
 

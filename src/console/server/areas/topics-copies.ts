@@ -2,6 +2,7 @@ import type { ConfigChange } from '../../../clients/kafka/admin/configs.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
 import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
 import { Consumer } from '../../../clients/kafka/consumer/consumer.ts';
+import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
 import { Producer } from '../../../clients/kafka/producer/producer.ts';
 import type { Copy } from '../../api/topics.ts';
 import { ConsoleError, failureOf } from '../console-error.ts';
@@ -25,7 +26,7 @@ export const ANY_TIMESTAMP: ReadonlyMap<string, string> = new Map([
 interface Order {
   readonly source: TopicDescription;
   readonly target: string;
-  /** Makes the target. */
+  /** Makes the target. Nothing interrupts it: a clone that is there has to get its settings. */
   prepare(): Promise<unknown>;
   /** For the target, however the copy ends. */
   readonly afterwards: readonly ConfigChange[];
@@ -56,6 +57,7 @@ export class Copies {
   /** Resolves when the target is there. */
   async start(order: Order): Promise<void> {
     const { source, target } = order;
+    this.parts.closing.throwIfAborted();
     if (this.jobs.has(target))
       throw new ConsoleError('TOPIC_ALREADY_EXISTS', `topic ${target} is there already`);
     if ([...this.jobs.values()].filter(({ copy }) => copy.state === 'running').length >= MOST_RUNNING)
@@ -68,13 +70,13 @@ export class Copies {
     const copy = { source: source.name, state: 'running', records: 0, progress: 0, failure: null } as const;
     const job: Job = { copy, stopping: new AbortController() };
     this.jobs.set(target, job);
-    try {
-      await order.prepare();
-    } catch (error) {
-      this.jobs.delete(target);
-      throw error;
-    }
-    job.ended = this.run(order, job);
+    const prepared = order.prepare();
+    job.ended = prepared.then(
+      () => this.run(order, job),
+      () => void this.jobs.delete(target),
+    );
+    this.parts.clusters.keepOpenFor(job.ended);
+    await prepared;
   }
 
   async stop(target: string): Promise<void> {
@@ -89,13 +91,11 @@ export class Copies {
 
   private async run(order: Order, job: Job): Promise<void> {
     const { signal } = job.stopping;
-    const { target: name, afterwards: changes } = order;
     try {
       try {
         await this.copyRecords(order, job);
       } finally {
-        if (changes.length > 0)
-          await this.parts.clusters.admin().incrementalAlterConfigs([{ type: 'TOPIC', name, changes }]);
+        await this.restoreSettings(order);
       }
       job.copy = { ...job.copy, state: 'done', progress: 1 };
     } catch (error) {
@@ -104,6 +104,17 @@ export class Copies {
         signal.aborted && error === signal.reason
           ? { ...job.copy, state: 'stopped' }
           : { ...job.copy, state: 'failed', failure: { code, message } };
+    }
+  }
+
+  private async restoreSettings({ source, target: name, afterwards: changes }: Order): Promise<void> {
+    if (changes.length === 0) return;
+    try {
+      await this.parts.clusters.admin().incrementalAlterConfigs([{ type: 'TOPIC', name, changes }]);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      const keys = changes.map((change) => change.name).join(', ');
+      throw new ConsoleError(error.code, `${error.message}; set ${keys} of ${name} as ${source.name} has it`);
     }
   }
 
@@ -122,7 +133,7 @@ export class Copies {
       fetchMaxBytes: FETCH_BYTES,
       maxPollRecords: 2000,
     });
-    await using producer = new Producer(env, {
+    const producer = new Producer(env, {
       ...clusters.kafkaOptions(),
       allowAutoTopicCreation: false,
       // What fitted the source compressed has to fit the clone.
@@ -130,6 +141,8 @@ export class Copies {
       maxRequestBytes: BUFFER_BYTES,
       bufferBytes: BUFFER_BYTES,
     });
+    // What is unsent then belongs to a copy that was given up: nobody waits for a broker that has gone.
+    await using _closing = { [Symbol.asyncDispose]: () => producer.close({ timeoutMs: 0 }) };
     consumer.assign([...open.values()]);
     let [passed, movedAtMs] = [0, env.clock.monotonicMs()];
     while (open.size > 0) {
@@ -145,6 +158,7 @@ export class Copies {
           timestamp: timestamp < 0 ? undefined : timestamp,
           exactTimestamp,
         })),
+        { signal },
       );
       // Markers and aborted records move a position without a record.
       for (const partition of new Set(

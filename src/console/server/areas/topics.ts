@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
 import type { NewTopic } from '../../../clients/kafka/admin/topics.ts';
 import { pause } from '../../../clients/kafka/cluster/pause.ts';
 import { isKafkaError } from '../../../clients/kafka/kafka-error.ts';
@@ -9,13 +10,26 @@ import type { AreaParts, Handlers } from '../handlers.ts';
 import { ANY_TIMESTAMP, Copies } from './topics-copies.ts';
 import { cleanupPolicyOf, describeTopic, factsOf, replicasOf, unlessFailed } from './topics-facts.ts';
 
+/** Orders for which the figures of one page are enough. */
+const COUNTS = {
+  name: () => 0,
+  partitions: (topic) => topic.partitions.length,
+  replicas: replicasOf,
+} satisfies Record<string, (topic: TopicDescription) => number>;
+
 const MEASURES = {
-  partitions: (row) => row.partitions,
-  replicas: (row) => row.replicas,
   records: (row) => row.records ?? -1,
   size: (row) => row.sizeBytes ?? -1,
   trouble: (row) => row.troubles.reduce((all, [, count]) => all + count, 0),
 } satisfies Record<string, (row: TopicRow) => number>;
+
+/** The other partitions would be changed, and the call would fail all the same. */
+function refuseOffline({ name, partitions }: TopicDescription, done: string): void {
+  const offline = partitions.find(({ leader }) => leader < 0);
+  if (offline === undefined) return;
+  const text = `${name}-${offline.partition} has no leader, so nothing was ${done}: bring one of its brokers back first`;
+  throw new ConsoleError('LEADER_NOT_AVAILABLE', text, 409);
+}
 
 export function topicHandlers(parts: AreaParts): Handlers<typeof topicCalls> {
   const { env, clusters } = parts;
@@ -61,8 +75,12 @@ export function topicHandlers(parts: AreaParts): Handlers<typeof topicCalls> {
         .sort((a, b) => (sort === 'name' ? sign : 1) * byText(a.name, b.name));
       const rowsOf = async (topics: readonly (typeof all)[number][]) =>
         (await factsOf(admin, topics, signal)).map(({ row }) => row);
-      if (sort === 'name') {
-        const page = pageOf(all, from);
+      if (sort === 'name' || sort === 'partitions' || sort === 'replicas') {
+        const count = COUNTS[sort];
+        const page = pageOf(
+          all.sort((a, b) => sign * (count(a) - count(b))),
+          from,
+        );
         return { ...page, rows: await rowsOf(page.rows) };
       }
       const measure = MEASURES[sort];
@@ -98,8 +116,9 @@ export function topicHandlers(parts: AreaParts): Handlers<typeof topicCalls> {
       return null;
     },
     async emptyTopic({ name }, signal) {
-      const { partitions } = await ofUsers(name, signal);
-      const all = partitions.map(({ partition }) => ({ topic: name, partition, beforeOffset: -1 }));
+      const topic = await ofUsers(name, signal);
+      refuseOffline(topic, 'deleted');
+      const all = topic.partitions.map(({ partition }) => ({ topic: name, partition, beforeOffset: -1 }));
       try {
         await clusters.admin().deleteRecords(all, { signal });
       } catch (error) {
@@ -129,6 +148,7 @@ export function topicHandlers(parts: AreaParts): Handlers<typeof topicCalls> {
       const clone = { name, partitions: topic.partitions.length, replicationFactor: replicasOf(topic) };
       copies.forgetEnded(name);
       if (!withRecords) return create({ ...clone, configs }, signal);
+      refuseOffline(topic, 'cloned');
       const lifted = entries.flatMap(({ name: key, value }) => {
         const open = ANY_TIMESTAMP.get(key);
         return open === undefined || open === value ? [] : [[key, open] as const];
@@ -136,14 +156,16 @@ export function topicHandlers(parts: AreaParts): Handlers<typeof topicCalls> {
       await copies.start({
         source: topic,
         target: name,
-        // Not the page's signal: a clone that is there gets its records and its settings.
-        prepare: () =>
-          create({ ...clone, configs: { ...configs, ...Object.fromEntries(lifted) } }, parts.closing),
+        prepare: async () =>
+          clusters
+            .admin()
+            .createTopics([{ ...clone, configs: { ...configs, ...Object.fromEntries(lifted) } }]),
         afterwards: lifted.map(([key]) => {
           const value = configs[key] ?? null;
           return value === null ? { name: key, operation: 'DELETE' } : { name: key, operation: 'SET', value };
         }),
       });
+      await untilLed(name, clone.partitions, signal);
       return null;
     },
     topicCopy: async ({ name }) => copies.of(name),

@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { parseConnectString } from '../../../clients/zookeeper/connect-string.ts';
 import { childOf } from '../../../clients/zookeeper/retry.ts';
 import { ZooKeeperError } from '../../../clients/zookeeper/zookeeper-error.ts';
@@ -21,8 +20,6 @@ export function znodeHandlers(parts: AreaParts): Handlers<typeof znodeCalls> {
   const listings = new Listings(env);
   const live = new Live(parts);
   const treeFor = async (signal: AbortSignal): Promise<Tree> => {
-    // Each request that is under way listens to it.
-    setMaxListeners(0, signal);
     const zk = (await clusters.zookeeper()).withSignal(signal);
     return { zk, chroot: parseConnectString(options.zookeeper?.connectString ?? '').chroot };
   };

@@ -1,0 +1,173 @@
+import assert from 'node:assert/strict';
+import { setMaxListeners } from 'node:events';
+import { it } from 'node:test';
+import * as v from 'valibot';
+import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
+import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import { type AllCalls, allCalls } from '../../../src/console/api/all-calls.ts';
+import type { Sent } from '../../../src/console/api/call.ts';
+import { allHandlers } from '../../../src/console/server/all-handlers.ts';
+import { Clusters } from '../../../src/console/server/clusters.ts';
+import type { Handlers } from '../../../src/console/server/handlers.ts';
+import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+
+const kafka = { bootstrapServers: 'broker-1:9092' };
+
+/** Two brokers, and `orders` with a partition on each, which has three records. */
+async function withConsole(
+  settings: Readonly<Record<string, string>>,
+  use: (stage: ReturnType<typeof stageOn>) => Promise<void>,
+) {
+  const cluster = new ClusterSimulation(1, {
+    'offsets.topic.num.partitions': '2',
+    'offsets.topic.replication.factor': '1',
+    ...settings,
+  });
+  await cluster.sim.run(async () => {
+    await cluster.start(2);
+    const stage = stageOn(cluster);
+    const { admin, producer } = stage;
+    const configs = { 'message.timestamp.type': 'LogAppendTime' };
+    await admin.createTopics([{ name: 'orders', assignments: [[1], [2]], configs }]);
+    await producer.sendMany(
+      [0, 0, 0, 1, 1, 1].map((partition) => ({ topic: 'orders', partition, value: 'old' })),
+    );
+    await use(stage);
+    await Promise.all([stage.close(), admin.close(), producer.close()]);
+    cluster.end();
+  });
+}
+
+function stageOn(cluster: ClusterSimulation) {
+  const { env } = cluster.sim.host('console');
+  const options = { host: '127.0.0.1', port: 0, kafka };
+  const clusters = new Clusters(env, options);
+  const closing = new AbortController();
+  setMaxListeners(0, closing.signal);
+  const handlers = allHandlers({ env, options, clusters, closing: closing.signal });
+  return {
+    cluster,
+    admin: new Admin(env, kafka),
+    producer: new Producer(env, kafka),
+    call<N extends keyof AllCalls>(name: N, input: Sent<AllCalls[N]>) {
+      const handler = handlers[name] as (input: unknown, signal: AbortSignal) => unknown;
+      return handler(v.parse(allCalls[name].takes, input), closing.signal) as ReturnType<
+        Handlers<AllCalls>[N]
+      >;
+    },
+    close() {
+      closing.abort();
+      return clusters.close();
+    },
+  };
+}
+
+it('with a broker dead, lists say what they lack and no change is made by half', () =>
+  withConsole({}, async ({ cluster, admin, call }) => {
+    const offsets = [0, 1].map((partition) => ({ topic: 'orders', partition, offset: 1 }));
+    // Their coordinators differ.
+    for (const id of ['a', 'b']) await admin.alterConsumerGroupOffsets(id, offsets);
+    const healthy = await call('groups', {});
+    assert.deepEqual([healthy.rows.map(({ lag }) => lag), healthy.failure], [[4, 4], null]);
+
+    cluster.kill(2);
+    const figures = async () =>
+      (await call('topicPartitions', { name: 'orders' })).rows.map(({ end, sizeBytes }) => [
+        end,
+        !!sizeBytes,
+      ]);
+    const halfKnown = [
+      [3, true],
+      [null, false],
+    ];
+    assert.deepEqual(await figures(), halfKnown, 'while it is still registered');
+    await cluster.sim.advance(10_000);
+    assert.deepEqual(await figures(), halfKnown);
+    const [row] = (await call('topics', { sort: 'partitions' })).rows;
+    assert.deepEqual([row?.records, row?.troubles.at(0)], [null, ['offline', 1]]);
+
+    const { rows, failure } = await call('groups', {});
+    assert.deepEqual([rows.map(({ lag }) => lag), failure?.code], [[null], 'COORDINATOR_NOT_AVAILABLE']);
+    const id = rows[0]?.id ?? '';
+    const refused = { code: 'LEADER_NOT_AVAILABLE', message: /orders-1/ };
+    await assert.rejects(call('previewReset', { id, target: { to: 'latest' } }), refused);
+    await assert.rejects(call('emptyTopic', { name: 'orders' }), refused);
+    await assert.rejects(call('cloneTopic', { source: 'orders', name: 'twin', withRecords: true }), refused);
+    assert.equal((await call('topicPartitions', { name: 'orders' })).rows[0]?.begin, 0);
+    assert.equal((await call('topics', {})).total, 1);
+  }));
+
+it('a live view outlasts a broker, and shows no old record of a partition that comes back', () =>
+  withConsole({ 'zookeeper.session.timeout.ms': '10000' }, async ({ cluster, producer, call }) => {
+    const follow = () => {
+      const steps = call('records.tail', { topic: 'orders' })[Symbol.asyncIterator]();
+      return async (leaderless: number, leastRecords = 0) => {
+        const places: string[] = [];
+        for (;;) {
+          const step = await steps.next();
+          assert.ok(!step.done);
+          places.push(...step.value.records.map(({ partition, offset }) => `${partition}@${offset}`));
+          if (step.value.leaderless === leaderless && places.length >= leastRecords) return places;
+        }
+      };
+    };
+    const early = follow();
+    await early(0);
+    cluster.kill(2);
+    await producer.send({ topic: 'orders', partition: 0, value: 'new' });
+    assert.deepEqual(await early(1, 1), ['0@3']);
+    const late = follow();
+    await late(1);
+    await cluster.startBroker(2);
+    assert.deepEqual([await early(0), await late(0)], [[], []]);
+    await producer.send({ topic: 'orders', partition: 1, value: 'new' });
+    assert.deepEqual([await early(0, 1), await late(0, 1)], [['1@3'], ['1@3']]);
+  }));
+
+it('a console that ends during a copy gives the clone its settings', () =>
+  withConsole({}, async ({ cluster, admin, call, close }) => {
+    const cloning = call('cloneTopic', { source: 'orders', name: 'twin', withRecords: true }).catch(String);
+    while ((await call('topicCopy', { name: 'twin' })) === null) await cluster.sim.advance(0.1);
+    await Promise.all([close(), cloning]);
+    await cluster.sim.advance(1000);
+    const [found] = (await admin.describeConfigs([{ type: 'TOPIC', name: 'twin' }])).values();
+    assert.equal(
+      found?.entries.find(({ name }) => name === 'message.timestamp.type')?.value,
+      'LogAppendTime',
+    );
+  }));
+
+it('who may only read a topic sees its records, and is told what else is refused', () =>
+  withConsole(
+    {
+      'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+      'allow.everyone.if.no.acl.found': 'true',
+    },
+    async ({ cluster, admin, call }) => {
+      const anybody = {
+        principal: 'User:*',
+        host: '*',
+        patternType: 'LITERAL',
+        permissionType: 'ALLOW',
+      } as const;
+      await admin.createAcls([
+        { ...anybody, resourceType: 'TOPIC', resourceName: '*', operation: 'READ' },
+        { ...anybody, resourceType: 'CLUSTER', resourceName: 'kafka-cluster', operation: 'CLUSTER_ACTION' },
+      ]);
+      await cluster.sim.advance(1000);
+      assert.equal((await call('overview', {})).partitions, 2);
+      const { records, sizeBytes, cleanupPolicy } = await call('topic', { name: 'orders' });
+      assert.deepEqual([records, sizeBytes, cleanupPolicy], [6, null, null]);
+      assert.equal((await call('throughput', {})).failure?.code, 'CLUSTER_AUTHORIZATION_FAILED');
+      assert.equal((await call('groups', {})).failure, null);
+      assert.equal((await call('records.one', { topic: 'orders', partition: 1, offset: 2 })).size, 3);
+      const refused = { code: /AUTHORIZATION_FAILED/ };
+      await assert.rejects(call('acls', {}), refused);
+      await assert.rejects(call('emptyTopic', { name: 'orders' }), refused);
+      await assert.rejects(
+        call('cloneTopic', { source: 'orders', name: 'twin', withRecords: true }),
+        refused,
+      );
+      await assert.rejects(call('records.produce', { topic: 'orders', key: null, value: null }), refused);
+    },
+  ));
