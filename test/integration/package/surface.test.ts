@@ -49,7 +49,8 @@ const COMPATIBLE = [
   // An overload, for calls with the option `security`; the signature that was there is still the last.
   'start() is: +Promise<SecuredServers>',
   'start(...) needs: +0',
-  // It takes an extension of that type, whose further member is optional.
+  // They take an extension of that type, whose further member is optional.
+  'Admin.describeLogDirs(1) takes: -CallOptions',
   'Admin.listShareGroupOffsets(1) takes: -CallOptions',
 ];
 
