@@ -102,6 +102,8 @@ export class LoginTurns {
     const beganMs = clock.monotonicMs();
     timers.soon(() => {
       const tookMs = Math.min(clock.monotonicMs() - beganMs, LONGEST_TURN_MS);
+      // Work during the rest would be of no turn, and nothing would ever end it for the debtors.
+      this.workOfTurn = WORK_PER_TURN;
       if (this.debtors === 'had this turn') {
         this.debtors = 'rest';
         this.rest(Math.min(tookMs * DEBTORS_REST_FACTOR, DEBTORS_LONGEST_REST_MS), () => {

@@ -26,7 +26,10 @@ function server() {
     await sim.runUntil(() => order.length >= done);
     return (count * HANDSHAKE_MS) / (count * HANDSHAKE_MS + sim.nowMs - sinceMs);
   };
-  return { sim, timers, turns, order, add, shareOf };
+  const spend = (ms: number) => {
+    busyMs += ms;
+  };
+  return { sim, timers, turns, order, add, shareOf, spend };
 }
 
 test('addresses take turns, and so do the handshakes of one and its logins under way', async () => {
@@ -64,6 +67,19 @@ test('a client at the address of a flood does not wait for what that has left be
   });
   await sim.runUntil(() => isServed);
   assert.equal(order.length, done + 1);
+});
+
+test('a handshake that comes while the turns rest after a frame does not end the turns of its address', async () => {
+  const { sim, order, add, shareOf, spend } = server();
+  for (let i = 0; i < 70; i++) add('proxy', 'handshake');
+  await shareOf(69);
+  await sim.advance(1000);
+  add('proxy', 50, () => spend(20));
+  await sim.advance(5);
+  const done = order.length;
+  for (let i = 0; i < 3; i++) add('proxy', 'handshake');
+  await sim.advance(5000);
+  assert.equal(order.length, done + 3);
 });
 
 test('a flood from many addresses gets half of the time', async () => {
