@@ -5,6 +5,8 @@ import { ProcessMetrics } from './process-metrics.ts';
 import { metricsRoutes, type Observed, plainText } from './routes.ts';
 
 const IDLE_TIMEOUT_MS = 30_000;
+/** Silent connections take the places of probes, and a probe that fails has the server killed. */
+const HEAD_TIMEOUT_MS = 3000;
 
 export interface MetricsEndpointOptions extends Observed {
   readonly host: string;
@@ -37,6 +39,7 @@ export async function openMetricsEndpoint(
     host,
     port,
     idleTimeoutMs: IDLE_TIMEOUT_MS,
+    headTimeoutMs: HEAD_TIMEOUT_MS,
     answer: async (request) =>
       (await routes(request)) ?? plainText(404, 'Not Found: here are /metrics, /health and /ready'),
   });

@@ -126,8 +126,13 @@ export class Leadership {
   }
 
   /** Replicas that a reassignment adds are not missed. */
+  /** Without the replicas that are being added. */
+  get replicationFactor(): number {
+    return this.state.replicas.length - this.state.addingReplicas.length;
+  }
+
   get isUnderReplicated(): boolean {
-    return this.current.isr.size < this.state.replicas.length - this.state.addingReplicas.length;
+    return this.current.isr.size < this.replicationFactor;
   }
 
   get isReassigning(): boolean {

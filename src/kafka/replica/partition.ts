@@ -52,7 +52,7 @@ export class Partition {
   /** `zeroUuid` while nobody has told it. */
   topicId: string;
   /** Shared with the other replicas of its topic. */
-  readonly traffic: TopicTraffic;
+  traffic: TopicTraffic;
   private readonly context: PartitionContext;
   private readonly listener: PartitionListener;
   private log: UnifiedLog | undefined;
@@ -107,10 +107,6 @@ export class Partition {
   /** As the leader knows it; what the controller told last, for a follower. */
   get isr(): readonly number[] {
     return this.leading === undefined ? (this.state?.isr ?? []) : [...this.leading.isr];
-  }
-
-  get replicas(): readonly number[] {
-    return this.state?.replicas ?? [];
   }
 
   /** False for another topic of the same name. */
@@ -171,6 +167,8 @@ export class Partition {
   }
 
   private use(log: UnifiedLog): void {
+    // While its log was being made this was no replica yet, and its topic may have been forgotten.
+    this.traffic = this.context.counts.trafficOf(this.topicPartition.topic);
     this.log = log;
     log.writes.onProgress = () => {
       if (this.log === log) this.hasStored();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, it } from 'node:test';
+import type { Observed } from '../../../src/metrics/routes.ts';
 import { Exposition } from '../../support/exposition.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import * as Pairs from '../../support/kafka/pairs.ts';
@@ -32,8 +33,8 @@ async function get(cluster: ClusterSimulation, id: number, path: string): Promis
 const scrape = async (cluster: ClusterSimulation, id: number) =>
   new Exposition(await get(cluster, id, '/metrics'));
 
-function produce(cluster: ClusterSimulation, id: number, index: number) {
-  const topicData = [{ name: 't', partitionData: [{ index, records: BATCH }] }];
+function produce(cluster: ClusterSimulation, id: number, index: number, name = 't') {
+  const topicData = [{ name, partitionData: [{ index, records: BATCH }] }];
   return cluster.ask(id, Pairs.Produce, 9, { acks: -1, timeoutMs: 10_000, topicData });
 }
 
@@ -175,6 +176,89 @@ story(
     await says('ready');
   },
 );
+
+story('traffic of a topic is counted although its log was long in the making', async (cluster) => {
+  const letFlow = cluster.host(2).disk.stall();
+  const creating = cluster.createTopic('late', [[2]]);
+  await cluster.sim.advance(1500);
+  letFlow();
+  await creating;
+  await cluster.sim.advance(500);
+  await produce(cluster, 2, 0, 'late');
+  has(await scrape(cluster, 2), { 'kafka_server_brokertopicmetrics_messagesin_total{topic="late"}': 5 });
+});
+
+story('a replica that is being added counts neither as a replica nor as out of balance', async (cluster) => {
+  await cluster.createTopic('moved', [[1]]);
+  await cluster.sim.advance(500);
+  cluster.sim.network.partition(['broker-2'], ['broker-1']);
+  const topics = [{ name: 'moved', partitions: [{ partitionIndex: 0, replicas: [2] }] }];
+  await cluster.ask(1, Pairs.AlterPartitionReassignments, 0, { timeoutMs: 1000, topics });
+  await cluster.sim.advance(200);
+  has(await scrape(cluster, 1), {
+    kafka_server_replicamanager_reassigningpartitions: 1,
+    'kafka_cluster_partition_replicascount{partition="0",topic="moved"}': 1,
+    kafka_controller_kafkacontroller_preferredreplicaimbalancecount: 0,
+  });
+});
+
+story('only a leader from outside the ISR is an unclean election', async (cluster) => {
+  const unclean = 'kafka_controller_controllerstats_uncleanleaderelections_total';
+  await cluster.createTopic('u', [[2, 1]], { 'unclean.leader.election.enable': 'true' });
+  await cluster.startBroker(3);
+  await cluster.createTopic('v', [[2, 3]], { 'unclean.leader.election.enable': 'true' });
+  await cluster.sim.advance(500);
+  await cluster.stop(3);
+  cluster.kill(2);
+  await cluster.sim.advance(6000);
+  has(await scrape(cluster, 1), {
+    [unclean]: 0,
+    'kafka_topic_partition_leader{partition="0",topic="u"}': 1,
+    kafka_controller_kafkacontroller_offlinepartitionscount: 1,
+  });
+  await cluster.startBroker(3);
+  await cluster.sim.advance(500);
+  has(await scrape(cluster, 1), { [unclean]: 1, kafka_controller_kafkacontroller_offlinepartitionscount: 0 });
+});
+
+story('a broker is not ready while it recovers, another has its id, or it stops', async (cluster) => {
+  const { sim } = cluster;
+  await produce(cluster, 2, 1);
+  cluster.kill(2);
+  await sim.advance(6000);
+  let status: Observed | undefined;
+  const onObserved = (observed: Observed) => {
+    status = observed;
+  };
+  // Some of these last for less than a request over HTTP.
+  const says = (reason: string | undefined) => sim.runUntil(() => status?.whyNotReady() === reason);
+  const starting = cluster.startBroker(2, {}, { onObserved });
+  await says('the broker is recovering its logs');
+  await says('the broker is waiting to be registered and told of the cluster');
+  await starting;
+  assert.equal(await get(cluster, 2, '/ready'), 'ready\n');
+
+  sim.network.partition(['broker-2'], ['zk']);
+  await sim.advance(6000);
+  await cluster.startBroker(3, { 'broker.id': '2' });
+  sim.network.heal();
+  await sim.advance(5000);
+  assert.match(await get(cluster, 2, '/ready'), /^not ready: the broker is fenced/);
+  await cluster.stop(3);
+  await says(undefined);
+
+  const stopping = cluster.stop(2);
+  await says('the broker is stopping, and hands its partitions over');
+  await says('the broker is stopping');
+  await stopping;
+});
+
+story('silent connections keep nobody from the probes for long', async (cluster) => {
+  const { net } = cluster.sim.host('client').env;
+  for (let i = 0; i < 256; i++) new RawHttpClient(await net.connect({ host: 'broker-1', port: 9404 }));
+  await cluster.sim.advance(4000);
+  assert.equal(await get(cluster, 1, '/health'), 'alive\n');
+});
 
 it('a listener that is no address is refused by name', async () => {
   const starting = new ClusterSimulation(1).startBroker(1, { 'streamkeeper.metrics.listener': '9404' });

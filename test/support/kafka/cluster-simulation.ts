@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { SimHost } from '../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import type { ReplicationGuards } from '../../../src/kafka/replica/guards.ts';
-import { type Broker, startBroker } from '../../../src/kafka/server/broker.ts';
+import { type Broker, type BrokerOptions, startBroker } from '../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import type { RequestInterceptor } from '../../../src/kafka/server/request-dispatcher.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
@@ -61,7 +61,11 @@ export class ClusterSimulation {
   }
 
   /** Starts a broker, again when it was there before. */
-  async startBroker(id: number, settings: Readonly<Record<string, string>> = {}): Promise<Broker> {
+  async startBroker(
+    id: number,
+    settings: Readonly<Record<string, string>> = {},
+    more: BrokerOptions = {},
+  ): Promise<Broker> {
     const host = this.host(id);
     if (!host.isUp) host.restart();
     const properties = {
@@ -75,7 +79,7 @@ export class ClusterSimulation {
       ...settings,
     };
     const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the test' }));
-    const options = { replicationGuards: this.guards, interceptors: this.interceptors };
+    const options = { replicationGuards: this.guards, interceptors: this.interceptors, ...more };
     const broker = await startBroker(host.env, loadBrokerConfig(given).config, options);
     this.brokers.set(id, broker);
     return broker;

@@ -5,8 +5,14 @@ import { countOf, histogram } from './series.ts';
 
 const isOffline = ({ topic, phase }: PartitionContext) => topic.deletion === 'none' && phase === 'offline';
 
-const isImbalanced = ({ topic, leadership, assignment }: PartitionContext) =>
-  topic.deletion === 'none' && leadership !== null && leadership.leader !== assignment.replicas[0];
+/** A first replica that is being added cannot lead before it is in sync (`ControllerContext.hasPreferredLeader`, 3.9). */
+function isImbalanced({ topic, leadership, assignment }: PartitionContext): boolean {
+  const [first] = assignment.replicas;
+  if (topic.deletion !== 'none' || leadership === null || first === undefined) return false;
+  return assignment.addingReplicas.includes(first)
+    ? leadership.isr.includes(first)
+    : leadership.leader !== first;
+}
 
 const GAUGES: readonly (readonly [
   name: string,

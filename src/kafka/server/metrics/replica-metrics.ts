@@ -46,8 +46,8 @@ const OF_EACH: readonly (readonly [name: string, help: string, read: Reading])[]
   ['insyncreplicascount', 'Replicas in sync; 0 on followers.', ({ leadership }) => leadership?.isr.size ?? 0],
   [
     'replicascount',
-    'Replicas; 0 on followers.',
-    ({ isLeader, replicas }) => (isLeader ? replicas.length : 0),
+    'Replicas, without those that are being added; 0 on followers.',
+    ({ leadership }) => leadership?.replicationFactor ?? 0,
   ],
   [
     'laststableoffsetlag',
