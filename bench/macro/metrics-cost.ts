@@ -1,4 +1,11 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { nodeClock } from '../../src/env/node/node-clock.ts';
+import { createNodeLog } from '../../src/env/node/node-log.ts';
+import type { ConnectionInfo } from '../../src/kafka/api/handler.ts';
+import { TopicTraffic } from '../../src/kafka/replica/replica-counts.ts';
+import { RequestCounts, RequestTrace } from '../../src/kafka/server/metrics/request-counts.ts';
+import { ApiKey, apis } from '../../src/wire/kafka/apis.ts';
+import { ErrorCode } from '../../src/wire/kafka/errors.ts';
 import type { Daemon } from '../../tools/peers/process.ts';
 import { freePorts, startOurBroker, startOurZooKeeper } from '../../tools/peers/targets.ts';
 import type { Toolbox } from '../../tools/peers/toolbox.ts';
@@ -19,7 +26,7 @@ interface Job {
 interface Load {
   readonly name: string;
   readonly partitions: number;
-  /** Of one turn, which takes about a quarter of a second. */
+  /** Of one turn, which takes about an eighth of a second. */
   readonly records: number;
   run(bootstrap: string, topic: string, records: number): Promise<unknown>;
 }
@@ -28,26 +35,31 @@ export const metricsLoads: readonly Load[] = [
   {
     name: 'metrics, a request for each record of 100 bytes',
     partitions: 1,
-    records: 10_000,
+    records: 5000,
     run: (bootstrap, topic, records) =>
       produce(bootstrap, topic, { recordBytes: 100, batchBytes: 1, compression: 'none', records }),
   },
   {
+    name: 'metrics, each record produced and fetched',
+    partitions: 1,
+    records: 1200,
+    run: (bootstrap, topic, records) => latency(bootstrap, topic, { records, warmUp: 0 }),
+  },
+  // The last, for the system writes its gigabyte back while the next one would run.
+  {
     name: 'metrics, batches of 16 KB to six partitions',
     partitions: 6,
-    records: 500_000,
+    records: 200_000,
     run: (bootstrap, topic, records) =>
       produce(bootstrap, topic, { recordBytes: 100, batchBytes: 16_384, compression: 'none', records }),
   },
-  {
-    name: 'metrics, each record produced and fetched',
-    partitions: 1,
-    records: 2000,
-    run: (bootstrap, topic, records) => latency(bootstrap, topic, { records }),
-  },
 ];
 
-const SCRAPE_EVERY_MS = 1000;
+/** A third of what is usual with Prometheus. */
+const SCRAPE_EVERY_MS = 5000;
+/** No further pair begins that would end after this much for each round. */
+const ROUND_MS = 44_000;
+const TIMED_SCRAPES = 5;
 
 interface Spent {
   wallMs: number;
@@ -59,8 +71,6 @@ class Side {
   readonly bootstrap: string;
   private readonly daemon: Daemon;
   private readonly url: string | undefined;
-  /** Of load: the other side's turns do not count, or a scrape would weigh twice as much as it does. */
-  private untilScrapeMs = 0;
 
   constructor(daemon: Daemon, port: number, url: string | undefined) {
     this.daemon = daemon;
@@ -68,24 +78,14 @@ class Side {
     this.url = url;
   }
 
-  async turn(work: () => Promise<unknown>, spent: Spent): Promise<void> {
-    const [cpuBefore, from] = [this.cpuMs(), performance.now()];
-    await Promise.all([work(), this.scrapeIfDue()]);
-    const tookMs = performance.now() - from;
-    this.untilScrapeMs -= tookMs;
-    spent.wallMs += tookMs;
-    spent.cpuMs += this.cpuMs() - cpuBefore;
-  }
-
-  private async scrapeIfDue(): Promise<void> {
-    for (; this.url !== undefined && this.untilScrapeMs <= 0; this.untilScrapeMs += SCRAPE_EVERY_MS) {
-      const text = await (await fetch(this.url)).text();
-      if (!text.includes('kafka_log_log_size')) throw new Error(`${this.url} tells nothing of logs`);
-    }
+  async scrape(): Promise<void> {
+    if (this.url === undefined) return;
+    const text = await (await fetch(this.url)).text();
+    if (!text.includes('kafka_log_log_size')) throw new Error(`${this.url} tells nothing of logs`);
   }
 
   /** From the scheduler, in nanoseconds: ticks of 10 ms are too coarse for a turn. */
-  private cpuMs(): number {
+  cpuMs(): number {
     const tasks = `/proc/${this.daemon.pid}/task`;
     const ofTask = (task: string) => Number.parseInt(readFileSync(`${tasks}/${task}/schedstat`, 'utf8'), 10);
     return readdirSync(tasks).reduce((sum, task) => sum + ofTask(task), 0) / 1e6;
@@ -98,28 +98,82 @@ interface Outcome {
   readonly on: Spent;
 }
 
+/** For each load, how long it has run since its last scrape. It goes on from pair to pair, whose loads are shorter than the interval. */
+type ScrapeClocks = Map<Load, number>;
+
 /** Short turns in the order off, on, on, off: what else the machine does meets both alike. */
-async function compare(off: Side, on: Side, load: Load, quick: boolean): Promise<Outcome> {
-  const [warmUps, turns] = quick ? [1, 2] : [4, 16];
-  const records = quick ? load.records / 4 : load.records;
+async function compare(
+  off: Side,
+  on: Side,
+  load: Load,
+  quick: boolean,
+  clocks: ScrapeClocks,
+): Promise<Outcome> {
+  const [warmUps, turns] = quick ? [2, 2] : [8, 16];
+  const { records } = load;
   const outcome = { records: records * turns, off: { wallMs: 0, cpuMs: 0 }, on: { wallMs: 0, cpuMs: 0 } };
   const both = [
     { side: off, spent: outcome.off, topic: await createTopic(off, load.partitions) },
     { side: on, spent: outcome.on, topic: await createTopic(on, load.partitions) },
   ];
+  // The first one loads a library, once in a broker's life.
+  await on.scrape();
   for (let turn = -warmUps; turn < turns; turn++) {
+    // From here to the end, since a broker collects garbage and writes in the other's turns too.
+    if (turn === 0) for (const { side, spent } of both) spent.cpuMs = -side.cpuMs();
     for (const { side, spent, topic } of turn % 2 === 0 ? both : both.toReversed()) {
-      await side.turn(
-        () => load.run(side.bootstrap, topic, records),
-        turn < 0 ? { wallMs: 0, cpuMs: 0 } : spent,
-      );
+      const isCounted = side === on && turn >= 0;
+      const sinceMs = clocks.get(load) ?? SCRAPE_EVERY_MS / 2;
+      const isDue = isCounted && sinceMs >= SCRAPE_EVERY_MS;
+      const from = performance.now();
+      await Promise.all([load.run(side.bootstrap, topic, records), isDue && side.scrape()]);
+      const tookMs = performance.now() - from;
+      if (turn >= 0) spent.wallMs += tookMs;
+      if (isCounted) clocks.set(load, sinceMs + tookMs - (isDue ? SCRAPE_EVERY_MS : 0));
     }
   }
+  for (const { side, spent } of both) spent.cpuMs += side.cpuMs();
   return outcome;
 }
 
+async function cpuOfScrape(side: Side): Promise<number> {
+  const times: number[] = [];
+  while (times.length < TIMED_SCRAPES) {
+    const before = side.cpuMs();
+    await side.scrape();
+    times.push(side.cpuMs() - before);
+  }
+  return times.sort((a, b) => a - b)[TIMED_SCRAPES >> 1] ?? Number.NaN;
+}
+
+/** In microseconds, what a broker without an endpoint does for a Produce: it reads the clock, counts traffic, and asks whether that was slow. */
+function alwaysCountedUs(): number {
+  const requests = 2_000_000;
+  const [trace, traffic] = [new RequestTrace(), new TopicTraffic()];
+  const counts = new RequestCounts({ clock: nodeClock, log: createNodeLog() }, false);
+  counts.slowMs = 5000;
+  const api = apis.get(ApiKey.Produce);
+  if (api === undefined) throw new Error('Produce is not known');
+  const appended = { error: ErrorCode.NONE, baseOffset: 0, nextOffset: 1 };
+  const before = process.cpuUsage();
+  for (let request = 0; request < requests; request++) {
+    trace.begin(api, 8, null, undefined);
+    trace.arrivedMs = nodeClock.monotonicMs();
+    traffic.appended(100, appended);
+    trace.readyMs = nodeClock.monotonicMs();
+    counts.completed(trace, {} as ConnectionInfo);
+  }
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / traffic.produces;
+}
+
+interface Pair {
+  readonly outcomes: readonly Outcome[];
+  readonly scrapeMs: number;
+}
+
 /** Two new processes each time: no two are compiled alike, which no number of turns evens out. */
-async function measurePair(job: Job, loads: readonly Load[]): Promise<Outcome[]> {
+async function measurePair(job: Job, loads: readonly Load[], clocks: ScrapeClocks): Promise<Pair> {
   const { toolbox, workspace } = job;
   const [keeperPort = 0, offPort = 0, onPort = 0, metricsPort = 0] = await freePorts(4);
   const home = `metrics-${keeperPort}`;
@@ -136,8 +190,8 @@ async function measurePair(job: Job, loads: readonly Load[]): Promise<Outcome[]>
     daemons.push(await startOurZooKeeper(toolbox, { dataDir, port: keeperPort, workspace }));
     const [off, on] = [await start(offPort, ''), await start(onPort, `127.0.0.1:${metricsPort}`)];
     const outcomes: Outcome[] = [];
-    for (const load of loads) outcomes.push(await compare(off, on, load, job.quick));
-    return outcomes;
+    for (const load of loads) outcomes.push(await compare(off, on, load, job.quick, clocks));
+    return { outcomes, scrapeMs: await cpuOfScrape(on) };
   } finally {
     await Promise.all(daemons.map((daemon) => daemon.stop('SIGKILL')));
     rmSync(workspace.dir(home), { recursive: true });
@@ -166,23 +220,28 @@ function row(name: string, pairs: readonly Outcome[]): string {
   return `| ${cells.join(' | ')} |`;
 }
 
-/** A broker that is scraped each second beside one without an endpoint. Resolves to the table. */
+/** A broker that is scraped beside one without an endpoint. Resolves to the table. */
 export async function measureMetricsCost(job: Job): Promise<{ pairs: number; table: string }> {
   const loads = metricsLoads.filter(({ name }) => job.chosen(name));
-  const pairs = job.quick ? 1 : 2 * job.rounds;
-  const outcomes: Outcome[][] = [];
-  for (let pair = 1; pair <= pairs; pair++) {
-    const measured = await measurePair(job, loads);
-    outcomes.push(measured);
-    const costs = measured.map(({ on, off }) => change([on.cpuMs / off.cpuMs]));
-    console.log(`pair ${pair}/${pairs}: CPU with metrics ${costs.join(', ')}`);
-  }
+  const most = job.quick ? 1 : 3 * job.rounds;
+  const clocks: ScrapeClocks = new Map();
+  const pairs: Pair[] = [];
+  const from = performance.now();
+  const endOfNextMs = () => ((performance.now() - from) * (pairs.length + 1)) / pairs.length;
+  do {
+    const pair = await measurePair(job, loads, clocks);
+    pairs.push(pair);
+    const costs = pair.outcomes.map(({ on, off }) => change([on.cpuMs / off.cpuMs]));
+    console.log(`pair ${pairs.length}: CPU with metrics ${costs.join(', ')}`);
+  } while (pairs.length < most && endOfNextMs() < job.rounds * ROUND_MS);
   const rows = loads.map(({ name }, at) =>
     row(
       name,
-      outcomes.flatMap((pair) => pair[at] ?? []),
+      pairs.flatMap(({ outcomes }) => outcomes[at] ?? []),
     ),
   );
   const head = '| measure | records/s without | with metrics | µs of CPU a record without | with metrics |';
-  return { pairs, table: [head, '|---|---|---|---|---|', ...rows].join('\n') };
+  const scrapeMs = format(mean(pairs.map(({ scrapeMs }) => scrapeMs)));
+  const rest = `A scrape takes ${scrapeMs} ms of CPU. What both sides count takes ${format(alwaysCountedUs())} µs a request.`;
+  return { pairs: pairs.length, table: [head, '|---|---|---|---|---|', ...rows, '', rest].join('\n') };
 }

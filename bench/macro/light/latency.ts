@@ -6,6 +6,8 @@ import { leadersOf } from './target.ts';
 
 export interface LatencyLoad {
   readonly records: number;
+  /** Records before those, which are not timed. */
+  readonly warmUp?: number;
 }
 
 export interface Latencies {
@@ -32,8 +34,9 @@ export async function latency(bootstrap: string, topic: string, load: LatencyLoa
     topicData: [{ name: topic, partitionData: [{ index: 0, records }] }],
   });
   const times: number[] = [];
+  const { warmUp = WARM_UP } = load;
   let offset = 0;
-  for (let count = 0; count < WARM_UP + load.records; count++) {
+  for (let count = 0; count < warmUp + load.records; count++) {
     const sent = new Promise<void>((resolve) => {
       tellSent = resolve;
     });
@@ -52,7 +55,7 @@ export async function latency(bootstrap: string, topic: string, load: LatencyLoa
       }
       reading.write(fetchFrame(topic, new Map([[0, offset]])));
     }
-    if (count >= WARM_UP) times.push(performance.now() - from);
+    if (count >= warmUp) times.push(performance.now() - from);
     await sent;
   }
   writing.destroy();
