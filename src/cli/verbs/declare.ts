@@ -43,6 +43,12 @@ function orUsage<T>(parse: (text: string, before?: T) => T) {
   };
 }
 
+/** `fatal` is the name that Apache's brokers have for a level above `error`. */
+function logLevel(text: string): string {
+  if (/^(?:trace|debug|info|warn|error|fatal|silent)$/i.test(text)) return text.toLowerCase();
+  throw new InvalidArgumentError('Give trace, debug, info, warn, error or silent.');
+}
+
 export function declareStart(program: Command): void {
   program
     .command('start')
@@ -83,7 +89,7 @@ export function declareStart(program: Command): void {
     )
     .option('--metrics-host <address>', 'another interface for them')
     .option('--no-metrics', 'open no port for them')
-    .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
+    .option('--log-level <level>', 'trace, debug, info, warn, error or silent', logLevel, 'warn')
     .option('--json', 'print JSON')
     .action(action(async () => (await import('./start.ts')).startServers));
 }

@@ -61,6 +61,15 @@ describe('commands whose servers do not answer', { timeout: 60_000 }, () => {
     );
   });
 
+  it('start names the log levels to whoever gives another', async () => {
+    const args = ['start', '--memory', '--zookeeper-connect', NOBODY, '--log-level', 'warning'];
+    const { stderr } = await stopped('streamkeeper', args, '');
+    assert.match(
+      stderr,
+      /^error: .*'warning' is invalid\. Give trace, debug, info, warn, error or silent\.$/m,
+    );
+  });
+
   it('produce ends soon when it is told to, and tells of what was not sent', async () => {
     const { code, stderr } = await stopped('streamkeeper', ['produce', 't', '-b', NOBODY], '1\n2\n3\n');
     assert.equal(code, 1);
