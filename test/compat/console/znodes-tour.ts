@@ -53,8 +53,7 @@ async function browseAndEdit({ page, open, look }: Stage, zk: ZooKeeperClient): 
   await button('Save').click();
   await dialog.getByText('BADVERSION').waitFor();
   await look('znodes-conflict');
-  await button('Let mine replace it').click();
-  await submit('Save');
+  await submit('Let mine replace it');
   assert.equal((await zk.getData('/shop/binary')).data?.toString('hex'), 'ff000d0a01');
 
   await button('Edit ACL').click();

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { ZnodeStat } from '../../../api/znodes.ts';
 import { call } from '../../calls.ts';
 import { BytesView } from '../../ui/bytes.tsx';
@@ -17,11 +17,12 @@ export function EditData({
   reload,
   onClose,
 }: NodeProps & { stat: ZnodeStat; onClose(): void }) {
-  const [base, setBase] = useState(stat);
+  // No state: drawing anew would take the button away before it has submitted the form.
+  const base = useRef(stat);
   const [draft, setDraft] = useState(() => draftOf(node.data));
   const save = async () => {
     const data = base64Of(draft);
-    const { czxid, version } = base;
+    const { czxid, version } = base.current;
     await call('setZnodeData', {
       path,
       czxid,
@@ -33,11 +34,16 @@ export function EditData({
     <FormDialog title={<Text>{path}</Text>} verb={t.save} onSubmit={save} onClose={onClose}>
       <OwnerWarning owner={node.owner} />
       <DraftField draft={draft} onChange={setDraft} />
-      {stat.mzxid !== base.mzxid && (
+      {stat.mzxid !== base.current.mzxid && (
         <>
           <p class="notice warn" role="alert">
             {t.conflict(stat.version)}
-            <button type="button" onClick={() => setBase(stat)}>
+            <button
+              type="submit"
+              onClick={() => {
+                base.current = stat;
+              }}
+            >
               {t.keepMine}
             </button>
           </p>
