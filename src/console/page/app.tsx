@@ -7,7 +7,7 @@ import { Field } from './ui/forms.tsx';
 import { Loaded } from './ui/notices.tsx';
 
 const t = texts({
-  needsToken: ['This console needs its token', '此控制台需要令牌'],
+  needsToken: ["Streamkeeper's console needs its token", 'Streamkeeper 控制台需要令牌'],
   token: ['Token', '令牌'],
   where: [
     'It is in the file that the command named when it started. A token that was made at random is new at each start.',

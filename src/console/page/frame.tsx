@@ -14,7 +14,7 @@ const t = texts({
   otherLanguage: ['中文', 'English'],
   readOnly: ['read-only', '只读'],
   skip: ['Skip to content', '跳到正文'],
-  theme: ['Theme', '主题配色'],
+  theme: ['Theme', '配色'],
   system: ['System', '跟随系统'],
   light: ['Light', '浅色'],
   dark: ['Dark', '深色'],
@@ -116,7 +116,9 @@ export function Frame({ about, onLanguage }: { about: About; onLanguage(): void 
 function searchBySlash(event: KeyboardEvent): void {
   if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.target instanceof Element && event.target.closest('input, textarea, select, dialog')) return;
-  const search = document.querySelector<HTMLInputElement>('main input[type=search]');
+  const search =
+    document.querySelector<HTMLInputElement>('main input[type=search]') ??
+    document.querySelector<HTMLInputElement>('main input[aria-keyshortcuts="/"]');
   if (search === null) return;
   event.preventDefault();
   search.focus();

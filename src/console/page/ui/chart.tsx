@@ -1,3 +1,12 @@
+import { texts } from '../language.ts';
+
+const t = texts({
+  collecting: ['Collecting samples…', '正在采样…'],
+  seconds: [(n: number) => `last ${n} s`, (n: number) => `最近 ${n} 秒`],
+  minutes: [(n: number) => `last ${n} min`, (n: number) => `最近 ${n} 分钟`],
+  peak: [(value: string) => `peak ${value}`, (value: string) => `峰值 ${value}`],
+});
+
 const [WIDTH, HEIGHT] = [300, 60];
 
 export interface Point {
@@ -35,11 +44,18 @@ export function Chart({
         <polyline points={line} />
       </svg>
       <small class="row between faint">
-        <span>
-          {spanMs > 0 &&
-            (spanMs < 120_000 ? `−${Math.round(spanMs / 1000)} s` : `−${Math.round(spanMs / 60_000)} min`)}
-        </span>
-        <span>≤ {format(most)}</span>
+        {spanMs > 0 ? (
+          <>
+            <span>
+              {spanMs < 120_000
+                ? t.seconds(Math.round(spanMs / 1000))
+                : t.minutes(Math.round(spanMs / 60_000))}
+            </span>
+            <span>{t.peak(format(most))}</span>
+          </>
+        ) : (
+          t.collecting
+        )}
       </small>
     </figure>
   );

@@ -108,7 +108,7 @@ export function Configs({ type, name }: Input<'configs'>) {
               {
                 title: t.key,
                 cell: (row) => (
-                  <code>
+                  <code class="setting">
                     <Text>{row.name}</Text>
                   </code>
                 ),

@@ -15,6 +15,7 @@ export interface Column<Row> {
   readonly title: string;
   cell(row: Row): ComponentChildren;
   readonly isNumber?: boolean;
+  readonly isOneLine?: boolean;
   /** Its name in {@link Sorting}, where rows can be sorted by it. */
   readonly sort?: string;
 }
@@ -70,8 +71,8 @@ export function Table<Row>({ label, columns, rows, keyOf, empty, sorting }: Tabl
         <tbody>
           {rows.map((row) => (
             <tr key={keyOf(row)}>
-              {columns.map(({ title, cell, isNumber }) => (
-                <td key={title} class={isNumber ? 'number' : undefined}>
+              {columns.map(({ title, cell, isNumber, isOneLine }) => (
+                <td key={title} class={isNumber ? 'number' : isOneLine ? 'one-line' : undefined}>
                   {cell(row)}
                 </td>
               ))}

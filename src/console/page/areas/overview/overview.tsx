@@ -24,11 +24,15 @@ export function OverviewPage() {
 
 function Kafka() {
   const reading = useRead('overview', {}, { everyMs: 5000 });
-  return <Loaded reading={reading}>{(overview) => <Cluster overview={overview} />}</Loaded>;
+  return (
+    <Loaded reading={reading}>
+      {(overview) => <Cluster overview={overview} isStale={reading.failure !== undefined} />}
+    </Loaded>
+  );
 }
 
 /** Offsets and sizes are asked for only now: in a large cluster they would hold up the rest. */
-function Cluster({ overview }: { overview: Overview }) {
+function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }) {
   const { data, failure } = useRead('throughput', {}, { everyMs: 2000 });
   const { clusterId, controllerId, missingBrokers, raft } = overview;
   const hasZnodes = useAbout().zookeeperConnect !== null && raft === null;
@@ -43,7 +47,7 @@ function Cluster({ overview }: { overview: Overview }) {
       {hasZnodes && <ZnodeLink path="/controller" />}
     </>
   );
-  const topics = <a href={href('topics')}>{count(overview.topics)}</a>;
+  const topics = <a href={href('topics', { internal: 'yes' })}>{count(overview.topics)}</a>;
   const id = <Text>{clusterId ?? NONE}</Text>;
   return (
     <>
@@ -60,12 +64,16 @@ function Cluster({ overview }: { overview: Overview }) {
           ]}
         />
       </div>
-      {missingBrokers.length > 0 && <p class="notice bad">{t.missing(missingBrokers.join(', '))}</p>}
+      {missingBrokers.length > 0 && (
+        <p class="notice bad">
+          {t.missing(missingBrokers.map((missing) => `${t.broker} ${missing}`).join(', '))}
+        </p>
+      )}
       <div class="cards">
         <Chart title={t.recordsIn} points={points('recordsPerSecond')} format={count} />
         <Chart title={t.bytesIn} points={points('bytesPerSecond')} format={bytes} />
       </div>
-      <Trouble failure={failure ?? data?.failure ?? undefined} />
+      {isStale || <Trouble failure={failure ?? data?.failure ?? undefined} />}
       <Brokers overview={overview} sizes={data?.sizes ?? []} hasZnodes={hasZnodes} />
       {overview.troubled.length > 0 && <Troubled overview={overview} />}
       {raft !== null && <Raft members={raft} />}
@@ -133,8 +141,8 @@ function Troubled({ overview: { troubled, offline, underReplicated } }: { overvi
         </span>
       ),
     },
-    { title: t.replicas, cell: ({ replicas }) => replicas.join(', ') },
-    { title: t.inSync, cell: ({ isr }) => isr.join(', ') || NONE },
+    { title: t.replicas, isOneLine: true, cell: ({ replicas }) => replicas.join(', ') },
+    { title: t.inSync, isOneLine: true, cell: ({ isr }) => isr.join(', ') || NONE },
   ];
   return (
     <section class="stack">

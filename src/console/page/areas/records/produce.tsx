@@ -107,6 +107,7 @@ export function ProduceDialog({ topic, like, onWritten, onClose }: ProduceProps)
         name={t.value}
         none={t.tombstone}
         rows={8}
+        hasFocus
         forms={forms}
         draft={value}
         onChange={setValue}
@@ -188,7 +189,11 @@ function FormChooser({ name, none, forms, draft, onChange }: DraftProps) {
   );
 }
 
-function DraftEditor({ rows, ...props }: DraftProps & { rows: number }) {
+function DraftEditor({
+  rows,
+  hasFocus = false,
+  ...props
+}: DraftProps & { rows: number; hasFocus?: boolean }) {
   const { name, none, draft, onChange } = props;
   return (
     <div class="field">
@@ -219,6 +224,7 @@ function DraftEditor({ rows, ...props }: DraftProps & { rows: number }) {
       <textarea
         aria-label={name}
         rows={rows}
+        autofocus={hasFocus}
         spellcheck={false}
         placeholder={draft.form === 'none' ? none : ''}
         value={draft.text}

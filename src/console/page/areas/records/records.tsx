@@ -42,7 +42,10 @@ export function Records({ topic, query }: { topic: string; query: Address['query
       <Chooser
         topic={topic}
         query={query}
-        onChosen={(to, live) => setMode({ liveAt: live ? to : undefined, round })}
+        onChosen={(to, live) => {
+          setWritten(undefined);
+          setMode({ liveAt: live ? to : undefined, round });
+        }}
       />
       {written && (
         <p class="notice good" role="status">

@@ -9,7 +9,7 @@ export const t = texts({
   compacted: ['compacted', '压实'],
   noTopics: [
     'No topics yet. Create one, or send a record to a new name.',
-    '还没有主题。请创建一个，或向新名称发送记录。',
+    '还没有主题。请创建一个，或向新名称发送消息。',
   ],
   noMatch: ['No topic has that in its name.', '没有名称匹配的主题。'],
   name: ['Name', '名称'],
@@ -18,7 +18,7 @@ export const t = texts({
   partition: ['Partition', '分区'],
   noPartitions: ['The brokers name no partitions yet.', 'Broker 尚未报告分区。'],
   replicas: ['Replicas', '副本'],
-  records: ['Records', '记录'],
+  records: ['Records', '消息'],
   size: ['Size', '大小'],
   state: ['State', '状态'],
   config: ['Configuration', '配置'],
@@ -26,8 +26,8 @@ export const t = texts({
   cleanup: ['Cleanup', '清理策略'],
   leader: ['Leader', 'Leader'],
   isr: ['In sync', '同步副本'],
-  begin: ['First offset', '起始位移'],
-  end: ['End offset', '末端位移'],
+  begin: ['First offset', '起始偏移量'],
+  end: ['End offset', '末端偏移量'],
   znodes: ['Znodes', 'Znode'],
   assignment: ['assignment', '副本分配'],
   settings: ['settings', '配置'],
@@ -55,39 +55,39 @@ export const t = texts({
   emptyText: [
     (name: string) =>
       `All records of ${name} are deleted for good. The topic, its settings and the offsets of groups stay.`,
-    (name: string) => `${name} 的所有记录将被永久删除。主题、配置和消费组位移会保留。`,
+    (name: string) => `${name} 的所有消息将被永久删除。主题、配置和消费组偏移量会保留。`,
   ],
   emptyCompacted: [
     'Brokers delete no records of a topic that is only compacted. Set cleanup.policy to compact,delete first.',
-    'Broker 不会删除仅压实主题的记录。请先将 cleanup.policy 设为 compact,delete。',
+    'Broker 不会删除仅压实主题的消息。请先将 cleanup.policy 设为 compact,delete。',
   ],
   delete: ['Delete', '删除'],
   deleteText: [
     (name: string) =>
       `The topic ${name} is deleted for good, with its records, its settings and the offsets of groups in it.`,
-    (name: string) => `主题 ${name} 及其记录、配置和消费组位移将被永久删除。`,
+    (name: string) => `主题 ${name} 及其消息、配置和消费组偏移量将被永久删除。`,
   ],
   clone: ['Clone', '克隆'],
   cloneHint: [
     'It gets the same partitions, replicas and settings.',
     '新主题的分区数、副本数和配置与原主题相同。',
   ],
-  withRecords: ['Copy the records too', '同时复制记录'],
+  withRecords: ['Copy the records too', '同时复制消息'],
   stop: ['Stop', '停止'],
   running: [
     (n: string, of: string) => `Copying from ${of}: ${n} records so far`,
-    (n: string, of: string) => `正在从 ${of} 复制：已复制 ${n} 条记录`,
+    (n: string, of: string) => `正在从 ${of} 复制：已复制 ${n} 条消息`,
   ],
   done: [
     (n: string, of: string) => `Copied ${n} records from ${of}`,
-    (n: string, of: string) => `已从 ${of} 复制 ${n} 条记录`,
+    (n: string, of: string) => `已从 ${of} 复制 ${n} 条消息`,
   ],
   stopped: [
     (n: string, of: string) => `The copy from ${of} was stopped after ${n} records`,
-    (n: string, of: string) => `从 ${of} 的复制已在 ${n} 条记录后停止`,
+    (n: string, of: string) => `从 ${of} 的复制已在 ${n} 条消息后停止`,
   ],
   failed: [
     (n: string, of: string) => `The copy from ${of} failed after ${n} records`,
-    (n: string, of: string) => `从 ${of} 的复制在 ${n} 条记录后失败`,
+    (n: string, of: string) => `从 ${of} 的复制在 ${n} 条消息后失败`,
   ],
 });

@@ -60,7 +60,7 @@ const meanings = texts({
   feature: ['Features that all brokers have agreed on.', '所有 broker 已确定的特性。'],
   consumers: [
     'Groups and offsets of consumers that live by ZooKeeper.',
-    '依赖 ZooKeeper 的消费者的消费组和位移。',
+    '依赖 ZooKeeper 的消费者的消费组和偏移量。',
   ],
   migration: ['How far a migration to KRaft has come.', '迁移到 KRaft 的进度。'],
   ensemble: [

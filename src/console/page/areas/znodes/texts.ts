@@ -6,7 +6,7 @@ export const t = texts({
   go: ['Go', '转到'],
   connecting: ['connecting', '连接中'],
   live: ['live', '实时'],
-  readOnly: ['live, without a quorum', '实时（无法定人数）'],
+  readOnly: ['live, without a quorum', '实时（没有仲裁）'],
   disconnected: ['disconnected', '连接已断开'],
   expired: ['session expired', '会话已过期'],
   disconnectedNote: ['The connection to ZooKeeper is lost.', '与 ZooKeeper 的连接已断开。'],

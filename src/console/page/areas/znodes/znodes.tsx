@@ -47,6 +47,7 @@ function Znodes({ query }: Pick<Address, 'query'>) {
             name="path"
             class="mono"
             aria-label={t.path}
+            aria-keyshortcuts="/"
             defaultValue={path}
             spellcheck={false}
             autocomplete="off"
