@@ -5,6 +5,7 @@ import { clientScenarios } from './scenarios/clients.ts';
 import { compactionScenarios } from './scenarios/compaction.ts';
 import { consoleScenarios } from './scenarios/console.ts';
 import { consoleFrameScenarios } from './scenarios/console-frame.ts';
+import { consolePictureScenario } from './scenarios/console-picture.ts';
 import { consoleRecordsScenarios } from './scenarios/console-records.ts';
 import { consoleTopicsScenario } from './scenarios/console-topics.ts';
 import { diskScenarios } from './scenarios/disk.ts';
@@ -117,6 +118,7 @@ export const allScenarios: readonly Scenario[] = [
   prometheusScenario,
   ...consoleScenarios,
   consoleTopicsScenario,
+  consolePictureScenario,
   largeNodeScenario,
   ...consoleFrameScenarios,
   ...consoleRecordsScenarios,
