@@ -70,6 +70,12 @@ describe('commands whose servers do not answer', { timeout: 60_000 }, () => {
     );
   });
 
+  it("start refuses a registry's address without a scheme", async () => {
+    const args = ['start', '--memory', '--zookeeper-connect', NOBODY, '--schema-registry', NOBODY];
+    const { stderr } = await stopped('streamkeeper', args, '');
+    assert.match(stderr, /^error: the address of a schema registry is http/);
+  });
+
   it('produce ends soon when it is told to, and tells of what was not sent', async () => {
     const { code, stderr } = await stopped('streamkeeper', ['produce', 't', '-b', NOBODY], '1\n2\n3\n');
     assert.equal(code, 1);
