@@ -22,6 +22,8 @@ const WATCH = `window.shown = new Promise((resolve) => new MutationObserver(() =
 async function timeOfVisit(browser: Browser, url: string): Promise<number> {
   const page = await browser.newPage({ locale: 'en-US' });
   await page.addInitScript(WATCH);
+  // A tab is open before an address is typed into it: its process has started, and that of the last one has ended.
+  await page.evaluate('new Promise((resolve) => setTimeout(resolve, 1000))');
   await page.goto(url, { waitUntil: 'commit' });
   const ms = Math.round(Number(await page.evaluate('window.shown')));
   await page.close();

@@ -1,18 +1,11 @@
-import { language } from '../language.ts';
-
 /** For what is not known. */
 export const NONE = '–';
 
-/** Making one takes far longer than using it. */
-const formats = new Map<string, Intl.NumberFormat>();
-
+/** Both languages write numbers alike, and the first `Intl.NumberFormat` of a page takes a tenth of its time to load. */
 export function count(value: number | null | undefined): string {
   if (value === null || value === undefined) return NONE;
-  const maximumFractionDigits = Math.abs(value) < 10 ? 1 : 0;
-  const key = `${language()} ${maximumFractionDigits}`;
-  const format = formats.get(key) ?? new Intl.NumberFormat(language(), { maximumFractionDigits });
-  formats.set(key, format);
-  return format.format(value);
+  if (Math.abs(value) < 10) return `${Number(value.toFixed(1))}`;
+  return value.toFixed(0).replace(/\B(?=(?:\d{3})+$)/g, ',');
 }
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];

@@ -41,7 +41,9 @@ export class ThroughputSampler {
       .then((sample) => this.add(sample))
       .finally(() => {
         const nowMs = this.clock.monotonicMs();
-        const pauseMs = Math.max(LEAST_PAUSE_MS, (nowMs - beganMs) * PAUSE_PER_WORK);
+        // Waiting for a broker that is gone is no work.
+        const workMs = nowMs - beganMs < PATIENCE_MS ? nowMs - beganMs : PATIENCE_MS / PAUSE_PER_WORK;
+        const pauseMs = Math.max(LEAST_PAUSE_MS, workMs * PAUSE_PER_WORK);
         this.nextAtMs = nowMs + Math.min(LONGEST_PAUSE_MS, pauseMs);
       });
     return this.answer;
