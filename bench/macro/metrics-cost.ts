@@ -28,6 +28,8 @@ interface Load {
   readonly partitions: number;
   /** Of one turn, which takes about an eighth of a second. */
   readonly records: number;
+  /** Turns that do not count. The first load meets processes that have compiled nothing yet. */
+  readonly warmUps: number;
   run(bootstrap: string, topic: string, records: number): Promise<unknown>;
 }
 
@@ -35,21 +37,24 @@ export const metricsLoads: readonly Load[] = [
   {
     name: 'metrics, a request for each record of 100 bytes',
     partitions: 1,
-    records: 5000,
+    records: 3200,
+    warmUps: 24,
     run: (bootstrap, topic, records) =>
       produce(bootstrap, topic, { recordBytes: 100, batchBytes: 1, compression: 'none', records }),
   },
   {
     name: 'metrics, each record produced and fetched',
     partitions: 1,
-    records: 1200,
+    records: 600,
+    warmUps: 8,
     run: (bootstrap, topic, records) => latency(bootstrap, topic, { records, warmUp: 0 }),
   },
   // The last, for the system writes its gigabyte back while the next one would run.
   {
     name: 'metrics, batches of 16 KB to six partitions',
     partitions: 6,
-    records: 200_000,
+    records: 150_000,
+    warmUps: 6,
     run: (bootstrap, topic, records) =>
       produce(bootstrap, topic, { recordBytes: 100, batchBytes: 16_384, compression: 'none', records }),
   },
@@ -109,7 +114,7 @@ async function compare(
   quick: boolean,
   clocks: ScrapeClocks,
 ): Promise<Outcome> {
-  const [warmUps, turns] = quick ? [2, 2] : [8, 16];
+  const [warmUps, turns] = quick ? [2, 2] : [load.warmUps, 16];
   const { records } = load;
   const outcome = { records: records * turns, off: { wallMs: 0, cpuMs: 0 }, on: { wallMs: 0, cpuMs: 0 } };
   const both = [
