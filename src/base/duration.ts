@@ -1,0 +1,37 @@
+import { isoDurationMs } from './iso-duration.ts';
+
+/** Milliseconds, or text: `'500 ms'`, `'1.5 s'`, `'2 h 30 min'`, `'7 days'`, `'PT10M'`. */
+export type Duration = number | string;
+
+const UNITS: readonly (readonly [RegExp, number])[] = [
+  [/^(?:ms|milliseconds?)$/, 1],
+  [/^(?:s|secs?|seconds?)$/, 1000],
+  [/^(?:m|mins?|minutes?)$/, 60_000],
+  [/^(?:h|hours?)$/, 3_600_000],
+  [/^(?:d|days?)$/, 86_400_000],
+  [/^(?:w|weeks?)$/, 604_800_000],
+];
+
+/** `what` names the option or argument in the error for what is no duration, a negative one or one without end. */
+export function millisecondsOf(duration: Duration, what: string): number {
+  const isText = typeof duration === 'string';
+  const ms = isText ? (isoDurationMs(duration) ?? sumOfParts(duration)) : duration;
+  if (typeof ms === 'number' && ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return ms;
+  throw new RangeError(
+    `${what} is ${isText ? `'${duration}'` : String(duration)}, which is no duration: give milliseconds from 0 on, ` +
+      `or text such as '500 ms', '30 s', '5 min', '2 h' or '7 days'`,
+  );
+}
+
+function sumOfParts(text: string): number | undefined {
+  const part = /\s*(\d+(?:\.\d+)?)\s*([a-z]+)\s*/y;
+  let sumMs = 0;
+  do {
+    const [, count, unit = ''] = part.exec(text) ?? [];
+    const unitMs = UNITS.find(([names]) => names.test(unit))?.[1];
+    if (unitMs === undefined) return undefined;
+    sumMs += Number(count) * unitMs;
+  } while (part.lastIndex < text.length);
+  // 1.1 s are 1100.0000000000002 ms otherwise.
+  return Number(sumMs.toFixed(3));
+}
