@@ -16,7 +16,7 @@ export interface EventLoopWatch {
   stop(): void;
 }
 
-/** In seconds. `now` is the wait for the next turn; the others are of the times between two ticks of a timer of 10 ms. */
+/** In seconds. `now` is the wait for the next turn; the others are of how late a timer has been. */
 export type EventLoopDelays = Readonly<
   Record<'now' | 'min' | 'max' | 'mean' | 'stddev' | 'p50' | 'p90' | 'p99', number>
 >;

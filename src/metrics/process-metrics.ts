@@ -38,7 +38,7 @@ export class ProcessMetrics implements MetricSource {
     const { now, ...spread } = this.delays;
     yield gauge('nodejs_eventloop_lag_seconds', 'How long this scrape waited for the next turn.', now);
     for (const [which, seconds] of Object.entries(spread)) {
-      const help = `Time between two ticks of a timer of 10 ms since the last scrape: ${which}.`;
+      const help = `How late a timer of 100 ms has been since the last scrape: ${which}.`;
       yield gauge(`nodejs_eventloop_lag_${which}_seconds`, help, seconds);
     }
   }
