@@ -87,6 +87,7 @@ export class SessionConnection {
   private isOver = false;
   private limits: SilenceLimits | undefined;
   private timer: Timer;
+  private leaps: Timer | undefined;
   private lastSentMs = 0;
   private lastReceivedMs = 0;
   /** When each request was sent that has no answer yet. */
@@ -138,6 +139,7 @@ export class SessionConnection {
   watchSilence(limits: SilenceLimits): void {
     this.limits = limits;
     this.timer.cancel();
+    this.leaps ??= this.env.timers.onLeap?.('signs', () => this.ping());
     this.tick();
   }
 
@@ -155,6 +157,7 @@ export class SessionConnection {
   drop(): void {
     this.isOver = true;
     this.timer.cancel();
+    this.leaps?.cancel();
     this.connection?.destroy();
   }
 
@@ -330,6 +333,10 @@ export class SessionConnection {
     this.answeredMs = this.unansweredMs.shift() ?? this.answeredMs;
   }
 
+  private ping(): void {
+    this.send({ xid: SpecialXid.ping, type: OpCode.ping });
+  }
+
   /** Pings or gives up when it is time, and sets the time to look again. */
   private tick(): void {
     const limits = this.limits;
@@ -340,7 +347,7 @@ export class SessionConnection {
       this.lose(`nothing came from ${this.name} for ${Math.round(silentMs)} ms`);
       return;
     }
-    if (nowMs - this.lastSentMs >= limits.pingMs) this.send({ xid: SpecialXid.ping, type: OpCode.ping });
+    if (nowMs - this.lastSentMs >= limits.pingMs) this.ping();
     const nextMs = Math.min(this.lastSentMs + limits.pingMs, this.lastReceivedMs + limits.silenceMs) - nowMs;
     // A little late rather than early: an early look would do nothing and come again at once.
     this.timer = this.env.timers.after(Math.max(1, Math.ceil(nextMs)), () => this.tick());
@@ -348,9 +355,7 @@ export class SessionConnection {
 
   private lose(reason: string, trouble?: HandshakeTrouble): void {
     if (this.isOver) return;
-    this.isOver = true;
-    this.timer.cancel();
-    this.connection?.destroy();
+    this.drop();
     this.handler.lost(reason, trouble);
   }
 }

@@ -41,6 +41,7 @@ export class LogTasks {
   private readonly pace: Pace;
   private readonly underWay = new Set<string>();
   private timers: Timer[] = [];
+  private leaps: Timer | undefined;
 
   constructor(env: Env, times: LogTaskTimes, ports: LogTaskPorts) {
     this.env = env;
@@ -63,10 +64,15 @@ export class LogTasks {
       this.timers = tasks.map(([intervalMs, task]) => this.env.timers.every(intervalMs, task));
     });
     this.timers = [begin];
+    this.leaps = this.env.timers.onLeap?.('checks', () => {
+      void this.deleteOldSegments();
+      void this.removeExpiredProducers();
+    });
   }
 
   stop(): void {
     for (const timer of this.timers) timer.cancel();
+    this.leaps?.cancel();
   }
 
   private deleteOldSegments(): Promise<void> {

@@ -33,17 +33,22 @@ const MINUTE_MS = 60_000;
 export class ContainerReaper {
   private readonly options: ContainerReaperOptions;
   private timer: Timer | undefined;
+  private leaps: Timer | undefined;
 
   constructor(options: ContainerReaperOptions) {
     this.options = options;
   }
 
   start(): void {
+    this.leaps ??= this.options.timers.onLeap?.('checks', () => {
+      for (const path of this.candidates()) this.removeIfDue(path);
+    });
     this.timer = this.options.timers.after(this.options.intervalMs, () => this.removeNext(this.candidates()));
   }
 
   stop(): void {
     this.timer?.cancel();
+    this.leaps?.cancel();
   }
 
   /** One removal at a time; then the next check, an interval later. */
@@ -53,10 +58,14 @@ export class ContainerReaper {
       this.start();
       return;
     }
-    const node = this.options.upcoming(path);
-    if (node !== undefined && this.isDue(node)) this.options.remove(path);
+    this.removeIfDue(path);
     const pauseMs = Math.ceil(MINUTE_MS / this.options.maxPerMinute);
     this.timer = this.options.timers.after(pauseMs, () => this.removeNext(paths, index + 1));
+  }
+
+  private removeIfDue(path: string): void {
+    const node = this.options.upcoming(path);
+    if (node !== undefined && this.isDue(node)) this.options.remove(path);
   }
 
   private candidates(): string[] {

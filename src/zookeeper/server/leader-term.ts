@@ -1,5 +1,5 @@
 import type { Connection, Listener } from '../../env/net.ts';
-import type { Timer } from '../../env/timers.ts';
+import { type Timer, together } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/zookeeper/errors.ts';
 import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import { PacketType } from '../../wire/zookeeper/quorum.ts';
@@ -123,8 +123,9 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
 
   start(): void {
     const { env, core } = this.host;
-    this.timer = env.timers.every(Math.ceil(core.config.tickTimeMs / 2), () =>
-      core.turn(() => this.leader.halfTick()),
+    this.timer = together(
+      env.timers.every(Math.ceil(core.config.tickTimeMs / 2), () => core.turn(() => this.leader.halfTick())),
+      env.timers.onLeap?.('relays', () => core.turn(() => this.leader.ping())),
     );
     this.listen().then(
       () => {

@@ -22,6 +22,7 @@ export interface SessionExpiryOptions {
 export class SessionExpiry {
   private readonly options: SessionExpiryOptions;
   private timer: Timer | undefined;
+  private leaps: Timer | undefined;
   private lookedMs = 0;
   private listeningUntilMs = Number.NEGATIVE_INFINITY;
   private isStopped = false;
@@ -34,6 +35,10 @@ export class SessionExpiry {
     const { clock, timers, tracker, tickMs } = this.options;
     const nowMs = clock.monotonicMs();
     this.lookedMs = nowMs;
+    // A leap is no standstill: all who live have been heard before the next look.
+    this.leaps ??= timers.onLeap?.('signs', () => {
+      this.lookedMs = clock.monotonicMs();
+    });
     const waitMs = Math.max(tracker.msToNextExpiry(nowMs), this.listeningUntilMs - nowMs);
     // Often enough to notice when nobody was here.
     this.timer = timers.after(Math.max(1, Math.ceil(Math.min(waitMs, tickMs / 2))), () => this.look());
@@ -42,6 +47,7 @@ export class SessionExpiry {
   stop(): void {
     this.isStopped = true;
     this.timer?.cancel();
+    this.leaps?.cancel();
   }
 
   private look(): void {

@@ -66,7 +66,7 @@ export class SessionTracker {
     return this.sessions.get(id);
   }
 
-  /** Buckets in order of time, for the `dump` command. */
+  /** Buckets in order of time. */
   expiryBuckets(): [expiresAtMs: number, sessions: ReadonlySet<Session>][] {
     return [...this.buckets].sort(([a], [b]) => a - b);
   }
@@ -134,11 +134,13 @@ export class SessionTracker {
   /** The sessions whose time is up, now marked as closing: each is reported once. */
   expire(nowMs: number): bigint[] {
     const expired: bigint[] = [];
-    while (this.nextExpiryMs <= nowMs) {
-      const bucket = this.buckets.get(this.nextExpiryMs);
-      this.buckets.delete(this.nextExpiryMs);
-      this.nextExpiryMs += this.tickMs;
-      for (const session of bucket ?? []) {
+    if (nowMs < this.nextExpiryMs) return expired;
+    this.nextExpiryMs = this.bucketOf(nowMs);
+    // By the buckets, not by the ticks: years of those may have passed.
+    for (const [expiresAtMs, bucket] of this.expiryBuckets()) {
+      if (expiresAtMs > nowMs) break;
+      this.buckets.delete(expiresAtMs);
+      for (const session of bucket) {
         // Its end is under way, and may take its time without a quorum: another one would change nothing.
         if (session.isClosing) continue;
         session.isClosing = true;

@@ -580,6 +580,12 @@ export class Leader implements LearnerMaster {
       this.end('not enough followers answer');
       return;
     }
+    this.ping();
+  }
+
+  /** Learners answer with the sessions that they have heard of. */
+  ping(): void {
+    if (this.phase !== 'broadcast') return;
     for (const handler of this.handlers) handler.ping(this.lastProposedZxid);
     this.syncs.pinged();
   }

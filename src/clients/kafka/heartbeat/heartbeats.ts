@@ -1,4 +1,4 @@
-import { inBackground } from '../../../env/timers.ts';
+import { inBackground, type Timer, together } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import { Bell } from '../cluster/bell.ts';
@@ -39,12 +39,20 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
   private polledMs: number;
   private stopped = false;
   private readonly running: Promise<void>;
+  private readonly leaps: Timer;
 
   constructor(cluster: Cluster, options: HeartbeatsOptions<Body, Answer>) {
     this.cluster = cluster;
     this.options = options;
     this.bell = new Bell(inBackground(cluster.env.timers));
     this.polledMs = this.nowMs;
+    const { timers } = cluster.env;
+    this.leaps = together(
+      timers.onLeap?.('waited', () => {
+        this.wasPolled = true;
+      }),
+      timers.onLeap?.('signs', () => this.look()),
+    );
     this.running = this.run();
   }
 
@@ -65,6 +73,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
   /** Ends them; resolves once none is under way. */
   async stop(): Promise<void> {
     this.stopped = true;
+    this.leaps.cancel();
     this.look();
     await this.running;
   }

@@ -1,6 +1,6 @@
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import { watchfulSignal } from '../../../base/watchful-signal.ts';
-import type { Timer } from '../../../env/timers.ts';
+import { type Timer, together } from '../../../env/timers.ts';
 import type { Stat } from '../../../wire/zookeeper/data.ts';
 import {
   createIfAbsent,
@@ -164,9 +164,14 @@ export class HeldLease {
     this.lost = watchfulSignal(this.abort, () => this.askClock());
     this.endsAtMs = sinceMs + terms.durationMs;
     this.end = this.endInTime();
-    this.renewal = client.env.timers.every(terms.durationMs / RENEWALS, () => {
+    const { timers } = client.env;
+    const renew = (): void => {
       this.lastWrite = this.lastWrite.then(() => this.renew());
-    });
+    };
+    this.renewal = together(
+      timers.every(terms.durationMs / RENEWALS, renew),
+      timers.onLeap?.('signs', renew),
+    );
   }
 
   /** Frees it for others at once, if it is still this one. */

@@ -169,11 +169,13 @@ export class LogCleaner {
   private async work(worker: Worker, index: number): Promise<void> {
     // A turn of its own: whoever starts the cleaner is not kept waiting.
     await this.sleep(0, worker);
+    const leaps = this.env.timers.onLeap?.('checks', () => worker.wake());
     while (worker.running) {
       const cleaned = await this.cleanDirtiest(worker, index);
       this.forgetClosed();
       if (worker.running) await this.sleep(cleaned ? 0 : this.config.backoffMs, worker);
     }
+    leaps?.cancel();
   }
 
   private forgetClosed(): void {

@@ -1,5 +1,5 @@
 import { MalformedError } from '../../../../base/malformed-error.ts';
-import type { Timer } from '../../../../env/timers.ts';
+import { type Timer, together } from '../../../../env/timers.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { backoffMs } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -277,7 +277,13 @@ export class ClassicMembership implements GroupMembership {
     this.wasPolled = true;
     const { timers } = this.cluster.env;
     const { heartbeatIntervalMs } = this.options;
-    this.heartbeats ??= timers.every(heartbeatIntervalMs, () => this.beat(), { inBackground: true });
+    this.heartbeats ??= together(
+      timers.every(heartbeatIntervalMs, () => this.beat(), { inBackground: true }),
+      timers.onLeap?.('waited', () => {
+        this.wasPolled = true;
+      }),
+      timers.onLeap?.('signs', () => this.beat()),
+    );
   }
 
   private stopHeartbeats(): void {
