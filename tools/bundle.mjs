@@ -15,6 +15,7 @@ await build({
     ...libraries.map((name) => [name, `dist/src/${name}/index.js`]),
     ['zookeeper-client', 'dist/src/clients/zookeeper/index.js'],
     ['kafkajs', 'dist/src/clients/kafkajs/index.js'],
+    ['kafkajs-register', 'dist/src/clients/kafkajs/register.js'],
     ['schema-registry', 'dist/src/clients/schema-registry/index.js'],
     ['sandbox-worker', 'dist/src/env/node/sandbox-worker.js'],
   ]),

@@ -62,6 +62,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'clients/index.ts': ['clients'],
   'clients/kafka/index.ts': ['clients/kafka', 'wire/kafka', 'security/tls/ssl-options.ts', 'env/node'],
   'clients/kafkajs/kafkajs.ts': ['clients/kafkajs', 'wire/kafka', 'env/node'],
+  'clients/kafkajs/register.ts': ['env/node'],
   'clients/schema-registry/index.ts': ['clients/schema-registry', 'security/tls/ssl-options.ts', 'env/node'],
   'clients/zookeeper/index.ts': [
     'clients/zookeeper',

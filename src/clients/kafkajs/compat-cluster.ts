@@ -1,3 +1,4 @@
+import { getOrPut } from '../../base/get-or-put.ts';
 import { toInt64 } from '../../base/int64.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
@@ -19,6 +20,7 @@ import {
   KafkaJSNonRetriableError,
   KafkaJSTopicMetadataNotLoaded,
 } from './errors.ts';
+import { Limiter } from './limiter.ts';
 import { Bail, createRetrier, type Retrier } from './retrier.ts';
 import type {
   BrokerMetadata,
@@ -39,12 +41,14 @@ export interface CompatClusterOptions {
   readonly metadataMaxAge?: number | undefined;
   readonly allowAutoTopicCreation: boolean;
   readonly isolationLevel: number;
+  /** To one broker or coordinator; no limit where it is falsy. */
+  readonly maxInFlightRequests?: number | undefined;
   /** Whether whoever asks is connected first, as kafkajs's admin client is. */
   readonly connectsItself?: boolean;
   readonly observer: RequestObserver;
 }
 
-const DEFAULT_CLIENT_ID = 'kafkajs';
+export const DEFAULT_CLIENT_ID = 'kafkajs';
 const DEFAULT_METADATA_MAX_AGE_MS = 300_000;
 const DEFAULT_CONNECTION_TIMEOUT_MS = 1000;
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000;
@@ -97,6 +101,7 @@ export class CompatCluster implements KafkaJSCluster {
   readonly options: CompatClusterOptions;
   readonly targetTopics = new Set<string>();
   private readonly retrier: Retrier;
+  private readonly limiters = new Map<string, Limiter>();
   private cluster: Cluster | undefined;
   /** The addresses that it was connected by last. */
   private addresses: readonly string[] = [];
@@ -139,8 +144,13 @@ export class CompatCluster implements KafkaJSCluster {
     body: Draft<Q> | ((version: number) => Draft<Q>),
     options: RequestOptions = {},
   ): Promise<Infer<R>> {
+    const { maxInFlightRequests: most } = this.options;
+    const send = async () => (await this.opened()).request(target, messages, body, options);
     try {
-      return await (await this.opened()).request(target, messages, body, options);
+      if (!most) return await send();
+      return await getOrPut(this.limiters, JSON.stringify(target), () => new Limiter(Math.max(1, most))).run(
+        send,
+      );
     } catch (error) {
       throw toKafkaJSError(error);
     }

@@ -5,6 +5,11 @@ export function isRebalancing(error: unknown): boolean {
   return hasType(error, 'REBALANCE_IN_PROGRESS', 'NOT_COORDINATOR_FOR_GROUP', 'ILLEGAL_GENERATION');
 }
 
+/** Whether the group, or this member's place in it, has changed. */
+export function isOfMembership(error: unknown): boolean {
+  return isRebalancing(error) || hasType(error, 'UNKNOWN_MEMBER_ID');
+}
+
 /** Whether a broker answered with one of these errors. */
 export function hasType(error: unknown, ...types: readonly string[]): error is KafkaJSProtocolError {
   return error instanceof KafkaJSProtocolError && types.includes(error.type);

@@ -6,9 +6,9 @@ import { CompatCluster, type CompatClusterOptions } from './compat-cluster.ts';
 import { logLevel } from './constants.ts';
 import { CONSUMER_EVENTS, CompatConsumer } from './consumer/consumer.ts';
 import type { OffsetTable } from './consumer/offset-tracker.ts';
-import { KafkaJSNonRetriableError } from './errors.ts';
 import { Instrumentation } from './instrumentation.ts';
-import { createLogger } from './logger.ts';
+import { type KafkaHost, withSocketFactory } from './kafka-host.ts';
+import { createLogger, intoLog } from './logger.ts';
 import { networkEvents } from './network-events.ts';
 import { createPartitioners } from './partitioners.ts';
 import { CompatProducer, PRODUCER_EVENTS } from './producer/producer.ts';
@@ -23,7 +23,7 @@ const READ_UNCOMMITTED = 0;
 const READ_COMMITTED = 1;
 const DEFAULT_CONSUMER_RETRY = { retries: 5 };
 
-/** kafkajs's `Kafka`: makes clients of one configuration. */
+/** kafkajs's `Kafka` in any environment, be it the real one, a test's or a simulated one: makes clients of one configuration. */
 export class CompatKafka {
   private readonly env: Env;
   /** Without `ssl` and `sasl`, whose secrets `inspect` is not to reach. */
@@ -33,18 +33,27 @@ export class CompatKafka {
   /** What is known to be committed, by group: shared by the clients that are made here. */
   private readonly committed = new Map<string, OffsetTable>();
 
-  /** Throws a KafkaJSNonRetriableError for what is not served. */
-  constructor(env: Env, config: KafkaConfig, defaultLogCreator: logCreator) {
-    refuseUnserved(config);
-    this.env = env;
+  /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
+  constructor(
+    env: Env,
+    config: KafkaConfig,
+    defaultLogCreator: logCreator = intoLog(env.log),
+    host: KafkaHost = {},
+  ) {
+    this.env = withSocketFactory(env, config, host);
     const { ssl, sasl, ...open } = config;
     this.config = ssl || sasl ? { ...open, brokers: config.brokers } : config;
     this.rootLogger = createLogger(
       env.clock,
       config.logLevel ?? logLevel.INFO,
       config.logCreator ?? defaultLogCreator,
+      host.logLevelName,
     );
-    this.securityConfig = securityOf(env, config, this.rootLogger);
+    this.securityConfig = securityOf(
+      env,
+      config.socketFactory ? { ...config, ssl: false } : config,
+      this.rootLogger,
+    );
   }
 
   producer(config: ProducerConfig = {}): Producer {
@@ -80,6 +89,7 @@ export class CompatKafka {
       retry: this.config.retry,
       metadataMaxAge: config?.metadataMaxAge,
       allowAutoTopicCreation: config?.allowAutoTopicCreation ?? true,
+      maxInFlightRequests: config?.maxInFlightRequests,
       isolationLevel,
       observer: networkEvents(() => instrumentation),
     });
@@ -118,13 +128,5 @@ export class CompatKafka {
 
   private committedOf(groupId: string): OffsetTable {
     return getOrPut(this.committed, groupId, () => new Map());
-  }
-}
-
-function refuseUnserved({ socketFactory }: KafkaConfig): void {
-  if (socketFactory !== undefined) {
-    throw new KafkaJSNonRetriableError(
-      'socketFactory is not served: connections are made by Streamkeeper itself',
-    );
   }
 }

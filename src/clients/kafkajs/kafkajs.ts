@@ -1,7 +1,9 @@
 /** What kafkajs 2.2.4 exports, upon the clients of this package, in this process. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { nodeConsole } from '../../env/node/node-console.ts';
+import { connectForeignSocket } from '../../env/node/foreign-socket.ts';
+import { environmentVariable, nodeConsole } from '../../env/node/node-console.ts';
 import { nodeRandom } from '../../env/node/node-random.ts';
+import { cooperativeSticky } from './cooperative-assigner.ts';
 import { CompatKafka } from './kafka.ts';
 import { jsonLines } from './logger.ts';
 import { createPartitioners } from './partitioners.ts';
@@ -33,10 +35,17 @@ export type * from './types/sasl.ts';
 /** Makes producers, consumers and admin clients of one configuration. */
 export class Kafka extends CompatKafka {
   constructor(config: KafkaConfig) {
-    super(createNodeEnv({ logLevel: 'silent' }), config, jsonLines(nodeConsole));
+    super(createNodeEnv({ logLevel: 'silent' }), config, jsonLines(nodeConsole), {
+      logLevelName: environmentVariable('KAFKAJS_LOG_LEVEL'),
+      connectSocket: connectForeignSocket,
+    });
   }
 }
 
 export const Partitioners = createPartitioners(nodeRandom);
 
-export const PartitionAssigners: { roundRobin: PartitionAssigner } = { roundRobin };
+export const PartitionAssigners: {
+  roundRobin: PartitionAssigner;
+  /** Not in kafkajs. As a consumer's only assigner, rebalances leave the partitions at work that stay with it. */
+  cooperativeSticky: PartitionAssigner;
+} = { roundRobin, cooperativeSticky };

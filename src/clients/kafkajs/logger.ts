@@ -1,9 +1,20 @@
 import type { Clock } from '../../env/clock.ts';
+import type { Log } from '../../env/log.ts';
 import { logLevel } from './constants.ts';
 import type { Logger, logCreator } from './types/logging.ts';
 
-/** A logger whose entries go to what `create` gives. A level set on it holds for all its namespaces but those with their own. */
-export function createLogger(clock: Clock, level: logLevel, create: logCreator): Logger {
+/**
+ * A logger whose entries go to what `create` gives. A level set on it holds for all its namespaces but those with their own.
+ * The level that `forcedName` names, if any, holds for all.
+ */
+export function createLogger(
+  clock: Clock,
+  configured: logLevel,
+  create: logCreator,
+  forcedName?: string,
+): Logger {
+  const forced = Object.entries(logLevel).find(([name]) => name === forcedName?.toUpperCase())?.[1];
+  const level = forced ?? configured;
   const write = create(level);
   const common = { level };
 
@@ -25,7 +36,7 @@ export function createLogger(clock: Clock, level: logLevel, create: logCreator):
       error: at('ERROR', logLevel.ERROR),
       warn: at('WARN', logLevel.WARN),
       debug: at('DEBUG', logLevel.DEBUG),
-      namespace: (name, namespaceLevel) => loggerOf(name, namespaceLevel),
+      namespace: (name, namespaceLevel) => loggerOf(name, forced ?? namespaceLevel),
       setLogLevel: (newLevel) => {
         common.level = newLevel;
       },
@@ -56,4 +67,14 @@ export function jsonLines(sink: LineSink): logCreator {
       const message = `${namespace ? `[${namespace}] ` : ''}${log.message}`;
       writers.get(level)?.(JSON.stringify({ level: label, ...log, message }));
     };
+}
+
+/** Writes entries into the log of an environment. */
+export function intoLog(log: Log): logCreator {
+  return jsonLines({
+    error: (line) => log.error(line),
+    warn: (line) => log.warn(line),
+    info: (line) => log.info(line),
+    debug: (line) => log.debug(line),
+  });
 }

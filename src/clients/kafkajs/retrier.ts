@@ -36,13 +36,9 @@ export type Retrier = <T>(attempt: (facts: Attempt) => Promise<T>) => Promise<T>
  * very error of a {@link Bail}.
  */
 export function createRetrier(env: Env, options: RetryOptions = {}): Retrier {
-  const { factor, multiplier, maxRetryTime, retries, initialRetryTime } = { ...DEFAULTS, ...options };
-  const about = (timeMs: number): number => {
-    const delta = factor * timeMs;
-    return Math.ceil(timeMs - delta + env.random.float() * 2 * delta);
-  };
+  const { retries } = { ...DEFAULTS, ...options };
   return async (attempt) => {
-    let retryTime = about(initialRetryTime);
+    let retryTime = retryPauseMs(env, options, 1);
     for (let retryCount = 0; ; retryCount++) {
       try {
         return await attempt({ retryCount, retryTime });
@@ -53,9 +49,22 @@ export function createRetrier(env: Env, options: RetryOptions = {}): Retrier {
         if (retryCount >= retries) throw new KafkaJSNumberOfRetriesExceeded(error, { retryCount, retryTime });
       }
       await pause(env.timers, retryTime);
-      retryTime = Math.min(about(retryTime) * multiplier, maxRetryTime);
+      retryTime = retryPauseMs(env, options, retryCount + 2);
     }
   };
+}
+
+/** The pause after so many failures, from 1 on. */
+export function retryPauseMs({ random }: Env, options: RetryOptions, failures: number): number {
+  const {
+    factor = DEFAULTS.factor,
+    multiplier = DEFAULTS.multiplier,
+    maxRetryTime = DEFAULTS.maxRetryTime,
+    initialRetryTime = DEFAULTS.initialRetryTime,
+  } = options;
+  const timeMs = initialRetryTime * Math.min(multiplier ** (failures - 1), Number.MAX_SAFE_INTEGER);
+  const variedMs = Math.ceil(timeMs * (1 - factor + 2 * factor * random.float()));
+  return failures === 1 ? variedMs : Math.min(variedMs, maxRetryTime);
 }
 
 export const INITIAL_RETRY_TIME_MS = DEFAULTS.initialRetryTime;

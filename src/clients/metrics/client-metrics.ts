@@ -4,6 +4,7 @@ import type { MetricFamily, MetricSource, Sample } from '../../metrics/families.
 import { Consumer } from '../kafka/consumer/consumer.ts';
 import { Producer } from '../kafka/producer/producer.ts';
 import { ShareConsumer } from '../kafka/share/share-consumer.ts';
+import { measuredConsumers, measuredProducers } from '../kafkajs/measured.ts';
 import { ZooKeeperClient } from '../zookeeper/zookeeper-client.ts';
 import {
   type ClientFamily,
@@ -15,6 +16,11 @@ import {
 
 /** A producer, a consumer, a share consumer or a client of ZooKeeper. */
 export type MeasuredClient = Pick<Producer | Consumer | ShareConsumer | ZooKeeperClient, 'metrics'>;
+
+/** A producer or a consumer of `streamkeeper/kafkajs`, whether it has the types of that or of kafkajs. */
+interface KafkaJSClient {
+  readonly events: { readonly CONNECT: 'producer.connect' | 'consumer.connect' };
+}
 
 /** What is needed of a `Registry` of prom-client, of whichever copy of that package. */
 export interface MetricsRegistry {
@@ -81,14 +87,21 @@ export class ClientMetrics implements MetricSource {
   }
 
   /** Gives the client back. Its label `client_id` is `clientId` or its own, with `-2`, `-3` ... where that is taken. */
-  add<C extends MeasuredClient>(client: C, { clientId }: { readonly clientId?: string } = {}): C {
-    if (client instanceof Producer) this.#producers.add(client, clientId);
+  add<C extends MeasuredClient | KafkaJSClient>(
+    client: C,
+    { clientId }: { readonly clientId?: string } = {},
+  ): C {
+    const producer = measuredProducers.get(client);
+    const consumer = measuredConsumers.get(client);
+    if (producer !== undefined) this.#producers.add(producer, clientId);
+    else if (consumer !== undefined) this.#consumers.add(consumer, clientId);
+    else if (client instanceof Producer) this.#producers.add(client, clientId);
     else if (client instanceof Consumer) this.#consumers.add(client, clientId);
     else if (client instanceof ShareConsumer) this.#shareConsumers.add(client, clientId);
     else if (client instanceof ZooKeeperClient) this.#zookeepers.add(client, clientId);
     else {
       throw new TypeError(
-        'this has no metrics: add a producer, a consumer, a share consumer or a client of ZooKeeper of streamkeeper/clients',
+        'this has no metrics: add a producer, a consumer, a share consumer or a client of ZooKeeper of streamkeeper/clients, or a producer or a consumer of streamkeeper/kafkajs',
       );
     }
     return client;

@@ -5,3 +5,8 @@ export const nodeConsole = {
   info: (line: string): void => console.info(line),
   debug: (line: string): void => console.log(line),
 };
+
+/** For libraries that users set up through the environment of the process. */
+export function environmentVariable(name: string): string | undefined {
+  return process.env[name];
+}

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
+import { connect } from 'node:net';
+import { Duplex, PassThrough } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { protocolErrorFacts } from '../../../src/clients/kafkajs/error-types.ts';
 import * as ours from '../../../src/clients/kafkajs/index.ts';
@@ -46,6 +48,59 @@ describe('the façade of kafkajs, beside kafkajs', { timeout: 240_000 }, () => {
       assert.deepEqual(JSON.parse(JSON.stringify(actual)), JSON.parse(JSON.stringify(expected)));
     });
   }
+
+  it('makes all connections by socketFactory, which is given ssl and may give any stream', async () => {
+    const given: unknown[] = [];
+    const ssl = { servername: 'for the factory' };
+    const socketFactory: ours.ISocketFactory = ({ onConnect, ...to }) => {
+      given.push(to);
+      const socket = connect({ host: to.host, port: to.port }, onConnect);
+      const tunnel = Duplex.from({ readable: socket.pipe(new PassThrough()), writable: socket });
+      return tunnel.on('close', () => socket.destroy());
+    };
+    const config = {
+      brokers: [servers.bootstrapServers],
+      logLevel: ours.logLevel.NOTHING,
+      retry: { retries: 0 },
+    };
+    const producer = new ours.Kafka({ ...config, ssl, socketFactory }).producer({ retry: { retries: 5 } });
+    await producer.connect();
+    const [report] = await producer.send({ topic: 'tunnelled', messages: [{ value: 'x'.repeat(500_000) }] });
+    await producer.disconnect();
+    assert.equal(report?.baseOffset, '0');
+    const [host, port] = servers.bootstrapServers.split(':');
+    assert.ok(given.length >= 2);
+    for (const each of given) assert.deepEqual(each, { host, port: Number(port), ssl });
+
+    for (const [wrong, message] of [
+      [() => new PassThrough(), /timeout|ETIMEDOUT/],
+      [() => new PassThrough().destroy(new Error('no tunnel')), /no tunnel/],
+      [async () => new PassThrough(), /returned no socket/],
+    ] as const) {
+      const admin = new ours.Kafka({ ...config, connectionTimeout: 20, socketFactory: wrong }).admin();
+      await assert.rejects(admin.connect(), message);
+    }
+  });
+
+  it('logs as KAFKAJS_LOG_LEVEL says, whatever the program does', (t) => {
+    process.env['KAFKAJS_LOG_LEVEL'] = 'warn';
+    t.after(() => delete process.env['KAFKAJS_LOG_LEVEL']);
+    for (const { Kafka, logLevel } of [theirs, ours as unknown as Library]) {
+      const lines: string[] = [];
+      const logger = new Kafka({
+        brokers: [],
+        logLevel: logLevel.DEBUG,
+        logCreator:
+          () =>
+          ({ log }) =>
+            lines.push(log.message),
+      }).logger();
+      logger.info('info');
+      logger.namespace('part', logLevel.DEBUG).info('info');
+      logger.warn('warning');
+      assert.deepEqual(lines, ['warning']);
+    }
+  });
 
   it('shares a group with kafkajs', async () => {
     const stages = [stageOf(theirs, ''), stageOf(ours as unknown as Library, '')];

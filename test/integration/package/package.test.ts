@@ -328,6 +328,21 @@ describe('the packed package', { timeout: 240_000 }, () => {
     assert.equal(stdout, 'function\n');
   });
 
+  it('takes the place of kafkajs for import and require, in the program and in its packages', () => {
+    const [plugin, theirs] = [join(modules, 'plugin'), join(modules, 'plugin/node_modules/kafkajs')];
+    mkdirSync(theirs, { recursive: true });
+    writeFileSync(join(theirs, 'index.js'), "exports.Kafka = 'its own copy';");
+    writeFileSync(join(plugin, 'index.js'), "exports.Kafka = require('kafkajs').Kafka;");
+    const program = `import { Kafka } from 'streamkeeper/kafkajs';
+      import whole, { Kafka as named } from 'kafkajs';
+      import plugin from 'plugin';
+      console.log([named, whole.Kafka, plugin.Kafka].map((each) => each === Kafka).join())`;
+    writeFileSync(join(home, 'switched.mjs'), program);
+    const args = ['--import', 'streamkeeper/kafkajs/register', 'switched.mjs'];
+    const { stdout, stderr } = spawnSync(process.execPath, args, { ...bare(), encoding: 'utf8' });
+    assert.deepEqual({ stdout, stderr }, { stdout: 'true,true,true\n', stderr: '' });
+  });
+
   it('runs both servers by one command', async () => {
     const { child, printed } = await startServer(
       'streamkeeper',

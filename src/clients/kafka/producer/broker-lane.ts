@@ -129,7 +129,8 @@ export class BrokerLane {
     if (open === undefined) throw new KafkaError('DISCONNECTED', 'no connection', { retriable: true });
     const version = this.version(open, batches);
     const topicData = this.topicData(batches);
-    const body = { transactionalId, acks, timeoutMs: cluster.settings.requestTimeoutMs, topicData };
+    const timeoutMs = settings.pace?.ackTimeoutMs() ?? cluster.settings.requestTimeoutMs;
+    const body = { transactionalId, acks, timeoutMs, topicData };
     if (acks !== 0) {
       const response = await open.connection.request(PRODUCE, version, body);
       if (response.throttleTimeMs > 0) this.throttle(response.throttleTimeMs);

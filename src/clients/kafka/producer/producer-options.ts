@@ -58,6 +58,16 @@ export interface ProducerOptions<K = Sendable, V = Sendable> extends ClusterOpti
   allowAutoTopicCreation?: boolean;
   /** See every record before it is sent and every outcome, in this order. (`interceptor.classes`) */
   interceptors?: readonly ProducerInterceptor<K, V>[];
+  /** @internal For the façade, whose users set these apart from `requestTimeoutMs` and `retryBackoffMs`. */
+  pace?: ProducerPace;
+}
+
+/** @internal */
+export interface ProducerPace {
+  /** How long the leader may wait for its followers. */
+  ackTimeoutMs(): number;
+  /** The pause before a batch goes again; `failures` counts from 1. */
+  retryPauseMs(failures: number): number;
 }
 
 export const PRODUCER_OPTIONS: OptionNames<ProducerOptions> = {
@@ -81,6 +91,7 @@ export const PRODUCER_OPTIONS: OptionNames<ProducerOptions> = {
   partitioner: true,
   allowAutoTopicCreation: true,
   interceptors: true,
+  pace: true,
 };
 
 /** {@link ProducerOptions} with the defaults filled in, but for what concerns single records. */
@@ -104,6 +115,8 @@ export interface ProducerSettings {
   readonly retries: number;
   readonly partitioner: PartitionerName | Partitioner;
   readonly allowAutoTopicCreation: boolean;
+  /** @internal */
+  readonly pace?: ProducerPace;
 }
 
 const DEFAULT_LINGER_MS = 5;
@@ -155,6 +168,7 @@ export function producerSettings<K, V>(options: ProducerOptions<K, V>): Producer
     retries,
     partitioner,
     allowAutoTopicCreation: options.allowAutoTopicCreation ?? true,
+    ...(options.pace && { pace: options.pace }),
   };
 }
 

@@ -285,7 +285,8 @@ export class Sender {
   }
 
   private pauseMs(failures: number): number {
-    const { env, cluster } = this.options;
+    const { env, cluster, settings } = this.options;
+    if (settings.pace !== undefined) return settings.pace.retryPauseMs(failures);
     const { retryBackoffMs, retryBackoffMaxMs } = cluster.settings;
     return backoffMs(env.random, retryBackoffMs, retryBackoffMaxMs, failures);
   }

@@ -3,6 +3,7 @@ import type { BatchFacts, EachBatchPayload } from '../types/consumer.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import type { FetchedBatch } from './fetched-batch.ts';
 import type { GroupConsumer } from './group-consumer.ts';
+import type { Fetched } from './partition-fetcher.ts';
 
 /** Gives batches to the user's handlers, and resolves and commits around them. */
 export class BatchHandler {
@@ -25,8 +26,19 @@ export class BatchHandler {
     this.heartbeat = calls.heartbeat;
   }
 
-  async handle(batch: FetchedBatch): Promise<void> {
-    if (!this.isRunning()) return;
+  async handle(fetched: Fetched): Promise<void> {
+    const { tenure } = fetched;
+    if (!this.isRunning() || tenure.state !== 'held') return;
+    tenure.work = this.work(fetched);
+    try {
+      await tenure.work;
+    } finally {
+      tenure.work = undefined;
+    }
+  }
+
+  private async work(fetched: Fetched): Promise<void> {
+    const { batch, tenure } = fetched;
     if (batch.isEmpty() && !batch.isEmptyDueToFiltering()) {
       await this.heartbeat();
       return;
@@ -37,22 +49,23 @@ export class BatchHandler {
     instrumentation.emit(instrumentation.events.START_BATCH_PROCESS, facts);
     if (batch.isEmpty()) {
       // Nothing of it is for the user, and yet the group has to get past it.
-      this.group.resolveOffset(batch.topic, batch.partition, Number(batch.lastOffset()));
+      this.group.resolveOffset(tenure, Number(batch.lastOffset()));
       if (this.run.autoCommit) await this.group.commitOffsetsIfNecessary();
-    } else if (this.run.eachMessage !== null) await this.eachMessage(batch);
-    else if (this.run.eachBatch !== null) await this.eachBatch(batch);
+    } else if (this.run.eachMessage !== null) await this.eachMessage(fetched);
+    else if (this.run.eachBatch !== null) await this.eachBatch(fetched);
     const duration = env.clock.nowMs() - startMs;
     instrumentation.emit(instrumentation.events.END_BATCH_PROCESS, { ...facts, duration });
     if (!batch.isEmpty()) await this.autoCommit();
     await this.heartbeat();
   }
 
-  private async eachMessage(batch: FetchedBatch): Promise<void> {
+  private async eachMessage({ batch, tenure }: Fetched): Promise<void> {
     const { topic, partition } = batch;
     const { group, heartbeat } = this;
     const pause = this.pauseOf(batch);
     for (const message of batch.messages) {
-      if (!this.isRunning() || group.hasSeek(topic, partition)) return;
+      if (!this.isRunning() || tenure.state !== 'held' || group.hasSeek(topic, partition)) return;
+      this.settings.counts.records++;
       try {
         await this.run.eachMessage?.({ topic, partition, message, heartbeat, pause });
       } catch (error) {
@@ -61,38 +74,42 @@ export class BatchHandler {
         throw error;
       }
       const isLast = message === batch.messages.at(-1);
-      group.resolveOffset(topic, partition, isLast ? Number(batch.lastOffset()) : Number(message.offset));
+      group.resolveOffset(tenure, isLast ? Number(batch.lastOffset()) : Number(message.offset));
       await heartbeat();
       if (this.run.autoCommit) await group.commitOffsetsIfNecessary();
       if (group.subscriptions.isPaused(topic, partition)) return;
     }
   }
 
-  private async eachBatch(batch: FetchedBatch): Promise<void> {
+  private async eachBatch(fetched: Fetched): Promise<void> {
+    const { batch, tenure } = fetched;
     const { topic, partition } = batch;
+    // A handler that has heard of the partition's end may have left the rest to the next member.
+    let hasHeardOfEnd = false;
+    const isStale = (): boolean => {
+      hasHeardOfEnd = tenure.state !== 'held';
+      return hasHeardOfEnd || this.group.hasSeek(topic, partition);
+    };
+    this.settings.counts.records += batch.messages.length;
     try {
-      await this.run.eachBatch?.(this.payloadOf(batch));
+      await this.run.eachBatch?.(this.payloadOf(fetched, isStale));
     } catch (error) {
       this.tellOf(error, 'eachBatch', { topic, partition, offset: batch.firstOffset() });
       await this.autoCommit();
       throw error;
     }
-    if (this.run.eachBatchAutoResolve) this.group.resolveOffset(topic, partition, Number(batch.lastOffset()));
+    if (this.run.eachBatchAutoResolve && !hasHeardOfEnd)
+      this.group.resolveOffset(tenure, Number(batch.lastOffset()));
   }
 
-  private payloadOf(batch: FetchedBatch): EachBatchPayload {
-    const { topic, partition } = batch;
+  private payloadOf({ batch, tenure }: Fetched, isStale: () => boolean): EachBatchPayload {
     const { group } = this;
     const lastSeen = batch.messages.at(-1)?.offset;
     return {
       batch,
       // Behind the last message there may be records that users do not see, such as a transaction's end.
       resolveOffset: (offset) => {
-        group.resolveOffset(
-          topic,
-          partition,
-          Number(String(offset) === lastSeen ? batch.lastOffset() : offset),
-        );
+        group.resolveOffset(tenure, Number(String(offset) === lastSeen ? batch.lastOffset() : offset));
       },
       heartbeat: this.heartbeat,
       pause: this.pauseOf(batch),
@@ -100,7 +117,7 @@ export class BatchHandler {
         offsets === undefined ? group.commitOffsetsIfNecessary() : group.commitOffsets(offsets),
       uncommittedOffsets: () => group.uncommittedOffsets(),
       isRunning: this.isRunning,
-      isStale: () => group.hasSeek(topic, partition),
+      isStale,
     };
   }
 

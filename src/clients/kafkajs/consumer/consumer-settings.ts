@@ -1,4 +1,5 @@
 import type { Env } from '../../../env/env.ts';
+import type { ClientMetrics } from '../../kafka/consumer/consumer-metrics.ts';
 import type { CompatCluster } from '../compat-cluster.ts';
 import type { Instrumentation } from '../instrumentation.ts';
 import type { RetryOptions } from '../types/common.ts';
@@ -14,7 +15,10 @@ export interface ConsumerSettings {
   readonly instrumentation: Instrumentation<ConsumerEvents>;
   readonly retry: RetryOptions;
   readonly groupId: string;
+  readonly groupInstanceId: string | null;
   readonly assigners: readonly Assigner[];
+  /** Whether the member keeps its partitions while it joins (KIP-429): all of its assigners allow for that. */
+  readonly isCooperative: boolean;
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
@@ -27,6 +31,7 @@ export interface ConsumerSettings {
   /** Whether a topic begins at its beginning for a group that has committed nothing. */
   readonly fromBeginning: ReadonlyMap<string, boolean>;
   readonly committed: OffsetTable;
+  readonly counts: ClientMetrics;
 }
 
 /** What `run` was called with. */

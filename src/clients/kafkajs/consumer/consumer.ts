@@ -1,11 +1,14 @@
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
+import { ClientMetrics } from '../../kafka/consumer/consumer-metrics.ts';
 import { bindMethods } from '../bind-methods.ts';
-import type { CompatCluster } from '../compat-cluster.ts';
+import { type CompatCluster, DEFAULT_CLIENT_ID } from '../compat-cluster.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET } from '../constants.ts';
+import { CooperativeAssigner } from '../cooperative-assigner.ts';
 import { describeGroups } from '../describe-groups.ts';
 import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts';
 import type { Instrumentation } from '../instrumentation.ts';
+import { measuredConsumers } from '../measured.ts';
 import { createRetrier, INITIAL_RETRY_TIME_MS } from '../retrier.ts';
 import { roundRobin } from '../round-robin-assigner.ts';
 import type { RetryOptions } from '../types/common.ts';
@@ -65,6 +68,8 @@ export class CompatConsumer implements Consumer {
   private restartTimer: Timer | undefined;
   /** Whether the user has called `run`, and neither `stop` nor `disconnect` since. */
   private isWanted = false;
+  /** From the user's `disconnect` to the next `connect` or `run`. */
+  private isClosed = false;
 
   /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
   constructor(parts: ConsumerParts, config: ConsumerConfig) {
@@ -72,15 +77,25 @@ export class CompatConsumer implements Consumer {
     this.log = parts.logger.namespace('Consumer');
     this.settings = consumerSettings(parts, config, this.log, this.fromBeginning);
     bindMethods(this);
+    measuredConsumers.set(this, {
+      metrics: () => ({
+        ...this.settings.counts.snapshot([], false),
+        clientId: parts.cluster.options.config.clientId ?? DEFAULT_CLIENT_ID,
+        isClosed: this.isClosed,
+        partitions: this.runner?.group.partitionMetrics() ?? [],
+      }),
+    });
   }
 
   async connect(): Promise<void> {
+    this.isClosed = false;
     await this.parts.cluster.connect();
     this.parts.instrumentation.emit(this.events.CONNECT);
   }
 
   async disconnect(): Promise<void> {
     this.isWanted = false;
+    this.isClosed = true;
     await this.shutDown();
   }
 
@@ -132,6 +147,7 @@ export class CompatConsumer implements Consumer {
       return;
     }
     this.isWanted = true;
+    this.isClosed = false;
     await this.start(runSettings(config));
   }
 
@@ -277,6 +293,7 @@ function consumerSettings(
     sessionTimeout = 30_000,
     heartbeatInterval = 3000,
     partitionAssigners = [roundRobin],
+    groupInstanceId = null,
   } = config;
   if (!groupId) throw invalid('Consumer groupId must be a non-empty string.');
   if (heartbeatInterval >= sessionTimeout) {
@@ -284,6 +301,17 @@ function consumerSettings(
       `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,
     );
   }
+  if (
+    groupInstanceId !== null &&
+    !(typeof groupInstanceId === 'string' && /^[\w.-]{1,249}$/.test(groupInstanceId))
+  ) {
+    throw invalid(
+      `Invalid groupInstanceId "${groupInstanceId}": give 1 to 249 letters, digits, dots, dashes and underscores`,
+    );
+  }
+  const assigners = partitionAssigners.map((create) =>
+    create({ groupId, logger: log, cluster: parts.cluster }),
+  );
   return {
     env: parts.env,
     cluster: parts.cluster,
@@ -291,7 +319,10 @@ function consumerSettings(
     instrumentation: parts.instrumentation,
     retry: parts.retry,
     groupId,
-    assigners: partitionAssigners.map((create) => create({ groupId, logger: log, cluster: parts.cluster })),
+    groupInstanceId,
+    assigners,
+    isCooperative:
+      assigners.length > 0 && assigners.every((assigner) => assigner instanceof CooperativeAssigner),
     sessionTimeoutMs: sessionTimeout,
     rebalanceTimeoutMs: config.rebalanceTimeout ?? 60_000,
     heartbeatIntervalMs: heartbeatInterval,
@@ -303,6 +334,7 @@ function consumerSettings(
     rackId: config.rackId ?? '',
     fromBeginning,
     committed: parts.committed,
+    counts: new ClientMetrics(),
   };
 }
 

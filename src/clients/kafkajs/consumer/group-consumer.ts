@@ -1,20 +1,31 @@
+import type { PartitionMetrics } from '../../kafka/consumer/consumer-metrics.ts';
 import { AssignerProtocol } from '../assigner-protocol.ts';
 import { EARLIEST_OFFSET } from '../constants.ts';
-import { hasType, isRebalancing } from '../error-kinds.ts';
-import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSStaleTopicMetadataAssignment } from '../errors.ts';
+import { CooperativeAssigner } from '../cooperative-assigner.ts';
+import { hasType, isOfMembership } from '../error-kinds.ts';
+import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
 import { Bail, createRetrier, type Retrier } from '../retrier.ts';
 import type { Offsets } from '../types/common.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import { GroupSession, type OffsetsToCommit } from './group-session.ts';
+import { JoinGate } from './join-gate.ts';
 import { OffsetTracker } from './offset-tracker.ts';
 import { SubscriptionState } from './subscription-state.ts';
+import { partitionKey, type Tenure, Tenures } from './tenures.ts';
 
 /**
  * A member of a group: joins and joins again, beats when it is time to and somebody calls, knows what it was given and
  * how far it got, and commits. Does nothing by itself: the runner drives it.
+ *
+ * An eager member is told of a rebalance by the failure of a beat or a commit, which ends all work. For a cooperative one
+ * those do not fail: it {@link GroupConsumer.mustJoin}, and works on meanwhile.
  */
 export class GroupConsumer {
   readonly subscriptions = new SubscriptionState();
+  readonly tenures = new Tenures();
+  /** Holds until a join has ended in an assignment. */
+  mustJoin = false;
+  private readonly gate = new JoinGate();
   private readonly settings: ConsumerSettings;
   private readonly run: RunSettings;
   private readonly session: GroupSession;
@@ -34,7 +45,7 @@ export class GroupConsumer {
   constructor(settings: ConsumerSettings, run: RunSettings) {
     this.settings = settings;
     this.run = run;
-    this.session = new GroupSession(settings.cluster, settings.groupId);
+    this.session = new GroupSession(settings.cluster, settings.groupId, settings.groupInstanceId);
     this.retrier = createRetrier(settings.env, settings.retry);
     this.topics = [...settings.fromBeginning.keys()];
     this.offsets = new OffsetTracker(settings.committed, new Map());
@@ -55,6 +66,26 @@ export class GroupConsumer {
 
   /** Becomes a member with an assignment; again after a rebalance. What does not concern the group's state bails out. */
   joinAndSync(): Promise<void> {
+    return this.settings.isCooperative
+      ? this.gate.closeFor(() => this.joinUntilSynced())
+      : this.joinUntilSynced();
+  }
+
+  /** Lets go of what was revoked, once its handlers have ended and their work is committed. */
+  async handOver(): Promise<void> {
+    const revoked = this.tenures.in('revoked');
+    await Promise.allSettled(revoked.map(({ work }) => work));
+    // Also what the partitions that stay have left uncommitted during the join.
+    try {
+      if (this.run.autoCommit) await this.commit(this.offsets.uncommitted().topics);
+    } catch (error) {
+      // The group waits for this member's join, and takes no commit before.
+      if (!hasType(error, 'REBALANCE_IN_PROGRESS')) throw error;
+    }
+    this.giveUp(revoked);
+  }
+
+  private joinUntilSynced(): Promise<void> {
     const { instrumentation, logger } = this.settings;
     const startMs = this.nowMs;
     return this.retrier(async () => {
@@ -63,10 +94,11 @@ export class GroupConsumer {
         await this.join();
         await this.sync();
       } catch (error) {
-        if (hasType(error, 'UNKNOWN_MEMBER_ID')) this.forgetMember();
-        else if (!isRebalancing(error)) throw new Bail(error);
+        if (!isOfMembership(error)) throw new Bail(error);
+        this.takeNoteOf(error);
         throw new KafkaJSError(error as Error);
       }
+      this.settings.counts.rebalances++;
       const { leaderId, isLeader, groupProtocol } = this.session;
       const payload = {
         ...this.memberFacts,
@@ -88,9 +120,16 @@ export class GroupConsumer {
     this.isOver = true;
   }
 
-  /** The next join is that of a newcomer. */
-  forgetMember(): void {
-    this.session.memberId = '';
+  /** Draws the consequences of what the coordinator has answered. */
+  takeNoteOf(error: unknown): void {
+    // The next join is that of a newcomer.
+    if (hasType(error, 'UNKNOWN_MEMBER_ID')) this.session.memberId = '';
+    if (hasType(error, 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION')) {
+      // Others may have its partitions by now.
+      if (this.settings.isCooperative) this.giveUp(this.tenures.in('held', 'revoked'));
+      this.mustJoin = true;
+    }
+    if (hasType(error, 'REBALANCE_IN_PROGRESS')) this.mustJoin = true;
   }
 
   leave(): Promise<void> {
@@ -105,22 +144,23 @@ export class GroupConsumer {
     return this.beating;
   }
 
-  /** Throws when a subscribed topic has other partitions than when the group was joined. */
+  /** The member must join when a subscribed topic has more partitions than when the group was joined. */
   checkForStaleAssignment(): void {
     const counts = this.countPartitions();
     for (const [topic, count] of this.partitionCounts ?? counts) {
-      const now = counts.get(topic) ?? 0;
-      if (now <= count) continue;
-      const unknownPartitions = Array.from({ length: now - count }, (_, index) => count + index);
-      throw new KafkaJSStaleTopicMetadataAssignment('Topic has been updated', {
-        topic,
-        unknownPartitions: unknownPartitions as never,
-      });
+      if (this.mustJoin || (counts.get(topic) ?? 0) <= count) continue;
+      this.settings.logger.namespace('ConsumerGroup').warn('Topic has been updated, resync group', { topic });
+      this.mustJoin = true;
     }
   }
 
-  /** Takes up seeks, and looks up where partitions begin that nothing is known of. */
+  /** Takes up seeks, and looks up where partitions begin that nothing is known of. During a join these have to wait. */
   async settleOffsets(): Promise<void> {
+    if (this.gate.isClosed) return;
+    await this.ask(() => this.lookUpOffsets());
+  }
+
+  private async lookUpOffsets(): Promise<void> {
     for (const [key, seek] of [...this.seeks]) {
       this.seeks.delete(key);
       await this.moveTo(seek.topic, seek.partition, seek.offset);
@@ -144,19 +184,35 @@ export class GroupConsumer {
 
   /** Where the next fetch of a partition begins; undefined for one that is not to be fetched. */
   nextOffset(topic: string, partition: number): number | undefined {
-    return this.subscriptions.isPaused(topic, partition) ? undefined : this.offsets.next(topic, partition);
+    const waits = this.subscriptions.isPaused(topic, partition) || this.hasSeek(topic, partition);
+    return waits ? undefined : this.offsets.next(topic, partition);
   }
 
   seek(topic: string, partition: number, offset: number): void {
-    this.seeks.set(keyOf(topic, partition), { topic, partition, offset });
+    this.seeks.set(partitionKey(topic, partition), { topic, partition, offset });
   }
 
   hasSeek(topic: string, partition: number): boolean {
-    return this.seeks.has(keyOf(topic, partition));
+    return this.seeks.has(partitionKey(topic, partition));
   }
 
-  resolveOffset(topic: string, partition: number, offset: number): void {
-    this.offsets.resolve(topic, partition, offset);
+  resolveOffset({ topic, partition, state }: Tenure, offset: number): void {
+    if (state !== 'over') this.offsets.resolve(topic, partition, offset);
+  }
+
+  partitionMetrics(): PartitionMetrics[] {
+    return this.tenures.in('held').map(({ topic, partition, log, replicaId }) => {
+      const position = this.offsets.next(topic, partition);
+      const isKnown = position !== undefined && log !== undefined;
+      return {
+        topic,
+        partition,
+        position,
+        lag: isKnown ? Math.max(0, log.endOffset - position) : undefined,
+        lead: isKnown && log.startOffset >= 0 ? Math.max(0, position - log.startOffset) : undefined,
+        preferredReplica: replicaId,
+      };
+    });
   }
 
   uncommittedOffsets(): Offsets {
@@ -169,11 +225,16 @@ export class GroupConsumer {
     await this.beginAtDefault(topic, [{ partition }]);
   }
 
-  /** Commits these, or all that has been resolved and not committed. */
+  /** Commits these, or all that has been resolved and not committed: that is left for later during a cooperative join. */
   async commitOffsets(offsets?: { readonly topics: readonly OffsetsToCommit[] }): Promise<void> {
-    const topics = offsets?.topics ?? this.offsets.uncommitted().topics;
+    if (offsets !== undefined) await this.commit(offsets.topics);
+    else await this.unlessRebalancing(() => this.commit(this.offsets.uncommitted().topics));
+  }
+
+  private async commit(topics: readonly OffsetsToCommit[]): Promise<void> {
     if (topics.length > 0) {
-      await this.session.commit(topics);
+      await this.ask(() => this.session.commit(topics));
+      this.settings.counts.commits++;
       const { instrumentation } = this.settings;
       instrumentation.emit(instrumentation.events.COMMIT_OFFSETS, { ...this.generationFacts, topics });
       for (const { topic, partitions } of topics) {
@@ -193,6 +254,35 @@ export class GroupConsumer {
       await this.commitOffsets();
   }
 
+  /** Asks the coordinator. A cooperative member takes note of a refusal before anything else is sent. */
+  private ask(request: () => Promise<void>): Promise<void> {
+    if (!this.settings.isCooperative) return request();
+    return this.gate.pass(() =>
+      request().catch((error: unknown) => {
+        this.takeNoteOf(error);
+        throw error;
+      }),
+    );
+  }
+
+  /** For what is done again and again, and may be left out while a cooperative group changes. */
+  private async unlessRebalancing(job: () => Promise<void>): Promise<void> {
+    if (this.gate.isClosed) return;
+    try {
+      await job();
+    } catch (error) {
+      if (!this.settings.isCooperative || !isOfMembership(error)) throw error;
+    }
+  }
+
+  private giveUp(tenures: readonly Tenure[]): void {
+    for (const tenure of tenures) {
+      if (tenure.state === 'over') continue;
+      this.tenures.end(tenure);
+      this.offsets.clear(tenure.topic, tenure.partition);
+    }
+  }
+
   private get nowMs(): number {
     return this.settings.env.clock.nowMs();
   }
@@ -204,7 +294,17 @@ export class GroupConsumer {
   private async join(): Promise<void> {
     const { cluster, groupId, sessionTimeoutMs, rebalanceTimeoutMs, assigners } = this.settings;
     await cluster.coordinatorOf(groupId);
-    await this.session.join({ sessionTimeoutMs, rebalanceTimeoutMs, assigners, topics: this.topics });
+    const { topics, session } = this;
+    const claim = {
+      ownedPartitions: this.settings.isCooperative ? this.tenures.in('held') : [],
+      generationId: session.memberId === '' ? -1 : session.generationId,
+    };
+    const protocols = assigners.map((assigner) =>
+      assigner instanceof CooperativeAssigner
+        ? assigner.protocol({ topics }, claim)
+        : assigner.protocol({ topics }),
+    );
+    await session.join({ sessionTimeoutMs, rebalanceTimeoutMs, protocols });
   }
 
   private async sync(): Promise<void> {
@@ -218,7 +318,13 @@ export class GroupConsumer {
     await this.learnOf(given);
     this.assignment = given;
     this.subscriptions.assign(given);
-    this.offsets = new OffsetTracker(this.settings.committed, given);
+    if (!this.settings.isCooperative) {
+      for (const tenure of this.tenures.in('held')) this.tenures.end(tenure);
+      this.offsets = new OffsetTracker(this.settings.committed, given);
+    }
+    for (const { topic, partition } of this.tenures.assign(given)) this.offsets.add(topic, partition);
+    // What is revoked goes to its next member by another rebalance.
+    this.mustJoin = this.tenures.in('revoked').length > 0;
   }
 
   /** The leader may know of partitions that have come after this member's metadata. */
@@ -266,10 +372,12 @@ export class GroupConsumer {
   private async beatIfDue(): Promise<void> {
     const { heartbeatIntervalMs, instrumentation } = this.settings;
     if (this.session.memberId === '' || this.nowMs < this.lastBeatMs + heartbeatIntervalMs) return;
-    const payload = this.generationFacts;
-    await this.session.heartbeat();
-    instrumentation.emit(instrumentation.events.HEARTBEAT, payload);
-    this.lastBeatMs = this.nowMs;
+    await this.unlessRebalancing(async () => {
+      const payload = this.generationFacts;
+      await this.ask(() => this.session.heartbeat());
+      instrumentation.emit(instrumentation.events.HEARTBEAT, payload);
+      this.lastBeatMs = this.nowMs;
+    });
   }
 
   private async moveTo(topic: string, partition: number, offset: number): Promise<void> {
@@ -296,8 +404,4 @@ export class GroupConsumer {
       this.offsets.setCommitted(topic, partition, Number(offset));
     }
   }
-}
-
-function keyOf(topic: string, partition: number): string {
-  return `${topic} ${partition}`;
 }

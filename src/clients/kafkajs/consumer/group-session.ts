@@ -9,10 +9,11 @@ import { SyncGroupRequest, SyncGroupResponse } from '../../../wire/kafka/message
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { CompatCluster } from '../compat-cluster.ts';
 import { protocolError } from '../error-types.ts';
-import type { Assigner, GroupMember, GroupMemberAssignment } from '../types/consumer.ts';
+import type { GroupMember, GroupMemberAssignment, GroupState } from '../types/consumer.ts';
 
 /** The versions that have what is said here, and no more. */
 const JOIN_VERSIONS = { min: 2, max: 5 };
+const STATIC_JOIN_VERSIONS = { min: 5, max: 5 };
 const SYNC_VERSIONS = { min: 1, max: 4 };
 const HEARTBEAT_VERSIONS = { min: 1, max: 4 };
 const LEAVE_VERSIONS = { min: 1, max: 2 };
@@ -41,8 +42,11 @@ export class GroupSession {
   /** Of all members, when this one leads them. */
   members: GroupMember[] = [];
   private readonly cluster: CompatCluster;
+  /** Of a static member (KIP-345). */
+  private readonly groupInstanceId: string | null;
 
-  constructor(cluster: CompatCluster, groupId: string) {
+  constructor(cluster: CompatCluster, groupId: string, groupInstanceId: string | null = null) {
+    this.groupInstanceId = groupInstanceId;
     this.cluster = cluster;
     this.groupId = groupId;
   }
@@ -54,12 +58,10 @@ export class GroupSession {
   async join(options: {
     readonly sessionTimeoutMs: number;
     readonly rebalanceTimeoutMs: number;
-    readonly assigners: readonly Assigner[];
-    readonly topics: string[];
+    readonly protocols: readonly GroupState[];
   }): Promise<void> {
-    const protocols = options.assigners.map((assigner) => assigner.protocol({ topics: options.topics }));
     for (;;) {
-      const answer = await this.askToJoin(options, protocols);
+      const answer = await this.askToJoin(options, options.protocols);
       if (answer.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
         this.memberId = answer.memberId;
         continue;
@@ -87,6 +89,7 @@ export class GroupSession {
         groupId,
         generationId,
         memberId,
+        groupInstanceId: this.groupInstanceId,
         assignments: assignments.map(({ memberId: id, memberAssignment }) => ({
           memberId: id,
           assignment: memberAssignment,
@@ -103,16 +106,18 @@ export class GroupSession {
     const answer = await this.cluster.request(
       this.coordinator,
       { request: HeartbeatRequest, response: HeartbeatResponse },
-      { groupId, generationId, memberId },
+      { groupId, generationId, memberId, groupInstanceId: this.groupInstanceId },
       { versions: HEARTBEAT_VERSIONS },
     );
     this.check(answer.errorCode);
   }
 
+  /** A static member stays one until its session is over. */
   async leave(): Promise<void> {
     const { groupId, memberId } = this;
     if (memberId === '') return;
     this.memberId = '';
+    if (this.groupInstanceId !== null) return;
     const answer = await this.cluster.request(
       this.coordinator,
       { request: LeaveGroupRequest, response: LeaveGroupResponse },
@@ -132,6 +137,7 @@ export class GroupSession {
         groupId,
         generationIdOrMemberEpoch: generationId,
         memberId,
+        groupInstanceId: this.groupInstanceId,
         topics: topics.map(({ topic, partitions }) => ({
           name: topic,
           partitions: partitions.map(({ partition, offset, metadata = null }) => ({
@@ -193,11 +199,15 @@ export class GroupSession {
         sessionTimeoutMs,
         rebalanceTimeoutMs,
         memberId,
+        groupInstanceId: this.groupInstanceId,
         protocolType: 'consumer',
         protocols: [...protocols],
       },
       // The answer may come as late as the slowest of the members.
-      { versions: JOIN_VERSIONS, timeoutMs: rebalanceTimeoutMs + JOIN_GRACE_MS },
+      {
+        versions: this.groupInstanceId === null ? JOIN_VERSIONS : STATIC_JOIN_VERSIONS,
+        timeoutMs: rebalanceTimeoutMs + JOIN_GRACE_MS,
+      },
     );
   }
 

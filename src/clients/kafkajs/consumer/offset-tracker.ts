@@ -22,6 +22,12 @@ export class OffsetTracker {
     }
   }
 
+  /** A partition that comes to those that the member keeps. */
+  add(topic: string, partition: number): void {
+    getOrPut(this.resolved, topic, () => new Map());
+    this.clear(topic, partition);
+  }
+
   /** What is fetched next; undefined while it is not known where to begin. */
   next(topic: string, partition: number): number | undefined {
     return this.resolved.get(topic)?.get(partition) ?? known(this.committed.get(topic)?.get(partition));

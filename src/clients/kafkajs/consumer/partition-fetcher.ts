@@ -1,11 +1,13 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../wire/kafka/messages/01-fetch.ts';
+import { pause } from '../../kafka/cluster/pause.ts';
 import { hasType } from '../error-kinds.ts';
 import { protocolError } from '../error-types.ts';
-import { KafkaJSConnectionError, KafkaJSStaleTopicMetadataAssignment } from '../errors.ts';
+import { KafkaJSConnectionError } from '../errors.ts';
 import type { ConsumerSettings } from './consumer-settings.ts';
 import { FetchedBatch } from './fetched-batch.ts';
 import type { GroupConsumer } from './group-consumer.ts';
+import { partitionKey, type Tenure } from './tenures.ts';
 
 /** Topics by name, without sessions: each request says all that it wants. */
 const FETCH_VERSIONS = { min: 4, max: 12 };
@@ -22,7 +24,17 @@ const STALE_METADATA = [
   'UNKNOWN_TOPIC_OR_PARTITION',
 ];
 
+/** The broker that was asked for metadata may not have heard of the new leader either. */
+const STALE_METADATA_PAUSE_MS = 100;
+
+/** A batch, and the tenure in which it was asked for. */
+export interface Fetched {
+  readonly batch: FetchedBatch;
+  readonly tenure: Tenure;
+}
+
 interface Wanted {
+  readonly tenure: Tenure;
   readonly topic: string;
   readonly partition: number;
   readonly fetchOffset: number;
@@ -45,10 +57,11 @@ export class PartitionFetcher {
     nodeId: number,
     busy: ReadonlySet<string>,
     signal: AbortSignal,
-  ): Promise<FetchedBatch[] | undefined> {
+  ): Promise<Fetched[] | undefined> {
     try {
       await this.settings.cluster.refreshMetadataIfNecessary();
       this.group.checkForStaleAssignment();
+      if (this.group.mustJoin && !this.settings.isCooperative) return [];
       await this.group.settleOffsets();
       const wanted = this.wantedOf(nodeId, busy);
       if (wanted.length === 0) return undefined;
@@ -67,13 +80,16 @@ export class PartitionFetcher {
       for (const { partitionId: partition, leader, offlineReplicas } of cluster.findTopicPartitionMetadata(
         topic,
       )) {
-        const key = `${topic} ${partition}`;
-        if (!partitions.includes(partition) || busy.has(key)) continue;
+        const key = partitionKey(topic, partition);
+        const tenure = this.group.tenures.of(topic, partition);
+        if (tenure === undefined || !partitions.includes(partition) || busy.has(key)) continue;
         const replica = this.readReplicaOf(key);
         const source =
           replica === undefined || offlineReplicas?.includes(replica) === true ? leader : replica;
+        tenure.replicaId = source === leader ? undefined : source;
         const fetchOffset = this.group.nextOffset(topic, partition);
-        if (source === nodeId && fetchOffset !== undefined) wanted.push({ topic, partition, fetchOffset });
+        if (source === nodeId && fetchOffset !== undefined)
+          wanted.push({ tenure, topic, partition, fetchOffset });
       }
     }
     return wanted;
@@ -87,9 +103,11 @@ export class PartitionFetcher {
     return undefined;
   }
 
-  private async ask(nodeId: number, wanted: readonly Wanted[], signal: AbortSignal): Promise<FetchedBatch[]> {
+  private async ask(nodeId: number, wanted: readonly Wanted[], signal: AbortSignal): Promise<Fetched[]> {
     const { cluster, maxWaitMs, minBytes, maxBytes, isolationLevel, rackId, maxBytesPerPartition } =
       this.settings;
+    const { clock } = this.settings.env;
+    const startMs = clock.monotonicMs();
     const answer = await cluster.request(
       nodeId,
       { request: FetchRequest, response: FetchResponse },
@@ -114,17 +132,29 @@ export class PartitionFetcher {
       { versions: FETCH_VERSIONS, signal },
     );
     if (answer.errorCode !== ErrorCode.NONE) throw protocolError(answer.errorCode);
-    const batches: FetchedBatch[] = [];
+    const sizes = answer.responses.flatMap(({ partitions }) =>
+      partitions.map(({ records }) => records?.length ?? 0),
+    );
+    this.settings.counts.fetched(
+      sizes.reduce((sum, size) => sum + size, 0),
+      clock.monotonicMs() - startMs,
+    );
+    const batches: Fetched[] = [];
     for (const { topic, partitions } of answer.responses) {
       for (const fetched of partitions) {
         const { partitionIndex: partition } = fetched;
         const asked = wanted.find((each) => each.topic === topic && each.partition === partition);
-        if (asked === undefined) continue;
+        if (asked?.tenure.state !== 'held') continue;
+        const { tenure, fetchOffset } = asked;
         await this.check(topic, partition, fetched.errorCode);
+        if (fetched.errorCode === ErrorCode.NONE) {
+          const endOffset = isolationLevel === 0 ? fetched.highWatermark : fetched.lastStableOffset;
+          tenure.log = { startOffset: fetched.logStartOffset, endOffset };
+        }
         if (fetched.preferredReadReplica >= 0) this.prefer(topic, partition, fetched.preferredReadReplica);
         if (this.group.hasSeek(topic, partition) || this.group.subscriptions.isPaused(topic, partition))
           continue;
-        batches.push(new FetchedBatch({ ...fetched, topic, partition, fetchOffset: asked.fetchOffset }));
+        batches.push({ batch: new FetchedBatch({ ...fetched, topic, partition, fetchOffset }), tenure });
       }
     }
     return batches;
@@ -133,14 +163,14 @@ export class PartitionFetcher {
   private prefer(topic: string, partition: number, nodeId: number): void {
     const { env, cluster } = this.settings;
     const untilMs = env.clock.nowMs() + (cluster.options.metadataMaxAge ?? DEFAULT_PREFERENCE_MS);
-    this.readReplicas.set(`${topic} ${partition}`, { nodeId, untilMs });
+    this.readReplicas.set(partitionKey(topic, partition), { nodeId, untilMs });
   }
 
   private async check(topic: string, partition: number, errorCode: number): Promise<void> {
     if (errorCode === ErrorCode.NONE) return;
     if (errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) throw protocolError(errorCode);
     // A replica may be behind the leader; then it is the leader's to say.
-    if (this.readReplicas.delete(`${topic} ${partition}`)) return;
+    if (this.readReplicas.delete(partitionKey(topic, partition))) return;
     const facts = { topic, partition, ...this.group.memberFacts };
     this.settings.logger
       .namespace('ConsumerGroup')
@@ -149,15 +179,12 @@ export class PartitionFetcher {
   }
 
   private async recover(error: unknown): Promise<void> {
-    const { cluster, logger } = this.settings;
+    const { cluster, env, isCooperative } = this.settings;
     if (hasType(error, ...STALE_METADATA)) {
+      // A leader that moves is no matter for the group. A topic that is gone may be back without the offsets that it had.
+      if (error.type === 'UNKNOWN_TOPIC_OR_PARTITION' && !isCooperative) this.group.mustJoin = true;
+      await pause(env.timers, STALE_METADATA_PAUSE_MS);
       await cluster.refreshMetadata();
-      await this.group.joinAndSync();
-      return;
-    }
-    if (error instanceof KafkaJSStaleTopicMetadataAssignment) {
-      logger.namespace('ConsumerGroup').warn(`${error.message}, resync group`, { topic: error.topic });
-      await this.group.joinAndSync();
       return;
     }
     if (error instanceof KafkaJSConnectionError) {

@@ -1,18 +1,18 @@
 import { pause } from '../../kafka/cluster/pause.ts';
-import { hasType, isRebalancing } from '../error-kinds.ts';
+import { hasType, isOfMembership, isRebalancing } from '../error-kinds.ts';
 import {
   KafkaJSFetcherRebalanceError,
   KafkaJSNoBrokerAvailableError,
   KafkaJSNotImplemented,
 } from '../errors.ts';
-import { Bail, createRetrier, type Retrier } from '../retrier.ts';
+import { Limiter } from '../limiter.ts';
+import { Bail, createRetrier, INITIAL_RETRY_TIME_MS, type Retrier } from '../retrier.ts';
 import { BatchHandler } from './batch-handler.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
-import type { FetchedBatch } from './fetched-batch.ts';
 import { GroupConsumer } from './group-consumer.ts';
 import type { OffsetsToCommit } from './group-session.ts';
-import { Limiter } from './limiter.ts';
-import { PartitionFetcher } from './partition-fetcher.ts';
+import { type Fetched, PartitionFetcher } from './partition-fetcher.ts';
+import { partitionKey } from './tenures.ts';
 
 const LAST_JOIN_MS = 5000;
 
@@ -21,7 +21,7 @@ const LAST_JOIN_MS = 5000;
  *
  *     idle --start: joined--> running
  *     idle --start, stop before it has joined--> stopped
- *     running --the group rebalances--> running, joined again
+ *     running --the group rebalances--> running, joined again: the loops end for it, unless the member is cooperative
  *     running --something fails, again and again--> crashed: its owner hears of it
  *     running --stop--> stopped, once the batches under way are done; the group is left
  */
@@ -42,6 +42,10 @@ export class Runner {
   private isMember = false;
   /** The join under way. */
   private joining: Promise<void> | undefined;
+  /** The joins of a cooperative member, which go on beside the loops. */
+  private rebalancing: Promise<void> | undefined;
+  /** What has ended the loops, or keeps the next ones from beginning. */
+  private failure: { readonly error: unknown } | undefined;
   private loop: Promise<void> = Promise.resolve();
   private tellStopped: () => void = () => undefined;
   /** Aborted to end the fetches under way. */
@@ -89,6 +93,7 @@ export class Runner {
     this.tellStopped();
     if (this.joining !== undefined) await this.joinedSoon(this.joining);
     else await this.loop;
+    if (this.rebalancing !== undefined) await this.joinedSoon(this.rebalancing);
     await this.leave();
   }
 
@@ -148,6 +153,14 @@ export class Runner {
 
   private async leave(): Promise<void> {
     this.isMember = false;
+    if (this.settings.isCooperative && this.run.autoCommit) {
+      // What was left for after a join.
+      await this.group.commitOffsets().catch((error: unknown) => {
+        this.settings.logger
+          .namespace('Runner')
+          .warn('The last offsets were not committed', { error: String(error) });
+      });
+    }
     try {
       await this.group.leave();
     } catch (error) {
@@ -161,6 +174,7 @@ export class Runner {
         await this.retrier(() => this.consumeUntilFailure());
       } catch (error) {
         this.running = false;
+        this.group.end();
         await this.leave();
         // Whoever stops this now has nothing to wait for: the crash is dealt with apart.
         if (!this.isStopped) void this.onCrash(error);
@@ -170,16 +184,21 @@ export class Runner {
 
   private async consumeUntilFailure(): Promise<void> {
     if (!this.running) return;
-    const { logger, instrumentation } = this.settings;
+    const { logger, instrumentation, isCooperative } = this.settings;
     try {
+      if (this.group.mustJoin && !isCooperative) await this.join();
       await this.fetchFromAll();
     } catch (error) {
-      if (isRebalancing(error)) {
+      if (isCooperative && isOfMembership(error)) {
+        // The member has taken note already. A coordinator that moves is given time.
+        if (hasType(error, 'NOT_COORDINATOR_FOR_GROUP'))
+          await pause(this.settings.env.timers, INITIAL_RETRY_TIME_MS);
+      } else if (isRebalancing(error)) {
         const facts = this.group.memberFacts;
         const { message } = error as Error;
         logger.namespace('Runner').warn('The group is rebalancing, re-joining', { ...facts, error: message });
         instrumentation.emit(instrumentation.events.REBALANCING, facts);
-        await this.join();
+        this.group.mustJoin = true;
       } else if (hasType(error, 'UNKNOWN_MEMBER_ID')) {
         logger
           .namespace('Runner')
@@ -187,8 +206,7 @@ export class Runner {
             ...this.group.memberFacts,
             error: error.message,
           });
-        this.group.forgetMember();
-        await this.join();
+        this.group.takeNoteOf(error);
       } else if (error instanceof KafkaJSNotImplemented || error instanceof KafkaJSNoBrokerAvailableError) {
         throw new Bail(error);
       } else if (!(error instanceof KafkaJSFetcherRebalanceError)) throw error;
@@ -202,20 +220,48 @@ export class Runner {
     const round = new AbortController();
     this.round = round;
     if (!this.running) return;
-    let failure: { readonly error: unknown } | undefined;
+    if (this.failure !== undefined) round.abort();
     await Promise.all(
       nodeIds.map(async (nodeId) => {
         try {
           while (!round.signal.aborted) await this.fetchOnce(nodeId, nodeIds, round.signal);
         } catch (error) {
-          failure ??= { error };
-          round.abort();
-          this.nudge.abort();
-          this.nudge = new AbortController();
+          this.fail(error);
         }
       }),
     );
+    const { failure } = this;
+    this.failure = undefined;
     if (failure !== undefined) throw failure.error;
+  }
+
+  private fail(error: unknown): void {
+    this.failure ??= { error };
+    this.round.abort();
+    this.wake();
+  }
+
+  /** Where a cooperative member must join, it does so beside its work. */
+  private rebalanceIfDue(): void {
+    if (!this.settings.isCooperative || !this.group.mustJoin || !this.running || this.failure !== undefined)
+      return;
+    this.rebalancing ??= this.rebalance()
+      .catch((error: unknown) => this.fail(error))
+      .finally(() => {
+        this.rebalancing = undefined;
+      });
+  }
+
+  private async rebalance(): Promise<void> {
+    const { logger, instrumentation } = this.settings;
+    logger.namespace('Runner').info('The group is rebalancing, re-joining', this.group.memberFacts);
+    instrumentation.emit(instrumentation.events.REBALANCING, this.group.memberFacts);
+    await this.group.handOver();
+    while (this.group.mustJoin && this.running) {
+      await this.group.joinAndSync();
+      this.wake();
+      await this.group.handOver();
+    }
   }
 
   private async fetchOnce(nodeId: number, nodeIds: readonly number[], signal: AbortSignal): Promise<void> {
@@ -227,6 +273,8 @@ export class Runner {
     ) {
       throw new KafkaJSFetcherRebalanceError();
     }
+    if (this.group.mustJoin && !this.settings.isCooperative) throw new KafkaJSFetcherRebalanceError();
+    this.rebalanceIfDue();
     const startMs = env.clock.nowMs();
     instrumentation.emit(instrumentation.events.FETCH_START, { nodeId });
     const nudge = this.nudge.signal;
@@ -244,8 +292,8 @@ export class Runner {
     else await this.work(batches);
   }
 
-  private async work(batches: readonly FetchedBatch[]): Promise<void> {
-    const keys = batches.map(({ topic, partition }) => `${topic} ${partition}`);
+  private async work(batches: readonly Fetched[]): Promise<void> {
+    const keys = batches.map(({ batch }) => partitionKey(batch.topic, batch.partition));
     for (const key of keys) this.busy.add(key);
     try {
       const outcomes = await Promise.allSettled(
@@ -261,6 +309,7 @@ export class Runner {
   private async heartbeat(): Promise<void> {
     try {
       await this.group.heartbeat();
+      this.rebalanceIfDue();
     } catch (error) {
       if (isRebalancing(error) && this.run.autoCommit) await this.group.commitOffsets();
       throw error;

@@ -14,14 +14,14 @@ import {
   KafkaJSNonRetriableError,
   KafkaJSNumberOfRetriesExceeded,
 } from '../errors.ts';
-import { createRetrier } from '../retrier.ts';
+import { createRetrier, retryPauseMs } from '../retrier.ts';
 import type { IHeaders, Message, RetryOptions } from '../types/common.ts';
 import type { PartitionerArgs, ProducerBatch, RecordMetadata, TopicMessages } from '../types/producer.ts';
+import type { ProducerTally } from './producer-tally.ts';
 
 /** What one producer of ours is made for; kafkajs lets every call choose. */
 export interface SendMode {
   readonly acks: number;
-  readonly timeoutMs: number;
   readonly compression: number;
 }
 
@@ -31,7 +31,9 @@ export interface MessageSenderParts {
   readonly retry: RetryOptions;
   readonly partitioner: (args: PartitionerArgs) => number;
   readonly isIdempotent: boolean;
+  /** No limit of the user's where it is falsy. */
   readonly maxInFlightRequests: number | undefined;
+  readonly tally: ProducerTally;
 }
 
 const DEFAULT_TIMEOUT_MS = 30_000;
@@ -40,6 +42,9 @@ const BATCH_BYTES = 512 * 1024;
 /** Whether a record is too large is the broker's to say. */
 const MAX_REQUEST_BYTES = 128 * 1024 * 1024;
 const DEFAULT_RETRIES = 5;
+/** Brokers know so many batches of a producer again. */
+const MOST_IDEMPOTENT_IN_FLIGHT = 5;
+const LEAST_DELIVERY_TIMEOUT_MS = 120_000;
 
 /** Sends messages by producers of ours, one for each mode that was asked for. */
 export class MessageSender {
@@ -47,27 +52,31 @@ export class MessageSender {
   private readonly producers = new Map<string, Producer>();
   /** By topic, what resolves when all calls so far have their messages on the way. */
   private readonly tails = new Map<string, Promise<void>>();
+  /** `timeout` of the latest call: calls share requests, and a request has one. */
+  private ackTimeoutMs = DEFAULT_TIMEOUT_MS;
 
   constructor(parts: MessageSenderParts) {
     this.parts = parts;
   }
 
   async sendBatch(batch: ProducerBatch): Promise<RecordMetadata[]> {
-    const { acks = -1, timeout, compression = 0, topicMessages = [] } = batch;
-    const producer = this.producerFor({ acks, timeoutMs: timeout ?? DEFAULT_TIMEOUT_MS, compression });
-    return this.sendBy(producer, topicMessages, acks);
+    const { acks = -1, compression = 0 } = batch;
+    return this.sendBy(this.producerFor({ acks, compression }), batch);
   }
 
   /** Places messages and sends them, behind those of earlier calls to the same topics. */
   async sendBy(
     producer: Producer,
-    topicMessages: readonly TopicMessages[],
-    acks: number,
+    { topicMessages = [], acks = -1, timeout }: ProducerBatch,
   ): Promise<RecordMetadata[]> {
+    const ackTimeoutMs = timeout ?? DEFAULT_TIMEOUT_MS;
+    if (!(ackTimeoutMs >= 0 && ackTimeoutMs <= 0x7fff_ffff))
+      throw new KafkaJSNonRetriableError(`Invalid timeout ${timeout}`);
     const merged = merge(topicMessages);
     const topics = merged.map(({ topic }) => topic);
     const started = Promise.all(topics.map((topic) => this.tails.get(topic))).then(async () => {
       const records = await this.place(merged);
+      this.ackTimeoutMs = Math.ceil(ackTimeoutMs);
       return { records, acknowledged: this.send(producer, records) };
     });
     const tail = started.then(
@@ -122,27 +131,35 @@ export class MessageSender {
   async close(): Promise<void> {
     const producers = [...this.producers.values()];
     this.producers.clear();
-    await Promise.all(producers.map((producer) => producer.close()));
+    await Promise.all(producers.map((producer) => this.parts.tally.close(producer)));
   }
 
   private producerFor(mode: SendMode): Producer {
-    const { env } = this.parts;
-    return getOrPut(this.producers, JSON.stringify(mode), () => new Producer(env, this.optionsFor(mode)));
+    const { env, tally } = this.parts;
+    return getOrPut(this.producers, JSON.stringify(mode), () =>
+      tally.add(new Producer(env, this.optionsFor(mode))),
+    );
   }
 
   /** The options of a producer of ours that does what was asked for. */
-  optionsFor({ acks, timeoutMs, compression }: SendMode) {
-    const { cluster, isIdempotent, maxInFlightRequests, retry } = this.parts;
+  optionsFor({ acks, compression }: SendMode, isIdempotent = this.parts.isIdempotent) {
+    const { env, cluster, maxInFlightRequests, retry } = this.parts;
     const codec = COMPRESSION_NAMES[compression];
     if (codec === undefined) throw new KafkaJSNonRetriableError(`Invalid compression type ${compression}`);
     if (acks !== 0 && acks !== 1 && acks !== -1) throw new KafkaJSNonRetriableError(`Invalid acks ${acks}`);
+    const common = clusterOptions(cluster.options, cluster.brokers);
+    const mostInFlight = isIdempotent ? MOST_IDEMPOTENT_IN_FLIGHT : Number.POSITIVE_INFINITY;
     return {
-      ...clusterOptions(cluster.options, cluster.brokers),
-      requestTimeoutMs: timeoutMs,
+      ...common,
+      deliveryTimeoutMs: Math.max(LEAST_DELIVERY_TIMEOUT_MS, 2 * (common.requestTimeoutMs ?? 0)),
+      pace: {
+        ackTimeoutMs: () => this.ackTimeoutMs,
+        retryPauseMs: (failures: number) => retryPauseMs(env, retry, failures),
+      },
       acks,
       compression: codec,
       idempotence: isIdempotent,
-      ...(maxInFlightRequests !== undefined && { maxInFlightRequests }),
+      ...(maxInFlightRequests ? { maxInFlightRequests: Math.min(maxInFlightRequests, mostInFlight) } : {}),
       retries: Math.min(retry.retries ?? DEFAULT_RETRIES, 0x7fff_ffff),
       retryBackoffMs: retry.initialRetryTime ?? 300,
       retryBackoffMaxMs: retry.maxRetryTime ?? 30_000,

@@ -1,9 +1,10 @@
 import type { Env } from '../../../env/env.ts';
 import { bindMethods } from '../bind-methods.ts';
-import type { CompatCluster } from '../compat-cluster.ts';
+import { type CompatCluster, DEFAULT_CLIENT_ID } from '../compat-cluster.ts';
 import type { OffsetTable } from '../consumer/offset-tracker.ts';
 import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
 import type { Instrumentation } from '../instrumentation.ts';
+import { measuredProducers } from '../measured.ts';
 import type { RetryOptions } from '../types/common.ts';
 import type { Logger } from '../types/logging.ts';
 import type {
@@ -18,6 +19,7 @@ import type {
 } from '../types/producer.ts';
 import { checkBatch } from './check-batch.ts';
 import { MessageSender } from './message-sender.ts';
+import { ProducerTally } from './producer-tally.ts';
 import { Transactions } from './transactions.ts';
 
 export const PRODUCER_EVENTS: ProducerEvents = {
@@ -52,6 +54,8 @@ export class CompatProducer implements Producer {
   private readonly sender: MessageSender;
   private readonly transactions: Transactions | undefined;
   private status: 'connected' | 'disconnecting' | 'disconnected' = 'disconnected';
+  /** From `disconnect` to the next `connect`. */
+  private isClosed = false;
 
   /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
   constructor(parts: ProducerParts, config: ProducerConfig) {
@@ -71,6 +75,7 @@ export class CompatProducer implements Producer {
       partitioner: (config.createPartitioner ?? parts.defaultPartitioner)(),
       isIdempotent: idempotent,
       maxInFlightRequests: config.maxInFlightRequests,
+      tally: new ProducerTally(),
     };
     this.sender = new MessageSender(senderParts);
     const { transactionalId, transactionTimeout = 60_000 } = config;
@@ -85,9 +90,17 @@ export class CompatProducer implements Producer {
       });
     }
     bindMethods(this);
+    measuredProducers.set(this, {
+      metrics: () => ({
+        clientId: parts.cluster.options.config.clientId ?? DEFAULT_CLIENT_ID,
+        isClosed: this.isClosed,
+        ...senderParts.tally.counts,
+      }),
+    });
   }
 
   async connect(): Promise<void> {
+    this.isClosed = false;
     await this.parts.cluster.connect();
     this.status = 'connected';
     this.parts.instrumentation.emit(this.events.CONNECT);
@@ -95,6 +108,7 @@ export class CompatProducer implements Producer {
 
   async disconnect(): Promise<void> {
     this.status = 'disconnecting';
+    this.isClosed = true;
     await this.transactions?.close();
     await this.sender.close();
     await this.parts.cluster.disconnect();

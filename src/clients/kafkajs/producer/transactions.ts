@@ -16,8 +16,6 @@ export interface TransactionsParts {
   readonly committedOf: (groupId: string) => OffsetTable;
 }
 
-const DEFAULT_TIMEOUT_MS = 30_000;
-
 class LenientProducer extends Producer {
   protected override recordRefused(): void {
     // In kafkajs a send that has failed leaves it to the program whether to commit.
@@ -62,7 +60,7 @@ export class Transactions {
   }
 
   async close(): Promise<void> {
-    await this.producer?.close();
+    await this.given.parts.tally.close(this.producer);
     this.producer = undefined;
     this.current = undefined;
   }
@@ -91,26 +89,25 @@ export class Transactions {
     const { parts, sender, transactionalId, transactionTimeoutMs } = this.given;
     try {
       if (this.producer !== undefined && this.codec !== codec) {
-        await this.producer.close();
+        await parts.tally.close(this.producer);
         this.producer = undefined;
       }
       if (this.producer === undefined) {
-        const mode = sender.optionsFor({ acks: -1, timeoutMs: DEFAULT_TIMEOUT_MS, compression: codec });
+        const mode = sender.optionsFor({ acks: -1, compression: codec }, true);
         const { env } = parts;
         const producer = new LenientProducer(env, {
           ...mode,
-          idempotence: true,
           transactionalId,
           transactionTimeoutMs,
         });
         this.codec = codec;
-        this.producer = producer;
+        this.producer = parts.tally.add(producer);
         await producer.initTransactions();
       }
       this.producer.beginTransaction();
       return this.producer;
     } catch (error) {
-      await this.producer?.close();
+      await this.given.parts.tally.close(this.producer);
       this.producer = undefined;
       throw toKafkaJSError(error);
     }
@@ -118,12 +115,12 @@ export class Transactions {
 
   private async send(batch: ProducerBatch): Promise<RecordMetadata[]> {
     this.given.check(batch);
-    const { compression = this.codec, topicMessages = [] } = batch;
+    const { compression = this.codec } = batch;
     const producer =
       !this.hasSent && compression !== this.codec ? await this.open(compression) : this.producer;
     if (producer === undefined) throw new KafkaJSNonRetriableError('The producer is disconnected');
     this.hasSent = true;
-    return this.given.sender.sendBy(producer, topicMessages, -1);
+    return this.given.sender.sendBy(producer, batch);
   }
 
   private async sendOffsets(offsets: Offsets & { consumerGroupId: string }): Promise<void> {
@@ -158,7 +155,7 @@ export class Transactions {
     } catch (error) {
       this.current = undefined;
       this.producer = undefined;
-      await producer?.close({ timeoutMs: 0 });
+      await this.given.parts.tally.close(producer, { timeoutMs: 0 });
       throw error;
     }
   }

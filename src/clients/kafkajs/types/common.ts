@@ -40,7 +40,7 @@ export interface KafkaConfig {
   requestTimeout?: number;
   enforceRequestTimeout?: boolean;
   retry?: RetryOptions;
-  /** Not served: refused. */
+  /** Makes every connection, and its TLS where `ssl` is set. */
   socketFactory?: ISocketFactory;
   logLevel?: logLevel;
   logCreator?: logCreator;

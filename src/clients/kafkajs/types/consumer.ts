@@ -35,6 +35,8 @@ export interface ConsumerConfig {
   maxInFlightRequests?: number;
   readUncommitted?: boolean;
   rackId?: string;
+  /** Not in kafkajs. Makes the member static: back within `sessionTimeout`, it has its partitions again without a rebalance. */
+  groupInstanceId?: string;
 }
 
 export interface CoordinatorMetadata {

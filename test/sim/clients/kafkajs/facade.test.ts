@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cooperativeSticky } from '../../../../src/clients/kafkajs/cooperative-assigner.ts';
 import { CompatKafka } from '../../../../src/clients/kafkajs/kafka.ts';
 import type { Consumer, ConsumerRunConfig } from '../../../../src/clients/kafkajs/types/consumer.ts';
 import type { Producer } from '../../../../src/clients/kafkajs/types/producer.ts';
@@ -23,6 +24,7 @@ const SEEDS = 8;
 class Application {
   readonly cluster: ClusterSimulation;
   readonly seen = new Map<string, number>();
+  isCooperative = false;
   private readonly consumers = new Map<string, Consumer>();
   private producer: Producer | undefined;
   private sent = 0;
@@ -45,6 +47,7 @@ class Application {
       rebalanceTimeout: 10_000,
       maxWaitTimeInMs: 500,
       retry: { retries: 3 },
+      ...(this.isCooperative && { partitionAssigners: [cooperativeSticky] }),
     });
     this.consumers.set(name, consumer);
     await consumer.connect();
@@ -219,11 +222,12 @@ describe('a program for kafkajs', { timeout: 180_000 }, () => {
     });
   });
 
-  it(`reads every message that was acknowledged, at least once: ${SEEDS} seeds of faults`, async () => {
+  it(`reads every message that was acknowledged, at least once: ${SEEDS} seeds of faults, eager and cooperative`, async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       await tell(seed, async (application) => {
         const random = new SimRandom(seed);
         const { cluster } = application;
+        application.isCooperative = seed % 2 === 0;
         const names = ['one', 'two', 'three'];
         const values = await application.send(10);
         for (const name of names) {

@@ -7,11 +7,11 @@ export class Limiter {
     this.free = most;
   }
 
-  async run(job: () => Promise<void>): Promise<void> {
+  async run<T>(job: () => Promise<T>): Promise<T> {
     if (this.free > 0) this.free--;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));
     try {
-      await job();
+      return await job();
     } finally {
       const next = this.waiting.shift();
       if (next === undefined) this.free++;

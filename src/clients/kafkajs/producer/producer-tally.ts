@@ -1,0 +1,49 @@
+import type { Producer } from '../../kafka/producer/producer.ts';
+import { ProducerMetrics, type ProducerMetricsSnapshot } from '../../kafka/producer/producer-metrics.ts';
+
+type Counts = Omit<ProducerMetricsSnapshot, 'clientId' | 'isClosed'>;
+
+/** The counts of all producers of ours that one of kafkajs has had, as one. */
+export class ProducerTally {
+  private readonly open = new Set<Producer>();
+  private ofClosed: Counts = new ProducerMetrics().snapshot(0);
+
+  add<P extends Producer>(producer: P): P {
+    this.open.add(producer);
+    return producer;
+  }
+
+  async close(producer: Producer | undefined, options?: Parameters<Producer['close']>[0]): Promise<void> {
+    if (producer === undefined) return;
+    try {
+      await producer.close(options);
+    } finally {
+      if (this.open.delete(producer)) this.ofClosed = sum(this.ofClosed, producer.metrics());
+    }
+  }
+
+  get counts(): Counts {
+    return [...this.open].reduce((all, producer) => sum(all, producer.metrics()), this.ofClosed);
+  }
+}
+
+function sum(a: Counts, b: Counts): Counts {
+  const requests = a.requests + b.requests;
+  const totalMs = a.requestLatencyMs.average * a.requests + b.requestLatencyMs.average * b.requests;
+  return {
+    recordsSent: a.recordsSent + b.recordsSent,
+    recordsAcknowledged: a.recordsAcknowledged + b.recordsAcknowledged,
+    recordsFailed: a.recordsFailed + b.recordsFailed,
+    recordsRetried: a.recordsRetried + b.recordsRetried,
+    batchesSent: a.batchesSent + b.batchesSent,
+    batchesSplit: a.batchesSplit + b.batchesSplit,
+    bytesSent: a.bytesSent + b.bytesSent,
+    uncompressedBytesSent: a.uncompressedBytesSent + b.uncompressedBytesSent,
+    requests,
+    requestLatencyMs: {
+      average: requests === 0 ? 0 : totalMs / requests,
+      max: Math.max(a.requestLatencyMs.max, b.requestLatencyMs.max),
+    },
+    bufferedBytes: a.bufferedBytes + b.bufferedBytes,
+  };
+}
