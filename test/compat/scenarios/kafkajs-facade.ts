@@ -6,6 +6,8 @@ import { startApache } from '../../../tools/peers/targets.ts';
 import { versions } from '../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { type Context, lastLine, type Scenario } from '../scenario.ts';
+import { kafkajsGroupScenario } from './kafkajs-groups.ts';
+import { kafkajsPageScenarios } from './kafkajs-pages.ts';
 
 /** A program of `test/compat/node` that imports kafkajs, and what it is called with behind the bootstrap servers. */
 interface Program {
@@ -31,11 +33,8 @@ const CODECS: Program = {
 async function play(context: Context, bootstrap: string, program: Program): Promise<string> {
   const { dir, node } = await context.toolbox.node();
   const args = [join(dir, program.file), bootstrap, ...program.args(context)];
-  const ours = pathToFileURL(join(context.toolbox.root, 'dist/bundle/kafkajs.js')).href;
-  const { stdout } = await run(node, ['--import', join(dir, 'kafkajs-is-ours.mjs'), ...args], {
-    cwd: dir,
-    env: { ...process.env, STREAMKEEPER_KAFKAJS: ours },
-  });
+  const register = pathToFileURL(join(context.toolbox.root, 'dist/bundle/kafkajs-register.js')).href;
+  const { stdout } = await run(node, ['--import', register, ...args], { cwd: dir });
   if (program.isComparable) {
     const theirs = await run(node, args, { cwd: dir });
     assert.equal(lastLine(stdout), lastLine(theirs.stdout), `${program.file} sees what it sees with kafkajs`);
@@ -75,4 +74,6 @@ export const kafkajsFacadeScenarios: readonly Scenario[] = [
     fullOnly: true,
     run: playAllOnApache,
   },
+  kafkajsGroupScenario,
+  ...kafkajsPageScenarios,
 ];
