@@ -2,6 +2,7 @@
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import type { ZooKeeperClientOptions } from './client-options.ts';
 import type { ZooKeeperSecurity } from './security.ts';
+import { keepSessions, type SessionsOptions, type SessionWork } from './sessions.ts';
 import { ZooKeeperClient } from './zookeeper-client.ts';
 
 export type { SslOptions } from '../../security/tls/ssl-options.ts';
@@ -49,6 +50,8 @@ export type { TakenItem } from './recipes/work-items.ts';
 export { createProtected, deleteForSure, withRetries } from './retry.ts';
 export type { ZooKeeperSecurity } from './security.ts';
 export type { Auth, SessionEvent, SessionState } from './session.ts';
+export type { SessionsOptions, SessionWork } from './sessions.ts';
+export { keepSessions } from './sessions.ts';
 export { deleteSubtree, listSubtree, visitSubtree } from './subtree.ts';
 export type { Watch, WatchEvent, WatchEventType, WatcherTypeName } from './watches.ts';
 export type {
@@ -72,5 +75,10 @@ export async function zooKeeperSecurity(
 /** A client of this process with a session; see {@link ZooKeeperClient.connect}, which takes another environment. */
 export function connectZooKeeper(options: ZooKeeperClientOptions): Promise<ZooKeeperClient> {
   return ZooKeeperClient.connect(createNodeEnv({ logLevel: 'warn' }), options);
+}
+
+/** Runs `work` in one session after the other, until `options.signal`; see {@link keepSessions}, which takes another environment. */
+export function withSessions(options: SessionsOptions, work: SessionWork): Promise<void> {
+  return keepSessions(createNodeEnv({ logLevel: 'warn' }), options, work);
 }
 export type { ZooKeeperClientMetrics } from './session-counts.ts';

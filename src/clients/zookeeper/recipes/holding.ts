@@ -1,13 +1,9 @@
 import { watchfulSignal } from '../../../base/watchful-signal.ts';
-import type { Timer } from '../../../env/timers.ts';
 import { deleteForSure, withRetries } from '../retry.ts';
-import type { SessionEvent } from '../session.ts';
+import { SessionTrust } from '../session-trust.ts';
 import type { ZooKeeperClient } from '../zookeeper-client.ts';
 import { isZooKeeperError } from '../zookeeper-error.ts';
 import { RecipeError } from './recipe-error.ts';
-
-/** Share of the session timeout for which a holder without a quorum goes on to count on its session. */
-const TRUST_SHARE = 1 / 3;
 
 /**
  * Something that a session holds by an ephemeral node: a lock, a place in a group, a partition.
@@ -17,8 +13,6 @@ const TRUST_SHARE = 1 / 3;
  *     held --nothing answered for the session timeout, by the clock--> lost
  *     held --release()--> released
  *     lost --release()--> released: the node is deleted if it is there after all
- *
- * A server that only reads says nothing of the session, which may expire at those that it is cut off from.
  *
  * The signal is a courtesy: a holder that is slow, or whose clock is, may act after its successor has begun. What must not be touched by two has to compare fencing numbers, and refuse one smaller than it has seen.
  */
@@ -31,18 +25,15 @@ export class Holding {
   readonly lost: AbortSignal;
   private readonly abort = new AbortController();
   private isLost = false;
-  private readonly stopListening: () => void;
-  /** Runs while there is no server with a quorum. */
-  private suspicion: Timer | undefined;
+  private readonly trust: SessionTrust;
   private released: Promise<void> | undefined;
 
   constructor(client: ZooKeeperClient, node: { path: string; czxid: number }) {
     this.client = client;
     this.path = node.path;
     this.fencingNumber = node.czxid;
-    this.lost = watchfulSignal(this.abort, () => this.askClock());
-    this.stopListening = client.addSessionListener((event) => this.sessionChanged(event));
-    if (client.state !== 'connected') this.suspect();
+    this.trust = new SessionTrust(client, (why) => this.lose(why));
+    this.lost = watchfulSignal(this.abort, () => this.trust.askClock());
     void this.guard();
   }
 
@@ -52,8 +43,7 @@ export class Holding {
    */
   release(by: () => Promise<void> = () => this.deleteNode()): Promise<void> {
     if (this.released === undefined) {
-      this.stopListening();
-      this.suspicion?.cancel();
+      this.trust.stop();
       this.released = by();
     }
     return this.released;
@@ -69,30 +59,6 @@ export class Holding {
     } catch (error) {
       if (!isZooKeeperError(error, 'SESSIONEXPIRED')) throw error;
     }
-  }
-
-  private sessionChanged(event: SessionEvent): void {
-    if (event === 'connected') {
-      this.suspicion?.cancel();
-      this.suspicion = undefined;
-    } else if (event === 'disconnected' || event === 'connectedReadOnly') {
-      this.suspect();
-    } else this.lose(`the session has ended: ${event}`);
-  }
-
-  /** From here on it is lost, unless a server with a quorum is found in time. */
-  private suspect(): void {
-    if (this.suspicion !== undefined) return;
-    const { env, sessionAliveUntilMs, sessionTimeoutMs } = this.client;
-    const leftMs = Math.max(0, sessionAliveUntilMs - env.clock.monotonicMs());
-    this.suspicion = env.timers.after(Math.min(leftMs, sessionTimeoutMs * TRUST_SHARE), () => {
-      this.lose('no server with a quorum for too long: the session may have expired');
-    });
-  }
-
-  private askClock(): void {
-    const overMs = this.client.env.clock.monotonicMs() - this.client.sessionAliveUntilMs;
-    if (overMs >= 0) this.lose('nothing was heard of the session for its whole timeout: it may have expired');
   }
 
   /** Watches the node, until it is gone. */
@@ -111,8 +77,7 @@ export class Holding {
   private lose(why: string): void {
     if (this.released !== undefined || this.isLost) return;
     this.isLost = true;
-    this.stopListening();
-    this.suspicion?.cancel();
+    this.trust.stop();
     this.abort.abort(new RecipeError('LOST', this.path, why));
   }
 }

@@ -1,0 +1,151 @@
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { unlessAborted } from '../../base/unless-aborted.ts';
+import { watchfulSignal } from '../../base/watchful-signal.ts';
+import type { Env } from '../../env/env.ts';
+import type { Timer } from '../../env/timers.ts';
+import type { ZooKeeperClientOptions } from './client-options.ts';
+import { RecipeError } from './recipes/recipe-error.ts';
+import { isRetriable, withQuorum } from './retry.ts';
+import { SessionTrust } from './session-trust.ts';
+import { ZooKeeperClient } from './zookeeper-client.ts';
+import { endsSession, isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
+
+export interface SessionsOptions
+  extends Omit<ZooKeeperClientOptions, 'session' | 'readOnly' | 'connectTimeoutMs'> {
+  /** Ends it all. */
+  signal?: AbortSignal;
+  /** The pause between two sessions; it doubles while they are short-lived. Default 100 ms. */
+  retryBackoffMs?: number;
+  /** The longest pause. Default 10 s. */
+  retryBackoffMaxMs?: number;
+}
+
+/** What is to be done in each session. `signal` is aborted when the session may be lost, and at the end. */
+export type SessionWork = (client: ZooKeeperClient, signal: AbortSignal) => unknown;
+
+const COMPLAIN_EVERY_MS = 30_000;
+const LONGEST_TIMER_MS = 0x7fff_ffff;
+
+/**
+ * Keeps a session, and runs `work` in each new one, never twice at a time:
+ *
+ *     connecting --a server with a quorum--> working --signal of the options--> ending --work has settled--> closed
+ *     working --the session may be lost--> client closed --work has settled--> old session ended for sure --pause--> connecting
+ *
+ * Resolves after the signal of the options, once the session is closed. Rejects with what `work` throws for any other
+ * reason than the loss of its session or connection, and with AUTHFAILED.
+ */
+export async function keepSessions(env: Env, options: SessionsOptions, work: SessionWork): Promise<void> {
+  const { signal, retryBackoffMs = 100, retryBackoffMaxMs = 10_000, ...ofClient } = options;
+  for (const [name, value] of Object.entries({ retryBackoffMs, retryBackoffMaxMs })) {
+    if (!(value >= 1 && value <= LONGEST_TIMER_MS))
+      throw new ConfigError(`${name} is ${value}: give milliseconds from 1 to ${LONGEST_TIMER_MS}`, name);
+  }
+  const isOver = (): boolean => signal?.aborted === true;
+  try {
+    for (let backoffMs = retryBackoffMs; !isOver(); backoffMs *= 2) {
+      const client = await connected(env, ofClient, signal);
+      const startMs = env.clock.monotonicMs();
+      const session = { id: client.sessionId, password: client.sessionPassword };
+      const why = await workIn(client, signal, work);
+      if (isOver()) return;
+      env.log.warn('the ZooKeeper session is given up, and another is begun', { why });
+      if (env.clock.monotonicMs() - startMs > retryBackoffMaxMs) backoffMs = retryBackoffMs;
+      if (client.state !== 'expired') await endForSure(env, { ...ofClient, session }, signal);
+      // Clients that have lost their sessions together do not come back together.
+      await pause(env, Math.min(backoffMs, retryBackoffMaxMs) * (0.8 + 0.2 * env.random.float()), signal);
+    }
+  } catch (error) {
+    if (!isOver() || error !== signal?.reason) throw error;
+  }
+}
+
+/** However long it takes. */
+async function connected(
+  env: Env,
+  options: ZooKeeperClientOptions,
+  signal: AbortSignal | undefined,
+): Promise<ZooKeeperClient> {
+  const client = ZooKeeperClient.open(env, options);
+  const complaints = env.timers.every(COMPLAIN_EVERY_MS, () => {
+    env.log.warn(`no server of ${options.connectString} has accepted a session yet`, {
+      trouble: client.trouble,
+    });
+  });
+  try {
+    await withQuorum(client, signal);
+    return client;
+  } catch (error) {
+    await client.close();
+    throw error;
+  } finally {
+    complaints.cancel();
+  }
+}
+
+/** Resolves with the reason of its end, when `work` has settled and the client is closed. */
+async function workIn(
+  client: ZooKeeperClient,
+  outer: AbortSignal | undefined,
+  work: SessionWork,
+): Promise<string> {
+  const abort = new AbortController();
+  const aborted = new Promise((resolve) => abort.signal.addEventListener('abort', resolve));
+  const trust = new SessionTrust(client, (why) => {
+    abort.abort(new ZooKeeperError('SESSIONEXPIRED', '', { text: why }));
+    // What waits for an answer or a connection fails now, whether or not it looks at the signal.
+    void client.close();
+  });
+  const signal = watchfulSignal(abort, () => trust.askClock());
+  const end = (): void => abort.abort(outer?.reason);
+  outer?.addEventListener('abort', end);
+  try {
+    outer?.throwIfAborted();
+    await work(client, signal);
+    await aborted;
+  } catch (error) {
+    if (!comesOfLoss(error, signal)) throw error;
+    abort.abort(error);
+  } finally {
+    trust.stop();
+    outer?.removeEventListener('abort', end);
+    abort.abort();
+    await client.close();
+  }
+  return signal.reason instanceof Error ? signal.reason.message : String(signal.reason);
+}
+
+function comesOfLoss(error: unknown, signal: AbortSignal): boolean {
+  if (isRetriable(error) || endsSession(error)) return true;
+  if (error instanceof RecipeError && error.code === 'LOST') return true;
+  // Node's own functions wrap the reason.
+  return (
+    signal.aborted && (error === signal.reason || (error instanceof Error && error.cause === signal.reason))
+  );
+}
+
+/** A session that was given up may live on, and its ephemeral nodes would be in the way of the next one's. */
+async function endForSure(
+  env: Env,
+  options: ZooKeeperClientOptions,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  try {
+    // `close` does not tell whether a server has heard it.
+    for (;;) await (await connected(env, { ...options, onEvent: () => undefined }, signal)).close();
+  } catch (error) {
+    if (!isZooKeeperError(error, 'SESSIONEXPIRED')) throw error;
+  }
+}
+
+async function pause(env: Env, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+  let timer: Timer | undefined;
+  const over = new Promise<void>((resolve) => {
+    timer = env.timers.after(Math.ceil(delayMs), resolve);
+  });
+  try {
+    await unlessAborted(over, signal);
+  } finally {
+    timer?.cancel();
+  }
+}
