@@ -183,6 +183,8 @@ export type {
   ConsumerBatch,
   ConsumerRecord,
   ConsumerRecordHeader,
+  ReceivedBatch,
+  ReceivedRecord,
   UnparsableAction,
   UnparsablePolicy,
   UnparsedRecord,
@@ -202,6 +204,7 @@ export type {
   RebalanceProtocol,
 } from './consumer/group/assignors/assignor.ts';
 export type { AssignorName } from './consumer/group/assignors/known-assignors.ts';
+export type { PauseOptions } from './consumer/pauses.ts';
 export { SubscriptionPattern } from './consumer/subscription-pattern.ts';
 export type { ClientErrorCode } from './kafka-error.ts';
 export { BrokerError, isKafkaError, isRetriable, KafkaError } from './kafka-error.ts';
@@ -226,7 +229,17 @@ export type {
   OAuthBearerToken,
   SaslOptions,
 } from './security/security-options.ts';
-export type { Deserializer, Serde, SerdeContext, Serializer } from './serde.ts';
+export type {
+  AsyncDeserializer,
+  AsyncSerde,
+  AsyncSerializer,
+  DeserializeContext,
+  Deserializer,
+  Serde,
+  SerdeContext,
+  SerializeContext,
+  Serializer,
+} from './serde.ts';
 export { bytesSerde, float64Serde, int32Serde, int64Serde, jsonSerde, stringSerde } from './serde.ts';
 export type { AcknowledgeType } from './share/acknowledge-type.ts';
 export type { RecordPosition } from './share/leases.ts';

@@ -20,6 +20,38 @@ export interface Deserializer<T> {
 
 export interface Serde<T> extends Serializer<T>, Deserializer<T> {}
 
+export interface SerializeContext extends SerdeContext {
+  /** Those of the record, in order. What is in this list when both parts are serialized is sent. */
+  readonly headers: { readonly key: string; readonly value: Uint8Array | string | null }[];
+}
+
+export interface DeserializeContext extends SerdeContext {
+  /** Those of the record, in order. */
+  readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[];
+}
+
+/** A {@link Serializer} that sees the headers, may change them, and may take its time. Records keep their order. */
+export interface AsyncSerializer<T> {
+  serializeAsync(value: T, context: SerializeContext): Uint8Array | PromiseLike<Uint8Array>;
+}
+
+/** A {@link Deserializer} that sees the headers and may take its time. It may be called again for the same record. */
+export interface AsyncDeserializer<T> {
+  /** An error with `retriable: true` says that the record is not to blame: it is tried again, whatever the policy. */
+  deserializeAsync(bytes: Buffer, context: DeserializeContext): T | PromiseLike<T>;
+}
+
+export interface AsyncSerde<T> extends AsyncSerializer<T>, AsyncDeserializer<T> {}
+
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
+}
+
+/** Whether a serde says by this error that the same call may succeed later. */
+export function mayPass(error: unknown): boolean {
+  return (error as { retriable?: unknown } | null | undefined)?.retriable === true;
+}
+
 /** UTF-8. */
 export const stringSerde: Serde<string> = {
   serialize: (value) => Buffer.from(value, 'utf8'),

@@ -2,6 +2,7 @@ import { toInt64 } from '../../../base/int64.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../../wire/kafka/messages/02-list-offsets.ts';
 import type { Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
+import { oneOf } from '../cluster/cluster-options.ts';
 import { isKafkaError, KafkaError } from '../kafka-error.ts';
 import { type AdminCall, byTopic, type Outcomes, outcomeOf } from './admin-call.ts';
 import type { CallOptions } from './call-options.ts';
@@ -46,8 +47,13 @@ export interface ListedOffset extends TopicPartition {
 export function listOffsets(
   call: AdminCall,
   queries: readonly OffsetQuery[],
-  { isolationLevel = 'read_uncommitted' }: ListOffsetsOptions,
+  options: ListOffsetsOptions,
 ): ItemResults<string, ListedOffset> {
+  const isolationLevel = oneOf(
+    'isolationLevel',
+    ['read_uncommitted', 'read_committed'],
+    options.isolationLevel,
+  );
   for (const { at } of queries) {
     // Callers without types may have left it out.
     if (typeof at === 'string' ? at in POINTS : at !== undefined) continue;

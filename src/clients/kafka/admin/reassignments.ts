@@ -8,6 +8,7 @@ import {
   ListPartitionReassignmentsResponse,
 } from '../../../wire/kafka/messages/46-list-partition-reassignments.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
+import { oneOf } from '../cluster/cluster-options.ts';
 import { throwIfError } from '../kafka-error.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
 import type { CallOptions } from './call-options.ts';
@@ -50,12 +51,13 @@ export function electLeaders(
   type: ElectionType,
   { partitions }: ElectLeadersOptions,
 ): ItemResults<string, undefined> {
+  const isUnclean = oneOf('type', ['PREFERRED', 'UNCLEAN'], type) === 'UNCLEAN';
   const ask = async () => {
     const response = await call.request(
       'controller',
       { request: ElectLeadersRequest, response: ElectLeadersResponse },
       {
-        ...(type === 'UNCLEAN' ? { electionType: 1 } : {}),
+        ...(isUnclean ? { electionType: 1 } : {}),
         topicPartitions:
           partitions === undefined
             ? null

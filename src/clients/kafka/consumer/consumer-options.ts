@@ -1,8 +1,8 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
+import { atLeast, CLUSTER_OPTIONS, type ClusterOptions, oneOf } from '../cluster/cluster-options.ts';
 import { KafkaError } from '../kafka-error.ts';
-import { bytesSerde, type Deserializer } from '../serde.ts';
+import { type AsyncDeserializer, bytesSerde, type Deserializer } from '../serde.ts';
 import type { UnparsablePolicy } from './consumer-record.ts';
 import type { Assignor } from './group/assignors/assignor.ts';
 import { type AssignorName, assignorsOf } from './group/assignors/known-assignors.ts';
@@ -43,9 +43,9 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> extends ClusterOptions 
   /** Makes this a static member: it may restart within the session timeout without a rebalance. (`group.instance.id`) */
   groupInstanceId?: string;
   /** What the bytes of keys become. Default: they stay bytes. (`key.deserializer`) */
-  keyDeserializer?: Deserializer<K>;
+  keyDeserializer?: Deserializer<K> | AsyncDeserializer<K>;
   /** What the bytes of values become. Default: they stay bytes. (`value.deserializer`) */
-  valueDeserializer?: Deserializer<V>;
+  valueDeserializer?: Deserializer<V> | AsyncDeserializer<V>;
   /** What becomes of a record whose key or value a deserializer refuses. Default `fail`. */
   onUnparsable?: UnparsablePolicy;
   /** Default `latest`. (`auto.offset.reset`) */
@@ -121,8 +121,8 @@ export interface ConsumerSettings<K, V> {
   readonly groupInstanceId: string | null;
   readonly groupProtocol: 'classic' | 'consumer';
   readonly groupRemoteAssignor: string | null;
-  readonly keyDeserializer: Deserializer<K>;
-  readonly valueDeserializer: Deserializer<V>;
+  readonly keyDeserializer: Deserializer<K> | AsyncDeserializer<K>;
+  readonly valueDeserializer: Deserializer<V> | AsyncDeserializer<V>;
   readonly onUnparsable: UnparsablePolicy;
   readonly autoOffsetReset: OffsetReset;
   readonly enableAutoCommit: boolean;
@@ -159,11 +159,11 @@ export function consumerSettings<K, V>(options: ConsumerOptions<K, V>): Consumer
     // Without deserializers K and V are Buffer, unless the caller says otherwise against better knowledge.
     keyDeserializer: options.keyDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<K>),
     valueDeserializer: options.valueDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<V>),
-    onUnparsable: options.onUnparsable ?? 'fail',
+    onUnparsable: policyOf(options.onUnparsable),
     autoOffsetReset: checkReset(options.autoOffsetReset ?? 'latest'),
     enableAutoCommit: options.enableAutoCommit ?? groupId !== undefined,
     autoCommitIntervalMs: atLeast('autoCommitIntervalMs', 0, options.autoCommitIntervalMs ?? 5000),
-    isolationLevel: options.isolationLevel ?? 'read_uncommitted',
+    isolationLevel: oneOf('isolationLevel', ['read_uncommitted', 'read_committed'], options.isolationLevel),
     assignors: assignorsOf(options.partitionAssignors ?? ['range', 'cooperative-sticky']),
     rebalanceListener: options.rebalanceListener ?? {},
     fetchMinBytes: atLeast('fetchMinBytes', 0, options.fetchMinBytes ?? 1),
@@ -187,6 +187,10 @@ export function consumerSettings<K, V>(options: ConsumerOptions<K, V>): Consumer
     throw new KafkaError('INVALID_ARGUMENT', 'heartbeatIntervalMs must be below sessionTimeoutMs');
   }
   return settings;
+}
+
+export function policyOf(given: UnparsablePolicy | undefined): UnparsablePolicy {
+  return typeof given === 'function' ? given : oneOf('onUnparsable', ['fail', 'skip', 'raw'], given);
 }
 
 /** What the members of one kind of group decide is decided by the brokers in the other (`ConsumerConfig` of 4.3). */

@@ -30,6 +30,12 @@ export interface ConsumerRecord<K = Buffer, V = Buffer> {
   readonly unparsed: UnparsedRecord | undefined;
 }
 
+/** A record that comes from a consumer itself. Copies of it have the fields alone. */
+export interface ReceivedRecord<K = Buffer, V = Buffer> extends ConsumerRecord<K, V> {
+  /** The last header of that name as UTF-8; undefined where there is none, or its value is null. */
+  header(this: ConsumerRecord<unknown, unknown>, name: string): string | undefined;
+}
+
 /** Records of one partition that were fetched together. */
 export interface ConsumerBatch<K = Buffer, V = Buffer> {
   readonly topic: string;
@@ -42,6 +48,11 @@ export interface ConsumerBatch<K = Buffer, V = Buffer> {
   readonly nextOffset: number;
   /** Offset behind the last record that all in-sync replicas have. */
   readonly highWatermark: number;
+}
+
+/** A batch that comes from a consumer itself. */
+export interface ReceivedBatch<K = Buffer, V = Buffer> extends ConsumerBatch<K, V> {
+  readonly records: readonly ReceivedRecord<K, V>[];
 }
 
 /** A record of which a deserializer has refused the key or the value. */

@@ -19,12 +19,13 @@ import {
   consumerSettings,
 } from './consumer-options.ts';
 import type { ConsumerContext } from './consumer-ports.ts';
-import type { ConsumerBatch, ConsumerRecord } from './consumer-record.ts';
+import type { ReceivedBatch, ReceivedRecord } from './consumer-record.ts';
 import { ConsumerTraces } from './consumer-traces.ts';
 import { Fetcher } from './fetch/fetcher.ts';
 import { GroupSide } from './group/group-side.ts';
 import { EARLIEST_TIMESTAMP, findOffsets, LATEST_TIMESTAMP } from './list-offsets.ts';
 import { MetadataKeeper } from './metadata-keeper.ts';
+import { type PauseOptions, Pauses } from './pauses.ts';
 import { Positions } from './positions.ts';
 import { RecordSource } from './record-source.ts';
 import { recordStream } from './record-stream.ts';
@@ -66,6 +67,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly source: RecordSource<K, V>;
   private readonly group: GroupSide | undefined;
   private readonly found: Positions;
+  private readonly pauses: Pauses;
   /** Those who wait for something to change. */
   private readonly sleepers: Sleepers;
   private readonly driver: Driver;
@@ -105,6 +107,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       refreshMetadata: () => this.metadata.refresh(),
     };
     this.fetcher = new Fetcher(context);
+    this.pauses = new Pauses(context, this.fetcher);
     this.source = new RecordSource(context, this.fetcher, settings);
     this.group = settings.groupId === undefined ? undefined : new GroupSide(context, settings.groupId);
     this.found = new Positions(context, this.group?.offsets);
@@ -153,7 +156,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.subscription.usesGroup) throw mixed('subscribe');
     this.subscription.kind = 'manual';
     this.subscription.setAssigned(partitions);
-    this.drive();
+    this.moved();
   }
 
   /** Gives everything back, and leaves the group. */
@@ -175,12 +178,12 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * Up to `maxPollRecords` records, as soon as there is one; none when the time is up. Rejects with what went wrong, and
    * with the signal's reason; no record is lost by that.
    */
-  poll(options: PollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
+  poll(options: PollOptions = {}): Promise<ReceivedRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
     const { maxPollRecords } = this.settings;
     const { source } = this;
     return this.read(() => {
-      const records: ConsumerRecord<K, V>[] = [];
+      const records: ReceivedRecord<K, V>[] = [];
       try {
         while (records.length < maxPollRecords) {
           const record = source.next();
@@ -199,10 +202,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * Records without end, one at a time. Ends when the consumer is closed. A loop that is left, by `break` or an error, has
    * not dealt with its last record: a member of a group is given it again by the next read, unless it commits before.
    */
-  records(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ConsumerRecord<K, V>> {
+  records(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ReceivedRecord<K, V>> {
     const { source } = this;
-    const take = (): ConsumerRecord<K, V> | undefined => source.next();
-    const iterator: AsyncIterableIterator<ConsumerRecord<K, V>> = {
+    const take = (): ReceivedRecord<K, V> | undefined => source.next();
+    const iterator: AsyncIterableIterator<ReceivedRecord<K, V>> = {
       next: () => {
         if (this.mayGoOn(options.signal)) {
           source.consume();
@@ -221,7 +224,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return iterator;
   }
 
-  [Symbol.asyncIterator](): AsyncIterableIterator<ConsumerRecord<K, V>> {
+  [Symbol.asyncIterator](): AsyncIterableIterator<ReceivedRecord<K, V>> {
     return this.records();
   }
 
@@ -239,9 +242,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /** As {@link records}, but what was fetched of a partition together. */
-  batches(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ConsumerBatch<K, V>> {
+  batches(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ReceivedBatch<K, V>> {
     const { source } = this;
-    const iterator: AsyncIterableIterator<ConsumerBatch<K, V>> = {
+    const iterator: AsyncIterableIterator<ReceivedBatch<K, V>> = {
       next: () => this.readNext(() => source.nextBatch(), options),
       return: () => this.breakOff(),
       [Symbol.asyncIterator]: () => iterator,
@@ -361,18 +364,13 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.ends(partitions, LATEST_TIMESTAMP, options);
   }
 
-  /** Hands nothing out of these until they are resumed. */
-  pause(partitions: readonly TopicPartition[] = this.assignment()): void {
-    for (const one of partitions) this.subscription.get(one).paused = true;
+  /** Hands nothing out of these until they are resumed, by {@link resume} or after a time. */
+  pause(partitions: readonly TopicPartition[] = this.assignment(), options: PauseOptions = {}): void {
+    this.pauses.pause(partitions, options);
   }
 
   resume(partitions: readonly TopicPartition[] = this.assignment()): void {
-    for (const one of partitions) {
-      const partition = this.subscription.get(one);
-      partition.paused = false;
-      this.fetcher.lineUp(partition);
-    }
-    this.moved();
+    this.pauses.resume(partitions);
   }
 
   paused(): TopicPartition[] {
@@ -500,6 +498,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (isRefusal(this.failure?.error)) return;
     this.metadata.refreshIfMissing();
     this.found.advance();
+    this.pauses.advance();
     this.fetcher.pump();
   }
 

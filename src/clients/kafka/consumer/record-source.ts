@@ -1,15 +1,16 @@
 import type { AssignedPartition, FetchedChunk } from './assigned-partition.ts';
 import type { ConsumerContext } from './consumer-ports.ts';
-import type { ConsumerBatch, ConsumerRecord } from './consumer-record.ts';
+import type { ReceivedBatch, ReceivedRecord } from './consumer-record.ts';
+import { AsyncDecoder } from './fetch/async-decoder.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
-import { type RecordRules, recordMaker } from './fetch/make-record.ts';
+import { isPrompt, type PromptRules, type RecordRules, recordMaker } from './fetch/make-record.ts';
 import { type MakeRecord, RecordDecoder } from './fetch/record-decoder.ts';
 
 /** The chunk that is being handed out. */
 interface OpenChunk<K, V> {
   readonly partition: AssignedPartition;
   readonly chunk: FetchedChunk;
-  readonly decoder: RecordDecoder<ConsumerRecord<K, V>>;
+  readonly decoder: RecordDecoder<ReceivedRecord<K, V>> | AsyncDecoder<K, V>;
   readonly jumps: number;
 }
 
@@ -18,7 +19,7 @@ export class RecordSource<K, V> {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
   private readonly rules: RecordRules<K, V>;
-  private readonly makers = new Map<string, MakeRecord<ConsumerRecord<K, V>>>();
+  private readonly makers = new Map<string, MakeRecord<ReceivedRecord<K, V>>>();
   private current: OpenChunk<K, V> | undefined;
   /** Partitions of which records were handed out that are not dealt with yet. */
   private readonly touched = new Set<AssignedPartition>();
@@ -58,7 +59,7 @@ export class RecordSource<K, V> {
   }
 
   /** The next record; undefined when nothing is there. Throws what does not decode, again with every call. */
-  next(): ConsumerRecord<K, V> | undefined {
+  next(): ReceivedRecord<K, V> | undefined {
     for (;;) {
       const open = this.current ?? this.open();
       if (open === undefined) return undefined;
@@ -68,21 +69,23 @@ export class RecordSource<K, V> {
         this.context.metrics.records++;
         return record;
       }
+      if (isWaiting(open)) return undefined;
       this.close(open);
     }
   }
 
   /** All records that were fetched together and wait. */
-  nextBatch(): ConsumerBatch<K, V> | undefined {
+  nextBatch(): ReceivedBatch<K, V> | undefined {
     for (;;) {
       const open = this.current ?? this.open();
       if (open === undefined) return undefined;
       if (this.isOutdated(open)) continue;
-      const records: ConsumerRecord<K, V>[] = [];
+      const records: ReceivedRecord<K, V>[] = [];
       try {
         for (let record = this.read(open); record !== undefined; record = this.read(open))
           records.push(record);
-        this.close(open);
+        if (!isWaiting(open)) this.close(open);
+        else if (records.length === 0) return undefined;
       } catch (error) {
         // What stands before it goes first; it is met again.
         if (records.length === 0) throw error;
@@ -103,7 +106,7 @@ export class RecordSource<K, V> {
     }
   }
 
-  private read({ partition, decoder }: OpenChunk<K, V>): ConsumerRecord<K, V> | undefined {
+  private read({ partition, decoder }: OpenChunk<K, V>): ReceivedRecord<K, V> | undefined {
     try {
       return decoder.next();
     } finally {
@@ -145,16 +148,19 @@ export class RecordSource<K, V> {
       const { checkCrcs } = this.context.settings;
       const source = { ...chunk, topic, partition: partition.partition, checkCrcs };
       this.context.traces.received(partition, chunk.fromOffset);
-      const decoder = new RecordDecoder(source, this.makerOf(topic));
+      const { rules } = this;
+      const decoder = isPrompt(rules)
+        ? new RecordDecoder(source, this.makerOf(topic, rules))
+        : new AsyncDecoder(source, this.context, rules);
       this.current = { partition, chunk, decoder, jumps };
       return this.current;
     }
   }
 
-  private makerOf(topic: string): MakeRecord<ConsumerRecord<K, V>> {
+  private makerOf(topic: string, rules: PromptRules<K, V>): MakeRecord<ReceivedRecord<K, V>> {
     const known = this.makers.get(topic);
     if (known !== undefined) return known;
-    const maker = recordMaker(topic, this.rules);
+    const maker = recordMaker(topic, rules);
     this.makers.set(topic, maker);
     return maker;
   }
@@ -164,6 +170,7 @@ export class RecordSource<K, V> {
     const isGone = partition.gone || partition.jumps !== jumps;
     if (!isGone && !partition.paused) return false;
     this.current = undefined;
+    if (decoder instanceof AsyncDecoder) decoder.stop();
     // The rest waits for the partition to be resumed.
     if (!isGone) partition.chunks.unshift({ ...chunk, fromOffset: decoder.nextOffset });
     return true;
@@ -176,4 +183,9 @@ export class RecordSource<K, V> {
     this.fetcher.release(partition, chunk);
     this.context.drive();
   }
+}
+
+/** Whether the chunk has more, with which a deserializer is not done yet. */
+function isWaiting<K, V>({ decoder }: OpenChunk<K, V>): boolean {
+  return decoder instanceof AsyncDecoder && decoder.isWaiting;
 }

@@ -30,6 +30,13 @@ export interface Receipt {
   failed(slot: number, error: Error): void;
 }
 
+export interface RecordPlace {
+  readonly topic: string;
+  /** -1 where the partitioner is to choose. */
+  readonly partition: number;
+  readonly timestamp: Int64;
+}
+
 const NO_HEADERS: readonly RecordHeaderBytes[] = [];
 /** The most that length, attributes, timestamp, offset and the lengths within a record take. */
 const RECORD_OVERHEAD_BYTES = 5 + 1 + 10 + 5 + 5 + 5 + 5;
@@ -51,7 +58,7 @@ export class PreparedRecord {
   readonly slot: number;
 
   constructor(
-    where: { readonly topic: string; readonly partition: number; readonly timestamp: Int64 },
+    where: RecordPlace,
     content: {
       readonly key: Uint8Array | null;
       readonly value: Uint8Array | string | null;

@@ -2,7 +2,7 @@ import type { OptionNames } from '../../../base/unknown-options.ts';
 import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
 import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { KafkaError } from '../kafka-error.ts';
-import type { Serializer } from '../serde.ts';
+import type { AsyncSerializer, Serializer } from '../serde.ts';
 import type { ProducerInterceptor } from './interceptors.ts';
 import type { Partitioner, PartitionerName } from './partitioners.ts';
 
@@ -12,9 +12,9 @@ export type Sendable = Uint8Array | string;
 /** Options of a producer. Names in brackets are those of Apache's, whose defaults hold unless another is named. */
 export interface ProducerOptions<K = Sendable, V = Sendable> extends ClusterOptions {
   /** Default: strings and bytes are taken. (`key.serializer`) */
-  keySerializer?: Serializer<K>;
+  keySerializer?: Serializer<K> | AsyncSerializer<K>;
   /** Default: strings and bytes are taken. (`value.serializer`) */
-  valueSerializer?: Serializer<V>;
+  valueSerializer?: Serializer<V> | AsyncSerializer<V>;
   /**
    * Who must have a record before it counts as sent: 'all' replicas in sync (or -1), 1 for the leader, 0 for nobody.
    * Default 'all'. (`acks`)
@@ -44,7 +44,7 @@ export interface ProducerOptions<K = Sendable, V = Sendable> extends ClusterOpti
   maxRequestBytes?: number;
   /** Memory for records that are not acknowledged yet. Default 32 MiB. (`buffer.memory`) */
   bufferBytes?: number;
-  /** How long `send` waits for memory or for metadata of the topic. Default 60 s. (`max.block.ms`) */
+  /** How long `send` waits for memory or for metadata of the topic, and as long for its serializers. Default 60 s. (`max.block.ms`) */
   maxBlockMs?: number;
   /** Requests under way to one broker. Default 5. (`max.in.flight.requests.per.connection`) */
   maxInFlightRequests?: number;

@@ -10,12 +10,11 @@ import {
 import { BATCH_OVERHEAD } from '../../../wire/kafka/records/batch.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { PartitionInfo } from '../cluster/cluster-metadata.ts';
-import { KafkaError, throwIfError } from '../kafka-error.ts';
-import type { Serializer } from '../serde.ts';
+import { isRetriable, KafkaError, throwIfError } from '../kafka-error.ts';
 import { Accumulator } from './accumulator.ts';
 import { Admission } from './admission.ts';
 import { Interceptors } from './interceptors.ts';
-import { PreparedRecord, type Receipt, type RecordMetadata } from './prepared-record.ts';
+import { PreparedRecord, type Receipt, type RecordMetadata, type RecordPlace } from './prepared-record.ts';
 import { ProducerMetrics, type ProducerMetricsSnapshot } from './producer-metrics.ts';
 import {
   PRODUCER_OPTIONS,
@@ -29,7 +28,15 @@ import { ProducerState } from './producer-state.ts';
 import { ManyReceipt, OneReceipt } from './receipts.ts';
 import { isTraced, traced } from './send-trace.ts';
 import { Sender } from './sender.ts';
-import { serialized } from './serialized.ts';
+import {
+  arePrompt,
+  contentOf,
+  laterContentOf,
+  type PromptSerializers,
+  type RecordContent,
+  type Serializers,
+} from './serialized.ts';
+import { Serializing } from './serializing.ts';
 import type { GroupMembership, TransactionOffset } from './transaction-offsets.ts';
 import { Transactions } from './transactions.ts';
 
@@ -53,8 +60,10 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private readonly env: Env;
   private readonly cluster: Cluster;
   private readonly settings: ProducerSettings;
-  private readonly keySerializer: Serializer<K> | undefined;
-  private readonly valueSerializer: Serializer<V> | undefined;
+  private readonly serializers: Serializers<K, V>;
+  /** The same, unless records may have to wait for them. */
+  private readonly prompt: PromptSerializers<K, V> | undefined;
+  private readonly serializing: Serializing<RecordContent>;
   private readonly interceptors: Interceptors<K, V>;
   private readonly counts = new ProducerMetrics();
   private readonly accumulator: Accumulator;
@@ -74,8 +83,9 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     warnOfUnknown(env.log, 'a producer', options, PRODUCER_OPTIONS);
     this.settings = producerSettings(options);
     const { settings } = this;
-    this.keySerializer = options.keySerializer;
-    this.valueSerializer = options.valueSerializer;
+    this.serializers = { key: options.keySerializer, value: options.valueSerializer };
+    this.prompt = arePrompt(this.serializers) ? this.serializers : undefined;
+    this.serializing = new Serializing(env, settings.maxBlockMs);
     this.interceptors = new Interceptors(options.interceptors ?? [], env.log);
     this.cluster = new Cluster(env, options);
     this.accumulator = new Accumulator({
@@ -177,12 +187,13 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
 
   /** Whether the buffer takes more records at once. A loop that sends without end should wait for {@link room} when not. */
   get hasRoom(): boolean {
-    return this.admission.isEmpty && this.accumulator.bufferedBytes < this.settings.bufferBytes;
+    const { serializing, admission, accumulator } = this;
+    return serializing.hasRoom && admission.isEmpty && accumulator.bufferedBytes < this.settings.bufferBytes;
   }
 
-  /** Resolves when no record waits for room or metadata. */
+  /** Resolves when no record waits for serializers, room or metadata. */
   room(): Promise<void> {
-    return new Promise((resolve) => this.admission.whenEmpty(resolve));
+    return new Promise((resolve) => this.serializing.whenPassed(() => this.admission.whenEmpty(resolve)));
   }
 
   /** Sends everything at once, and resolves when all records sent so far have their outcome, failures included. */
@@ -303,6 +314,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.transactions?.close();
     this.sender.close();
     const error = new KafkaError('CLOSED', 'the producer was closed before the record was acknowledged');
+    this.serializing.fail(error);
     this.admission.fail(error);
     this.accumulator.abort(error, 'all');
     this.cluster.close();
@@ -329,13 +341,14 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   /** Resolves when nothing waits and no batch is without outcome. */
   private async drained(): Promise<void> {
     do await this.flush();
-    while (this.accumulator.incomplete.size > 0 || !this.admission.isEmpty);
+    while (this.accumulator.incomplete.size > 0 || !this.admission.isEmpty || !this.serializing.isEmpty);
   }
 
   private drops(): { readonly error: Error; readonly isFatal: boolean } | undefined {
     const state = this.transactions?.state;
     const error = state?.drops;
     if (state === undefined || error === undefined) return undefined;
+    this.serializing.fail(error);
     this.admission.fail(error);
     return { error, isFatal: state.phase === 'fatal' };
   }
@@ -376,12 +389,41 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     try {
       this.throwIfClosed();
       this.transactions?.throwUnlessOpen('send');
-      const prepared = this.prepare(record, told, slot);
-      this.admission.admit(prepared, signal);
+      const where = this.placeOf(record);
+      if (this.prompt === undefined) this.serializeLater(record, where, told, slot, signal);
+      else this.admission.admit(this.prepare(where, contentOf(record, this.prompt), told, slot), signal);
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
       told.failed(slot, error);
     }
+  }
+
+  private serializeLater(
+    record: ProducerRecord<K, V>,
+    where: RecordPlace,
+    receipt: Receipt,
+    slot: number,
+    signal: AbortSignal | undefined,
+  ): void {
+    const failed = (error: Error): void => {
+      // Once the commit is asked for, nothing can be sent in its place; and what may pass is no fault of the record's.
+      const spoils = isRetriable(error) || this.transactions?.state.isEnding === true;
+      if (spoils && signal?.aborted !== true) this.recordRefused(error);
+      receipt.failed(slot, error);
+    };
+    this.serializing.add({
+      topic: where.topic,
+      signal,
+      start: () => laterContentOf(record, this.serializers),
+      done: (content) => {
+        try {
+          this.admission.admit(this.prepare(where, content, receipt, slot), signal);
+        } catch (thrown) {
+          failed(thrown instanceof Error ? thrown : new Error(String(thrown)));
+        }
+      },
+      failed,
+    });
   }
 
   private intercepted(record: ProducerRecord<K, V>, receipt: Receipt): Receipt {
@@ -397,8 +439,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     };
   }
 
-  private prepare(record: ProducerRecord<K, V>, receipt: Receipt, slot: number): PreparedRecord {
-    const { topic, partition = -1, headers } = record;
+  private placeOf(record: ProducerRecord<K, V>): RecordPlace {
+    const { topic, partition = -1 } = record;
     if (typeof topic !== 'string' || topic === '') throw invalid('topic is empty: name one');
     // As kafkajs has it: without a value this would be a record that deletes.
     if (record.value === undefined && 'messages' in record) {
@@ -408,20 +450,21 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       throw invalid(`partition is ${partition}: give a number from 0 on, or none`);
     }
     const timestamp = timestampOf(record.exactTimestamp ?? record.timestamp ?? this.env.clock.nowMs());
-    const key = serialized(record.key, this.keySerializer, { topic, part: 'key' });
-    const value = serialized(record.value, this.valueSerializer, { topic, part: 'value' });
-    const keyBytes = typeof key === 'string' ? Buffer.from(key, 'utf8') : key;
-    const prepared = new PreparedRecord(
-      { topic, partition, timestamp },
-      { key: keyBytes, value, headers },
-      receipt,
-      slot,
-    );
+    return { topic, partition, timestamp };
+  }
+
+  private prepare(
+    where: RecordPlace,
+    content: RecordContent,
+    receipt: Receipt,
+    slot: number,
+  ): PreparedRecord {
+    const prepared = new PreparedRecord(where, content, receipt, slot);
     const size = BATCH_OVERHEAD + prepared.maxBytes;
     const { maxRequestBytes, bufferBytes } = this.settings;
     if (size <= maxRequestBytes && size <= bufferBytes) return prepared;
     const limit = size > maxRequestBytes ? 'maxRequestBytes' : 'bufferBytes';
-    const error = tooLarge(topic, size, limit, this.settings[limit]);
+    const error = tooLarge(where.topic, size, limit, this.settings[limit]);
     // What is malformed or cannot be serialized never was a record: its transaction goes on, as with Apache's producer.
     this.recordRefused(error);
     throw error;

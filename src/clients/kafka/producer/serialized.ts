@@ -1,12 +1,70 @@
 import { KafkaError } from '../kafka-error.ts';
-import { type SerdeContext, type Serializer, stringSerde } from '../serde.ts';
+import {
+  type AsyncSerializer,
+  isThenable,
+  mayPass,
+  type SerdeContext,
+  type SerializeContext,
+  type Serializer,
+  stringSerde,
+} from '../serde.ts';
+import { type HeadersInput, headerList } from './prepared-record.ts';
+import type { ProducerRecord } from './producer-record.ts';
+
+type Part = Uint8Array | string | null;
+
+/** What serializers make of a record. */
+export interface RecordContent {
+  readonly key: Uint8Array | null;
+  readonly value: Part;
+  readonly headers: HeadersInput | undefined;
+}
+
+export interface Serializers<K, V> {
+  readonly key: Serializer<K> | AsyncSerializer<K> | undefined;
+  readonly value: Serializer<V> | AsyncSerializer<V> | undefined;
+}
+
+/** Those that never make a record wait. */
+export interface PromptSerializers<K, V> {
+  readonly key: Serializer<K> | undefined;
+  readonly value: Serializer<V> | undefined;
+}
+
+export function arePrompt<K, V>(serializers: Serializers<K, V>): serializers is PromptSerializers<K, V> {
+  return !isAsync(serializers.key) && !isAsync(serializers.value);
+}
+
+/** Throws a {@link KafkaError} of code SERIALIZATION. */
+export function contentOf<K, V>(record: ProducerRecord<K, V>, by: PromptSerializers<K, V>): RecordContent {
+  const { topic, headers } = record;
+  const key = serialized(record.key, by.key, { topic, part: 'key' });
+  const value = serialized(record.value, by.value, { topic, part: 'value' });
+  return { key: inBytes(key), value, headers };
+}
+
+/** As {@link contentOf}; a promise only where a serializer gives one. The value's sees the headers of the key's. */
+export function laterContentOf<K, V>(
+  record: ProducerRecord<K, V>,
+  by: Serializers<K, V>,
+): RecordContent | Promise<RecordContent> {
+  const { topic, value: given } = record;
+  const headers = [...headerList(record.headers)];
+  const withKey = (key: Part): RecordContent | Promise<RecordContent> => {
+    const withValue = (value: Part): RecordContent => ({ key: inBytes(key), value, headers });
+    const value = serializedLater(given, by.value, { topic, part: 'value', headers });
+    return value instanceof Promise ? value.then(withValue) : withValue(value);
+  };
+  const key = serializedLater(record.key, by.key, { topic, part: 'key', headers });
+  return key instanceof Promise ? key.then(withKey) : withKey(key);
+}
 
 /** A key or value in bytes, or as the text that it is. Throws a {@link KafkaError} of code SERIALIZATION. */
 export function serialized<T>(
   value: T | null | undefined,
   serializer: Serializer<T> | undefined,
   context: SerdeContext,
-): Uint8Array | string | null {
+): Part {
   if (value === undefined || value === null) return null;
   if (serializer === undefined || (serializer as unknown) === stringSerde) {
     // Text is written into the batch directly, without a buffer of its own.
@@ -18,13 +76,52 @@ export function serialized<T>(
   try {
     bytes = serializer.serialize(value, context);
   } catch (cause) {
-    if (cause instanceof KafkaError) throw cause;
-    throw wrong(context, cause instanceof Error ? cause.message : String(cause), cause);
+    throw refusal(context, cause, false);
   }
+  return checked(bytes, context);
+}
+
+function serializedLater<T>(
+  value: T | null | undefined,
+  serializer: Serializer<T> | AsyncSerializer<T> | undefined,
+  context: SerializeContext,
+): Part | Promise<Part> {
+  if (!isAsync(serializer)) return serialized(value, serializer, context);
+  if (value === undefined || value === null) return null;
+  const fail = (cause: unknown): never => {
+    throw refusal(context, cause, mayPass(cause));
+  };
+  try {
+    const given = serializer.serializeAsync(value, context);
+    if (!isThenable(given)) return checked(given, context);
+    return Promise.resolve(given).then((bytes) => checked(bytes, context), fail);
+  } catch (cause) {
+    return fail(cause);
+  }
+}
+
+function isAsync<T>(
+  serializer: Serializer<T> | AsyncSerializer<T> | undefined,
+): serializer is AsyncSerializer<T> {
+  return 'serializeAsync' in Object(serializer);
+}
+
+function inBytes(key: Part): Uint8Array | null {
+  return typeof key === 'string' ? Buffer.from(key, 'utf8') : key;
+}
+
+function checked(bytes: unknown, context: SerdeContext): Uint8Array {
   if (bytes instanceof Uint8Array) return bytes;
+  if (isThenable(bytes)) throw wrong(context, 'serialize gave a promise: name the method serializeAsync');
   throw wrong(context, `the serializer gave ${typeof bytes} where bytes are expected`);
 }
 
-function wrong({ topic, part }: SerdeContext, why: string, cause?: unknown): KafkaError {
-  return new KafkaError('SERIALIZATION', `the ${part} of a record for topic ${topic}: ${why}`, { cause });
+function refusal(context: SerdeContext, cause: unknown, retriable: boolean): KafkaError {
+  if (cause instanceof KafkaError) return cause;
+  return wrong(context, cause instanceof Error ? cause.message : String(cause), cause, retriable);
+}
+
+function wrong({ topic, part }: SerdeContext, why: string, cause?: unknown, retriable = false): KafkaError {
+  const text = `the ${part} of a record for topic ${topic}: ${why}`;
+  return new KafkaError('SERIALIZATION', text, { cause, retriable });
 }

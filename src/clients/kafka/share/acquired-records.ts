@@ -1,10 +1,10 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { batchesIn, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
-import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer/consumer-record.ts';
-import { recordMaker } from '../consumer/fetch/make-record.ts';
+import type { ReceivedRecord, UnparsablePolicy, UnparsedRecord } from '../consumer/consumer-record.ts';
+import { type PromptRules, recordMaker } from '../consumer/fetch/make-record.ts';
+import type { MakeRecord, RawRecord } from '../consumer/fetch/record-decoder.ts';
 import { KafkaError } from '../kafka-error.ts';
-import type { Deserializer } from '../serde.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
 import type { SharePartition } from './share-partition.ts';
 
@@ -14,19 +14,14 @@ export interface AcquiredRange {
   readonly deliveryCount: number;
 }
 
-export interface ReadRules<K, V> {
-  readonly keyDeserializer: Deserializer<K>;
-  readonly valueDeserializer: Deserializer<V>;
-  readonly onUnparsable: UnparsablePolicy;
-  readonly checkCrcs: boolean;
-}
-
 /** What a partition's part of an answer holds for this member: records, and errors where records should be. */
-export interface AcquiredRecords<K, V> {
-  readonly items: (ConsumerRecord<K, V> | KafkaError)[];
+interface Acquired<R> {
+  readonly items: (R | KafkaError)[];
   /** What is to be said at once: offsets without a record, and records that nobody is handed. */
   readonly verdicts: Map<number, AcknowledgeType | 'gap'>;
 }
+
+export type AcquiredRecords<K, V> = Acquired<ReceivedRecord<K, V>>;
 
 /**
  * Reads the records that were acquired out of the batches that hold them (`ShareCompletedFetch` of 4.3). Offsets
@@ -37,13 +32,25 @@ export function readAcquired<K, V>(
   partition: SharePartition,
   bytes: Buffer,
   ranges: readonly AcquiredRange[],
-  rules: ReadRules<K, V>,
+  rules: PromptRules<K, V> & { readonly checkCrcs: boolean },
 ): AcquiredRecords<K, V> {
+  const make = recordMaker<K, V>(partition.topic, {
+    ...rules,
+    onUnparsable: sharePolicy(rules.onUnparsable),
+  });
+  return readAcquiredBy(partition, bytes, ranges, { make, checkCrcs: rules.checkCrcs });
+}
+
+/** As {@link readAcquired}, with records as `make` makes them. Each {@link RawRecord} may be kept. */
+export function readAcquiredBy<R>(
+  partition: SharePartition,
+  bytes: Buffer,
+  ranges: readonly AcquiredRange[],
+  rules: { readonly make: MakeRecord<R>; readonly checkCrcs: boolean },
+): Acquired<R> {
   const counts = deliveryCounts(ranges);
-  const items: (ConsumerRecord<K, V> | KafkaError)[] = [];
-  const verdicts = new Map<number, AcknowledgeType | 'gap'>();
-  const onUnparsable = (record: UnparsedRecord) => fate(record, rules.onUnparsable);
-  const make = recordMaker<K, V>(partition.topic, { ...rules, onUnparsable });
+  const acquired: Acquired<R> = { items: [], verdicts: new Map() };
+  const { items, verdicts } = acquired;
   const { batches, damage } = split(bytes);
   for (const batch of batches) {
     if (batch.isControl) continue;
@@ -54,20 +61,11 @@ export function readAcquired<K, V>(
         const deliveryCount = counts.get(record.offset);
         if (deliveryCount === undefined) continue;
         counts.delete(record.offset);
-        try {
-          const made = make({ ...record, ...partition, timestampType, leaderEpoch });
-          if (made === undefined) verdicts.set(record.offset, 'reject');
-          else items.push({ ...made, deliveryCount });
-        } catch (error) {
-          items.push(
-            error instanceof KafkaError
-              ? error
-              : new KafkaError('SERIALIZATION', 'onUnparsable has thrown, and the record has been released', {
-                  cause: error,
-                }),
-          );
-          verdicts.set(record.offset, 'release');
-        }
+        takeInto(
+          acquired,
+          { timestampType, leaderEpoch, deliveryCount, ...record, ...partition },
+          rules.make,
+        );
       }
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
@@ -88,7 +86,24 @@ export function readAcquired<K, V>(
   }
   const rest = damage === undefined ? 'gap' : 'release';
   for (const offset of counts.keys()) if (!verdicts.has(offset)) verdicts.set(offset, rest);
-  return { items, verdicts };
+  return acquired;
+}
+
+/** Adds what becomes of a record: itself, a verdict, or both an error and a verdict. */
+export function takeInto<R>({ items, verdicts }: Acquired<R>, raw: RawRecord, make: MakeRecord<R>): void {
+  try {
+    const made = make(raw);
+    if (made === undefined) verdicts.set(raw.offset, 'reject');
+    else items.push(made);
+  } catch (cause) {
+    const text = 'onUnparsable has thrown, and the record has been released';
+    items.push(cause instanceof KafkaError ? cause : new KafkaError('SERIALIZATION', text, { cause }));
+    verdicts.set(raw.offset, 'release');
+  }
+}
+
+export function sharePolicy(policy: UnparsablePolicy): UnparsablePolicy {
+  return (record) => fate(record, policy);
 }
 
 /** The batches up to where the bytes are none. */

@@ -1,4 +1,4 @@
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import type { ReceivedRecord } from '../consumer/consumer-record.ts';
 import { KafkaError } from '../kafka-error.ts';
 import type { Origin } from './leases.ts';
 
@@ -9,7 +9,9 @@ export interface Parcel<K, V> {
   expiresAtMs: number;
   /** The broker is being asked for more time: none is handed out until it has answered. */
   isRenewing: boolean;
-  readonly items: readonly (ConsumerRecord<K, V> | KafkaError)[];
+  /** The offsets of its records while deserializers work on them: it has no `items` until then. */
+  parsing: readonly number[] | undefined;
+  items: readonly (ReceivedRecord<K, V> | KafkaError)[];
   next: number;
 }
 
@@ -34,8 +36,16 @@ export class Inbox<K, V> {
   }
 
   /** Their locks hold until `expiresAtMs` on the monotonic clock, at least. */
-  put(origin: Origin, items: readonly (ConsumerRecord<K, V> | KafkaError)[], expiresAtMs: number): void {
-    if (items.length > 0) this.parcels.push({ origin, expiresAtMs, isRenewing: false, items, next: 0 });
+  put(origin: Origin, items: readonly (ReceivedRecord<K, V> | KafkaError)[], expiresAtMs: number): void {
+    if (items.length === 0) return;
+    this.parcels.push({ origin, expiresAtMs, isRenewing: false, parsing: undefined, items, next: 0 });
+  }
+
+  /** Keeps the place of records that are not deserialized yet. */
+  reserve(origin: Origin, parsing: readonly number[], expiresAtMs: number): Parcel<K, V> {
+    const parcel = { origin, expiresAtMs, isRenewing: false, parsing, items: [], next: 0 };
+    this.parcels.push(parcel);
+    return parcel;
   }
 
   /**
@@ -45,14 +55,15 @@ export class Inbox<K, V> {
   take(
     max: number,
     nowMs: number,
-    give: (record: ConsumerRecord<K, V>, origin: Origin) => void,
-  ): ConsumerRecord<K, V>[] {
-    const taken: ConsumerRecord<K, V>[] = [];
+    give: (record: ReceivedRecord<K, V>, origin: Origin) => void,
+  ): ReceivedRecord<K, V>[] {
+    const taken: ReceivedRecord<K, V>[] = [];
     while (taken.length < max) {
       const parcel = this.parcels[0];
       if (parcel === undefined || parcel.isRenewing) break;
       const item = parcel.items[parcel.next];
       const isHeld = this.hooks.isHeld(parcel.origin);
+      if (parcel.parsing !== undefined && parcel.expiresAtMs > nowMs && isHeld) break;
       if (item === undefined || parcel.expiresAtMs <= nowMs || !isHeld) {
         if (item !== undefined && isHeld) this.hooks.onLate();
         this.parcels.shift();

@@ -9,16 +9,19 @@ import {
 import { Bell } from '../cluster/bell.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { pause } from '../cluster/pause.ts';
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import type { ReceivedRecord } from '../consumer/consumer-record.ts';
+import { isPrompt } from '../consumer/fetch/make-record.ts';
+import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
 import { Heartbeats } from '../heartbeat/heartbeats.ts';
 import { newMemberId } from '../heartbeat/member-id.ts';
 import { isKafkaError, KafkaError } from '../kafka-error.ts';
 import { topicNames } from '../topic-names.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
 import { Acknowledgements } from './acknowledgements.ts';
-import { readAcquired } from './acquired-records.ts';
+import { type AcquiredRecords, readAcquired, readAcquiredBy } from './acquired-records.ts';
 import { Inbox } from './inbox.ts';
-import { Leases, type RecordPosition } from './leases.ts';
+import { Leases, type Origin, type RecordPosition } from './leases.ts';
+import { parseParcel } from './parse-parcel.ts';
 import type { AcquiredBatch } from './share-broker.ts';
 import { ShareFetcher } from './share-fetcher.ts';
 import { ShareMember } from './share-member.ts';
@@ -202,14 +205,14 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * when the time is up. Of each partition they ascend. What was handed out before is accepted (`implicit`) or must have
    * been acknowledged (`explicit`); records that were renewed are handed out again before others.
    */
-  async poll(options: SharePollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
+  async poll(options: SharePollOptions = {}): Promise<ReceivedRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
     const { timeoutMs = POLL_TIMEOUT_MS, signal } = options;
     return this.receive(this.settings.maxPollRecords, timeoutMs, signal, () => this.send(true));
   }
 
   /** Records one by one, as with `records()`. */
-  [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord<K, V>, void> {
+  [Symbol.asyncIterator](): AsyncGenerator<ReceivedRecord<K, V>, void> {
     return this.records();
   }
 
@@ -219,7 +222,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    */
   async *records(
     options: { readonly signal?: AbortSignal } = {},
-  ): AsyncGenerator<ConsumerRecord<K, V>, void> {
+  ): AsyncGenerator<ReceivedRecord<K, V>, void> {
     while (this.closing === undefined) {
       const next = this.receive(1, LONG_MS, options.signal, () => this.gather());
       // A loop ends with the consumer, as that over any other consumer does.
@@ -287,7 +290,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     timeoutMs: number,
     signal: AbortSignal | undefined,
     sendOff: () => void,
-  ): Promise<ConsumerRecord<K, V>[]> {
+  ): Promise<ReceivedRecord<K, V>[]> {
     this.ensureOpen();
     signal?.throwIfAborted();
     if (this.isPolling) throw new KafkaError('INVALID_STATE', 'another call asks for records at the moment');
@@ -313,7 +316,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     timeoutMs: number,
     signal: AbortSignal | undefined,
     sendOff: () => void,
-  ): Promise<ConsumerRecord<K, V>[]> {
+  ): Promise<ReceivedRecord<K, V>[]> {
     const endMs = this.nowMs + timeoutMs;
     for (;;) {
       this.ensureOpen();
@@ -332,7 +335,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  private takeRecords(max: number): ConsumerRecord<K, V>[] {
+  private takeRecords(max: number): ReceivedRecord<K, V>[] {
     if (this.leases.hasRenewals) return this.leases.takeRenewed();
     const records = this.inbox.take(max, this.nowMs, (record, origin) => this.leases.give(record, origin));
     this.counts.records += records.length;
@@ -395,13 +398,54 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private acquired({ bytes, ranges, askedAtMs, ...origin }: AcquiredBatch): Acknowledgements[] {
-    const { partition, nodeId, generation } = origin;
-    const { items, verdicts } = readAcquired(partition, bytes, ranges, this.settings);
+    const { partition } = origin;
+    const { settings } = this;
+    const { checkCrcs } = settings;
+    const expiresAtMs = askedAtMs + this.lockTimeoutMs;
+    let read: { readonly items: readonly unknown[]; readonly verdicts: AcquiredRecords<K, V>['verdicts'] };
+    if (isPrompt(settings)) {
+      const records = readAcquired<K, V>(partition, bytes, ranges, settings);
+      this.inbox.put(origin, records.items, expiresAtMs);
+      read = records;
+    } else {
+      const raws = readAcquiredBy(partition, bytes, ranges, { make: (raw) => raw, checkCrcs });
+      void this.parse(origin, raws.items, expiresAtMs);
+      read = raws;
+    }
     this.counts.bytes += bytes.length;
-    this.traces.acquired(partition.topic, partition.partition, items.length);
-    this.inbox.put(origin, items, askedAtMs + this.lockTimeoutMs);
+    this.traces.acquired(partition.topic, partition.partition, read.items.length);
     this.waitingLocks.watch();
     this.bell.ring();
+    return this.acknowledgementsOf(origin, read.verdicts);
+  }
+
+  private async parse(
+    origin: Origin,
+    items: readonly (RawRecord | KafkaError)[],
+    expiresAtMs: number,
+  ): Promise<void> {
+    const offsets = items.flatMap((item) => (item instanceof KafkaError ? [] : item.offset));
+    const parcel = this.inbox.reserve(origin, offsets, expiresAtMs);
+    const parsed = await parseParcel(items, {
+      cluster: this.cluster,
+      rules: this.settings,
+      isWanted: () =>
+        this.closing === undefined && parcel.expiresAtMs > this.nowMs && this.fetcher.holds(origin),
+      onLate: (error) => this.failed(error),
+    });
+    parcel.parsing = undefined;
+    if (parsed !== undefined) {
+      parcel.items = parsed.items;
+      const acknowledgements = this.acknowledgementsOf(origin, parsed.verdicts);
+      if (acknowledgements.length > 0) this.fetcher.acknowledge(acknowledgements, true);
+    }
+    this.bell.ring();
+  }
+
+  private acknowledgementsOf(
+    { partition, nodeId, generation }: Origin,
+    verdicts: AcquiredRecords<K, V>['verdicts'],
+  ): Acknowledgements[] {
     if (verdicts.size === 0) return [];
     const acknowledgements = new Acknowledgements(partition, nodeId, generation);
     for (const [offset, type] of verdicts) acknowledgements.add(offset, type);

@@ -1,8 +1,9 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
-import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
+import { atLeast, CLUSTER_OPTIONS, type ClusterOptions, oneOf } from '../cluster/cluster-options.ts';
+import { policyOf } from '../consumer/consumer-options.ts';
 import type { UnparsablePolicy } from '../consumer/consumer-record.ts';
 import { KafkaError } from '../kafka-error.ts';
-import { bytesSerde, type Deserializer } from '../serde.ts';
+import { type AsyncDeserializer, bytesSerde, type Deserializer } from '../serde.ts';
 
 /** What became of acknowledgements of records of one partition, which succeed or fail together. */
 export interface AcknowledgementResult {
@@ -19,9 +20,9 @@ export interface ShareConsumerOptions<K = Buffer, V = Buffer> extends ClusterOpt
   /** The share group whose members are each given some of the records of the topics that they subscribe to. (`group.id`) */
   groupId: string;
   /** What the bytes of keys become. Default: they stay bytes. (`key.deserializer`) */
-  keyDeserializer?: Deserializer<K>;
+  keyDeserializer?: Deserializer<K> | AsyncDeserializer<K>;
   /** What the bytes of values become. Default: they stay bytes. (`value.deserializer`) */
-  valueDeserializer?: Deserializer<V>;
+  valueDeserializer?: Deserializer<V> | AsyncDeserializer<V>;
   /**
    * What becomes of a record whose key or value a deserializer refuses. `fail` (default): it is released, and asking for
    * records rejects once; `skip`: it is rejected, nobody gets it again; `raw`: it is handed over with `unparsed` set.
@@ -86,16 +87,12 @@ export function shareConsumerSettings<K, V>(
 ): ShareConsumerSettings<K, V> {
   if (options.groupId === '')
     throw new KafkaError('INVALID_ARGUMENT', 'groupId is empty: name the share group');
-  const { onUnparsable } = options;
   return {
     groupId: options.groupId,
     // Without deserializers K and V are Buffer, unless the caller says otherwise against better knowledge.
     keyDeserializer: options.keyDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<K>),
     valueDeserializer: options.valueDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<V>),
-    onUnparsable:
-      typeof onUnparsable === 'function'
-        ? onUnparsable
-        : oneOf('onUnparsable', ['fail', 'skip', 'raw'], onUnparsable),
+    onUnparsable: policyOf(options.onUnparsable),
     acknowledgementMode: oneOf('acknowledgementMode', ['implicit', 'explicit'], options.acknowledgementMode),
     acquireMode: oneOf('acquireMode', ['batch_optimized', 'record_limit'], options.acquireMode),
     maxPollRecords: atLeast('maxPollRecords', 1, options.maxPollRecords ?? 500),
@@ -107,11 +104,4 @@ export function shareConsumerSettings<K, V>(
     checkCrcs: options.checkCrcs ?? true,
     onAcknowledged: options.onAcknowledged,
   };
-}
-
-/** The first is the default. */
-function oneOf<const T extends string>(name: string, values: readonly [T, ...T[]], value: T | undefined): T {
-  if (value === undefined) return values[0];
-  if (values.includes(value)) return value;
-  throw new KafkaError('INVALID_ARGUMENT', `${name} is ${value}: give ${values.join(' or ')}`);
 }

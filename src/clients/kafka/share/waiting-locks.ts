@@ -65,6 +65,7 @@ export class WaitingLocks<K, V> {
     const { lockTimeoutMs, send, onAnswer } = this.options;
     const { partition, nodeId, generation } = parcel.origin;
     const renewal = new Acknowledgements(partition, nodeId, generation);
+    for (const offset of parcel.parsing ?? []) renewal.add(offset, 'renew');
     for (const item of parcel.items.slice(parcel.next))
       if (!(item instanceof KafkaError)) renewal.add(item.offset, 'renew');
     if (renewal.isEmpty) return;

@@ -1,16 +1,26 @@
 import { KafkaError } from '../../kafka-error.ts';
-import type { Deserializer, SerdeContext } from '../../serde.ts';
-import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer-record.ts';
+import type { AsyncDeserializer, Deserializer, SerdeContext } from '../../serde.ts';
+import type { ConsumerRecord, ReceivedRecord, UnparsablePolicy, UnparsedRecord } from '../consumer-record.ts';
 import type { MakeRecord, RawRecord } from './record-decoder.ts';
 
 export interface RecordRules<K, V> {
-  readonly keyDeserializer: Deserializer<K>;
-  readonly valueDeserializer: Deserializer<V>;
+  readonly keyDeserializer: Deserializer<K> | AsyncDeserializer<K>;
+  readonly valueDeserializer: Deserializer<V> | AsyncDeserializer<V>;
   readonly onUnparsable: UnparsablePolicy;
 }
 
+/** Rules by which a record is made without waiting. */
+export interface PromptRules<K, V> extends RecordRules<K, V> {
+  readonly keyDeserializer: Deserializer<K>;
+  readonly valueDeserializer: Deserializer<V>;
+}
+
+export function isPrompt<K, V>(rules: RecordRules<K, V>): rules is PromptRules<K, V> {
+  return !('deserializeAsync' in rules.keyDeserializer || 'deserializeAsync' in rules.valueDeserializer);
+}
+
 /** Makes records of a topic out of their bytes, by deserializers and the policy for what these refuse. */
-export function recordMaker<K, V>(topic: string, rules: RecordRules<K, V>): MakeRecord<ConsumerRecord<K, V>> {
+export function recordMaker<K, V>(topic: string, rules: PromptRules<K, V>): MakeRecord<ReceivedRecord<K, V>> {
   const { keyDeserializer, valueDeserializer } = rules;
   const keyContext: SerdeContext = { topic, part: 'key' };
   const valueContext: SerdeContext = { topic, part: 'value' };
@@ -28,26 +38,47 @@ export function recordMaker<K, V>(topic: string, rules: RecordRules<K, V>): Make
     } catch (error) {
       unparsed ??= refused(raw, 'value', error);
     }
-    if (unparsed !== undefined && isSkipped(unparsed, rules.onUnparsable)) return undefined;
-    const { timestamp } = raw;
-    const record: ConsumerRecord<K, V> = {
-      topic,
-      partition: raw.partition,
-      offset: raw.offset,
-      timestamp: Number(timestamp),
-      timestampType: raw.timestampType,
-      key,
-      value,
-      headers: raw.headers,
-      leaderEpoch: raw.leaderEpoch,
-      deliveryCount: undefined,
-      unparsed,
-    };
-    return typeof timestamp === 'bigint' ? { ...record, exactTimestamp: timestamp } : record;
+    return recordOf(raw, key, value, unparsed, rules.onUnparsable);
   };
 }
 
-function refused(raw: RawRecord, part: 'key' | 'value', cause: unknown): UnparsedRecord {
+/** Undefined for a record that the policy passes over. Throws the record's error where the policy is to fail. */
+export function recordOf<K, V>(
+  raw: RawRecord,
+  key: K | null,
+  value: V | null,
+  unparsed: UnparsedRecord | undefined,
+  policy: UnparsablePolicy,
+): ReceivedRecord<K, V> | undefined {
+  if (unparsed !== undefined && isSkipped(unparsed, policy)) return undefined;
+  const { timestamp } = raw;
+  const record: ConsumerRecord<K, V> = {
+    topic: raw.topic,
+    partition: raw.partition,
+    offset: raw.offset,
+    timestamp: Number(timestamp),
+    timestampType: raw.timestampType,
+    key,
+    value,
+    headers: raw.headers,
+    leaderEpoch: raw.leaderEpoch,
+    deliveryCount: raw.deliveryCount,
+    unparsed,
+  };
+  const exact = typeof timestamp === 'bigint' ? { ...record, exactTimestamp: timestamp } : record;
+  return Object.defineProperty(exact, 'header', HEADER) as ReceivedRecord<K, V>;
+}
+
+/** Not enumerable, and not of a prototype: records compare equal to plain objects, and are copied and printed as such. */
+const HEADER: PropertyDescriptor = {
+  value: function header(this: ConsumerRecord<unknown, unknown>, name: string): string | undefined {
+    return this.headers.findLast(({ key }) => key === name)?.value?.toString('utf8');
+  },
+  writable: true,
+  configurable: true,
+};
+
+export function refused(raw: RawRecord, part: 'key' | 'value', cause: unknown): UnparsedRecord {
   const { topic, partition, offset, key, value } = raw;
   const why = cause instanceof Error ? cause.message : String(cause);
   const error = new KafkaError(
@@ -58,7 +89,6 @@ function refused(raw: RawRecord, part: 'key' | 'value', cause: unknown): Unparse
   return { topic, partition, offset, part, error, key, value };
 }
 
-/** Throws the record's error where the policy is to fail. */
 function isSkipped(record: UnparsedRecord, policy: UnparsablePolicy): boolean {
   const action = typeof policy === 'function' ? policy(record) : policy;
   if (action === 'fail') throw record.error;

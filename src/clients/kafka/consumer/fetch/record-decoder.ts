@@ -28,6 +28,8 @@ export interface RawRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: ConsumerRecord['headers'];
+  /** Of a share group. */
+  readonly deliveryCount: number | undefined;
 }
 
 export interface FetchedRecords {
@@ -86,6 +88,7 @@ export class RecordDecoder<R> {
       key: null,
       value: null,
       headers: NO_HEADERS,
+      deliveryCount: undefined,
     };
   }
 

@@ -1,0 +1,183 @@
+import { inBackground, type Timer, type Timers } from '../../../../env/timers.ts';
+import { backoffMs } from '../../cluster/backoff.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { KafkaError } from '../../kafka-error.ts';
+import { type AsyncDeserializer, type Deserializer, isThenable, mayPass } from '../../serde.ts';
+import type { UnparsedRecord } from '../consumer-record.ts';
+import { type RecordRules, refused } from './make-record.ts';
+import type { RawRecord } from './record-decoder.ts';
+
+/** A record on its way through the deserializers. */
+export interface Parse<K, V> {
+  readonly raw: RawRecord;
+  key: K | null;
+  value: V | null;
+  unparsed: UnparsedRecord | undefined;
+  /** The part that is to be deserialized next; undefined once both are. */
+  part: 'key' | 'value' | undefined;
+  /** The last failure that may pass. */
+  trouble: unknown;
+}
+
+/**
+ * Deserializes some records side by side, for `apiTimeoutMs` at the most. A failure that may pass says nothing of the
+ * record, and is tried again.
+ */
+export class Parsing<K, V> {
+  /** In the order in which they were given. */
+  readonly parses: readonly Parse<K, V>[];
+  /** The time is over: those that are not done by now never will be. */
+  isLate = false;
+  private readonly cluster: Cluster;
+  private readonly timers: Timers;
+  private readonly rules: RecordRules<K, V>;
+  private readonly onChange: () => void;
+  private readonly troubled: Parse<K, V>[] = [];
+  private left: number;
+  private retries = 0;
+  private retry: Timer | undefined;
+  private deadline: Timer | undefined;
+  private isStopped = false;
+  private isTelling = false;
+
+  /** `onChange` is called in a turn of its own, once for all that have been done together, and when the time is over. */
+  constructor(cluster: Cluster, rules: RecordRules<K, V>, raws: readonly RawRecord[], onChange: () => void) {
+    this.cluster = cluster;
+    // Whoever waits for records holds the process.
+    this.timers = inBackground(cluster.env.timers);
+    this.rules = rules;
+    this.onChange = onChange;
+    this.left = raws.length;
+    this.parses = raws.map((raw) => ({
+      raw,
+      key: null,
+      value: null,
+      unparsed: undefined,
+      part: 'key',
+      trouble: undefined,
+    }));
+    for (const parse of this.parses) this.advance(parse);
+    if (this.isDone) return;
+    this.deadline = this.timers.after(cluster.settings.apiTimeoutMs, () => {
+      this.stop();
+      this.isLate = true;
+      onChange();
+    });
+  }
+
+  get isDone(): boolean {
+    return this.left === 0;
+  }
+
+  /** Nobody wants the rest: what deserializers still give falls away. */
+  stop(): void {
+    this.isStopped = true;
+    this.retry?.cancel();
+    this.deadline?.cancel();
+  }
+
+  /** For a record that was not done in time. */
+  lateError({ raw, part, trouble }: Parse<K, V>): KafkaError {
+    const what = `the ${part} of ${raw.topic}-${raw.partition} at offset ${raw.offset}`;
+    const why = trouble instanceof Error ? trouble.message : 'the deserializer has given no answer';
+    return new KafkaError(
+      'TIMED_OUT',
+      `${what} was not deserialized within ${this.cluster.settings.apiTimeoutMs} ms: ${why}; read on to try it again`,
+      { cause: trouble, retriable: true },
+    );
+  }
+
+  private advance(parse: Parse<K, V>): void {
+    for (let { part } = parse; part !== undefined; { part } = parse) {
+      try {
+        const result = deserialized(parse.raw, part, this.rules[DESERIALIZERS[part]]);
+        if (this.mustWait(part, result)) {
+          void this.await(parse, part, result);
+          return;
+        }
+        this.took(parse, part, result);
+      } catch (error) {
+        if (!this.failed(parse, part, error)) return;
+      }
+    }
+    if (--this.left === 0) this.stop();
+  }
+
+  /** What a synchronous deserializer gives is the value, whatever it is. */
+  private mustWait(part: 'key' | 'value', result: unknown): result is PromiseLike<unknown> {
+    return isThenable(result) && 'deserializeAsync' in this.rules[DESERIALIZERS[part]];
+  }
+
+  private async await(
+    parse: Parse<K, V>,
+    part: 'key' | 'value',
+    result: PromiseLike<unknown>,
+  ): Promise<void> {
+    try {
+      const value = await result;
+      if (this.isStopped) return;
+      this.took(parse, part, value);
+    } catch (error) {
+      if (this.isStopped || !this.failed(parse, part, error)) return;
+    }
+    this.advance(parse);
+    this.tell();
+  }
+
+  private took(parse: Parse<K, V>, part: 'key' | 'value', result: unknown): void {
+    if (part === 'key') parse.key = result as K | null;
+    else parse.value = result as V | null;
+    parse.part = part === 'key' ? 'value' : undefined;
+  }
+
+  /** Returns whether that is the last word on the part. */
+  private failed(parse: Parse<K, V>, part: 'key' | 'value', error: unknown): boolean {
+    if (!mayPass(error)) {
+      parse.unparsed ??= refused(parse.raw, part, error);
+      this.took(parse, part, null);
+      return true;
+    }
+    parse.trouble = error;
+    this.troubled.push(parse);
+    this.retry ??= this.retryLater(parse);
+    return false;
+  }
+
+  private retryLater({ raw: { topic, partition, offset }, trouble }: Parse<K, V>): Timer {
+    const { env, settings } = this.cluster;
+    if (this.retries++ === 0) {
+      const fields = { topic, partition, offset, error: trouble };
+      env.log.warn('a record cannot be deserialized at the moment, and is tried again', fields);
+    }
+    const waitMs = backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, this.retries);
+    return this.timers.after(Math.max(1, Math.ceil(waitMs)), () => {
+      this.retry = undefined;
+      if (this.cluster.isClosed) return;
+      for (const parse of this.troubled.splice(0)) this.advance(parse);
+      this.tell();
+    });
+  }
+
+  private tell(): void {
+    if (this.isTelling) return;
+    this.isTelling = true;
+    this.timers.soon(() => {
+      this.isTelling = false;
+      this.onChange();
+    });
+  }
+}
+
+const DESERIALIZERS = { key: 'keyDeserializer', value: 'valueDeserializer' } as const;
+
+function deserialized(
+  raw: RawRecord,
+  part: 'key' | 'value',
+  deserializer: Deserializer<unknown> | AsyncDeserializer<unknown>,
+): unknown {
+  const { topic, headers, [part]: bytes } = raw;
+  if (bytes === null) return null;
+  return 'deserializeAsync' in deserializer
+    ? deserializer.deserializeAsync(bytes, { topic, part, headers })
+    : deserializer.deserialize(bytes, { topic, part });
+}
