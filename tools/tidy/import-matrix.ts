@@ -55,7 +55,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'clients/kafka': ['wire/kafka', 'security', 'storage/text-file.ts'],
   'clients/kafka/classic': ['wire/kafka', 'clients/kafka', 'clients/zookeeper'],
   'clients/kafkajs': ['wire/kafka', 'security', 'clients/kafka'],
-  'clients/schema-registry': ['http', 'security/tls/ssl-options.ts'],
+  'clients/schema-registry': ['http', 'security/tls/ssl-options.ts', 'clients/kafka/serde.ts'],
   // Where users get clients that run in their process: composition roots.
   'clients/metrics': ['clients', 'metrics'],
   'clients/metrics/index.ts': ['clients/metrics', 'env/node'],

@@ -11,6 +11,8 @@ export { SchemaRegistryError } from './registry-error.ts';
 export type { Decoded, DecodedJson, DecodeOptions, EncodeOptions, Schema } from './schema.ts';
 export type { SchemaChoice } from './schema-registry.ts';
 export { SchemaRegistry } from './schema-registry.ts';
+export type { RegistrySerdeOptions, SubjectStrategy } from './serdes.ts';
+export { avroSerde, jsonSchemaSerde, protobufSerde } from './serdes.ts';
 export { schemaIdOf } from './wire-format.ts';
 
 /** A client of this process; the constructor of {@link SchemaRegistry} takes another environment. */

@@ -34,6 +34,11 @@ export class SchemaRegistryError extends Error {
     this.status = status;
     this.errorCode = errorCode;
   }
+
+  /** Whether the same call may succeed later. */
+  get retriable(): boolean {
+    return this.code === 'UNAVAILABLE';
+  }
 }
 
 /** Libraries repeat their input, which may be of any size. */

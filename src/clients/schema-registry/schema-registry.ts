@@ -12,12 +12,12 @@ import {
   schemaIn,
   versionIn,
 } from './definitions.ts';
-import type { Compile, Source } from './format.ts';
+import type { Compile, Format, Source } from './format.ts';
 import { invalid, type SchemaRegistryOptions, settingsOf } from './options.ts';
-import { failure, SchemaRegistryError } from './registry-error.ts';
+import { failure } from './registry-error.ts';
 import { Rest } from './rest.ts';
 import { type Decoded, type DecodedJson, type DecodeOptions, type EncodeOptions, Schema } from './schema.ts';
-import { schemaIdOf } from './wire-format.ts';
+import { idNamedBy } from './wire-format.ts';
 
 /** A schema by its id, or by its subject; without a version, the latest. */
 export type SchemaChoice =
@@ -45,10 +45,13 @@ function versionPath(subject: string, version: number | 'latest'): string {
   return `${subjectPath(subject)}/versions/${version}`;
 }
 
+const textOf = (schema: string | object): string =>
+  typeof schema === 'string' ? schema : JSON.stringify(schema);
+
 function bodyOf({ type, schema, references = [] }: SchemaDefinition): object {
   if (!isSchemaType(type)) throw invalid("the type of a schema is 'AVRO', 'PROTOBUF' or 'JSON'");
   return {
-    schema: typeof schema === 'string' ? schema : JSON.stringify(schema),
+    schema: textOf(schema),
     // Registries that know Avro alone know neither key.
     ...(type === 'AVRO' ? {} : { schemaType: type }),
     ...(references.length === 0 ? {} : { references }),
@@ -101,7 +104,11 @@ export class SchemaRegistry {
     const found = 'id' in choice ? undefined : await this.version(choice.subject, choice.version);
     const id = 'id' in choice ? choice.id : found?.id;
     if (!isId(id)) throw invalid('the id of a schema is a whole number from 0 to 2147483647');
-    const load = async () => this.compile(id, found ?? (await this.rest.ask(`/schemas/ids/${id}`, schemaIn)));
+    const load = async () => {
+      const stored = found ?? (await this.rest.ask(`/schemas/ids/${id}`, schemaIn));
+      const { format, characters } = await this.compile(stored, `schema ${id} cannot be used`);
+      return { schema: new Schema(id, stored, format), characters };
+    };
     return (await this.schemas.get(String(id), load)).schema;
   }
 
@@ -151,6 +158,12 @@ export class SchemaRegistry {
     return this.rest.ask(`/compatibility${versionPath(subject, 'latest')}`, read, bodyOf(definition));
   }
 
+  /** @internal As `names` of a {@link Schema}, for one that need not be registered. */
+  async namesIn({ type, schema, references = [] }: SchemaDefinition): Promise<readonly string[]> {
+    const stored = { type, schema: textOf(schema), references };
+    return (await this.compile(stored, 'the schema cannot be used')).format.names;
+  }
+
   /** Gives up the requests under way, and makes no more. */
   close(): void {
     this.rest.close();
@@ -161,17 +174,11 @@ export class SchemaRegistry {
   }
 
   private schemaOf(bytes: Uint8Array): Promise<Schema> {
-    const id = schemaIdOf(bytes);
-    if (id !== undefined) return this.schema({ id });
-    throw new SchemaRegistryError(
-      'INVALID_RECORD',
-      'the record does not begin with a zero and the id of a schema',
-    );
+    return this.schema({ id: idNamedBy(bytes) });
   }
 
-  private async compile(id: number, stored: StoredSchema): Promise<{ schema: Schema; characters: number }> {
+  private async compile(stored: StoredSchema, what: string): Promise<{ format: Format; characters: number }> {
     const { maxAnswerBytes, maxValues } = this.limits;
-    const what = `schema ${id} cannot be used`;
     const referred: Source[] = [];
     const seen = new Set<string>();
     let characters = stored.schema.length;
@@ -194,7 +201,7 @@ export class SchemaRegistry {
     await gather(stored);
     const compile = await COMPILERS[stored.type]();
     try {
-      return { schema: new Schema(id, stored, compile(stored.schema, referred, maxValues)), characters };
+      return { format: compile(stored.schema, referred, maxValues), characters };
     } catch (error) {
       throw failure('INVALID_SCHEMA', what, error);
     }

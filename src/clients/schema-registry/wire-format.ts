@@ -1,5 +1,6 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
+import { SchemaRegistryError } from './registry-error.ts';
 
 /** A zero, and the id in four bytes. */
 const HEAD_BYTES = 5;
@@ -9,6 +10,16 @@ export function schemaIdOf(bytes: Uint8Array | null | undefined): number | undef
   if (!(bytes instanceof Uint8Array) || bytes.length < HEAD_BYTES || bytes[0] !== 0) return undefined;
   const id = [1, 2, 3, 4].reduce((sum, at) => (sum << 8) | (bytes[at] ?? 0), 0);
   return id < 0 ? undefined : id;
+}
+
+/** As {@link schemaIdOf}, for bytes that have to be in the wire format. */
+export function idNamedBy(bytes: Uint8Array): number {
+  const id = schemaIdOf(bytes);
+  if (id !== undefined) return id;
+  throw new SchemaRegistryError(
+    'INVALID_RECORD',
+    'the record does not begin with a zero and the id of a schema',
+  );
 }
 
 export function readerBehindHead(bytes: Uint8Array): ByteReader {
