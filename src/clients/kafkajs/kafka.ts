@@ -10,7 +10,6 @@ import { Instrumentation } from './instrumentation.ts';
 import { type KafkaHost, withSocketFactory } from './kafka-host.ts';
 import { createLogger, intoLog } from './logger.ts';
 import { networkEvents } from './network-events.ts';
-import { createPartitioners } from './partitioners.ts';
 import { CompatProducer, PRODUCER_EVENTS } from './producer/producer.ts';
 import { securityOf } from './security.ts';
 import type { Admin, AdminConfig } from './types/admin.ts';
@@ -66,7 +65,6 @@ export class CompatKafka {
       isolationLevel: READ_UNCOMMITTED,
       observer: networkEvents(() => instrumentation),
     });
-    const { DefaultPartitioner } = createPartitioners(this.env.random);
     return new CompatProducer(
       {
         env: this.env,
@@ -74,7 +72,6 @@ export class CompatKafka {
         logger: this.rootLogger,
         instrumentation,
         retry,
-        defaultPartitioner: DefaultPartitioner,
         committedOf: (groupId) => this.committedOf(groupId),
       },
       config,

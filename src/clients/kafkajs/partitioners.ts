@@ -37,9 +37,11 @@ function legacyHash(key: Buffer): number {
   return hash;
 }
 
+const HASHES = new WeakMap<ICustomPartitioner, KeyHash>();
+
 /** A record's own partition, else the hash of its key, else one after another of those that have a leader. */
 function partitionerBy(hashOf: KeyHash, random: Random): ICustomPartitioner {
-  return () => {
+  const create: ICustomPartitioner = () => {
     const counters = new Map<string, number>();
     const next = (topic: string): number => {
       const counter = (counters.get(topic) ?? random.below(0x7fff_ffff)) + 1;
@@ -58,6 +60,15 @@ function partitionerBy(hashOf: KeyHash, random: Random): ICustomPartitioner {
       return available[next(topic) % available.length]?.partitionId ?? 0;
     };
   };
+  HASHES.set(create, hashOf);
+  return create;
+}
+
+/** The default, or what was asked for; one of `Partitioners` draws from `random`, so that a simulation can be repeated. */
+export function partitionerWith(random: Random, asked: ICustomPartitioner | undefined): ICustomPartitioner {
+  if (!asked) return partitionerBy(murmur2, random);
+  const hashOf = HASHES.get(asked);
+  return hashOf === undefined ? asked : partitionerBy(hashOf, random);
 }
 
 export function createPartitioners(random: Random): {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { run } from '../../../tools/peers/process.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { type Block, readBlocks } from '../../support/docs/page.ts';
 import { runPage } from '../../support/docs/run-page.ts';
@@ -59,6 +60,25 @@ async function runPages(
   }
 }
 
+/** Bun does not load what gives a page its ports, so the program is told where the broker is. */
+async function runWithBun({ toolbox, shared }: Context, bun: string): Promise<void> {
+  const [program, shown] = readBlocks(ADDONS, readFileSync(join(toolbox.root, ADDONS), 'utf8'));
+  const address = '127.0.0.1:9092';
+  assert(program?.text.includes(address) === true, `a program for ${address}`);
+  const workspace = new Workspace('bun');
+  try {
+    installPackage(workspace);
+    const file = workspace.file('probe.ts', program.text.replaceAll(address, (await shared()).bootstrap));
+    const { stdout } = await run(bun, ['--no-install', file], {
+      cwd: workspace.path,
+      env: { DO_NOT_TRACK: '1' },
+    });
+    assert.equal(stdout, shown?.text);
+  } finally {
+    workspace.remove();
+  }
+}
+
 function withoutNeeds(block: Block): Block {
   return { ...block, directives: block.directives.filter(({ kind }) => kind !== 'needs') };
 }
@@ -98,7 +118,7 @@ export const kafkajsPageScenarios: readonly Scenario[] = [
         await toolbox.packages({ '@oven/bun-linux-x64': BUN }),
         'node_modules/@oven/bun-linux-x64/bin/bun',
       );
-      await runPages(context, [ADDONS], { runtime: bun, installed: [] });
+      await runWithBun(context, bun);
       return `${runtimes.length} versions of Node, and Bun`;
     },
   },

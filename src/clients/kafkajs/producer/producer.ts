@@ -5,10 +5,10 @@ import type { OffsetTable } from '../consumer/offset-tracker.ts';
 import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
 import type { Instrumentation } from '../instrumentation.ts';
 import { measuredProducers } from '../measured.ts';
+import { partitionerWith } from '../partitioners.ts';
 import type { RetryOptions } from '../types/common.ts';
 import type { Logger } from '../types/logging.ts';
 import type {
-  ICustomPartitioner,
   Producer,
   ProducerBatch,
   ProducerConfig,
@@ -36,7 +36,6 @@ export interface ProducerParts {
   readonly logger: Logger;
   readonly instrumentation: Instrumentation<ProducerEvents>;
   readonly retry: RetryOptions;
-  readonly defaultPartitioner: ICustomPartitioner;
   /** What is known to be committed by a group. */
   readonly committedOf: (groupId: string) => OffsetTable;
 }
@@ -72,7 +71,7 @@ export class CompatProducer implements Producer {
       env: parts.env,
       cluster: parts.cluster,
       retry: idempotent ? { retries: Number.MAX_SAFE_INTEGER, ...parts.retry } : parts.retry,
-      partitioner: (config.createPartitioner ?? parts.defaultPartitioner)(),
+      partitioner: partitionerWith(parts.env.random, config.createPartitioner)(),
       isIdempotent: idempotent,
       maxInFlightRequests: config.maxInFlightRequests,
       tally: new ProducerTally(),
