@@ -6,7 +6,7 @@ import { build } from 'rolldown';
 const commands = readdirSync('bin')
   .map((name) => /dist\/bundle\/([\w-]+)\.js/.exec(readFileSync(`bin/${name}`, 'utf8'))?.[1])
   .filter((name) => name !== undefined);
-const libraries = ['embedded', 'zookeeper', 'kafka', 'clients'];
+const libraries = ['embedded', 'zookeeper', 'kafka', 'clients', 'testkit'];
 
 // By its API: the command prints a line for each file.
 await build({

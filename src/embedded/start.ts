@@ -14,6 +14,7 @@ import type { ConsoleStartOptions } from './console-types.ts';
 import { refuseSecured } from './secured-mark.ts';
 import type { Securing } from './security/securing.ts';
 import type { ClusterSecurity, JoinOptions, SecurityOptions } from './security/security-types.ts';
+import { localBroker, localKeeper, quickGroupsBeside, texts } from './settings.ts';
 import { StartError } from './start-error.ts';
 
 export interface MetricsOptions {
@@ -84,37 +85,6 @@ interface Place {
   /** What the endpoint of metrics tells of; each server adds itself. */
   readonly observed: Observed[];
 }
-
-/** What one broker for one machine wants, as in Apache's sample server.properties. */
-const singleBroker = {
-  'broker.id': '0',
-  'offsets.topic.replication.factor': '1',
-  'transaction.state.log.replication.factor': '1',
-  'transaction.state.log.min.isr': '1',
-  'share.coordinator.state.topic.replication.factor': '1',
-  'share.coordinator.state.topic.min.isr': '1',
-  'group.initial.rebalance.delay.ms': '0',
-};
-
-/** Members of the new groups learn of each step at their next heartbeat, which Apache has 5 s apart. */
-const singleBrokerGroups = {
-  'group.consumer.heartbeat.interval.ms': '200',
-  'group.consumer.min.heartbeat.interval.ms': '50',
-  'group.consumer.min.session.timeout.ms': '1000',
-  'group.share.heartbeat.interval.ms': '200',
-  'group.share.min.heartbeat.interval.ms': '50',
-  'group.share.min.session.timeout.ms': '1000',
-  'group.share.min.record.lock.duration.ms': '1000',
-};
-
-/** The same for ZooKeeper, whose clients all have one address here. */
-const singleKeeper = {
-  tickTime: '2000',
-  maxClientCnxns: '0',
-  '4lw.commands.whitelist': 'ruok,srvr,stat,mntr,conf,isro,envi',
-  extendedTypesEnabled: 'true',
-  'admin.enableServer': 'false',
-};
 
 /** Starts both servers; resolves when clients can use them. Rejects with {@link StartError} or a server's own error. */
 export function start(
@@ -259,7 +229,7 @@ async function startKeeper(
   const given = options.zookeeper;
   const { port = 2181, config = {} } = given === undefined || 'connect' in given ? {} : given;
   const { options: settings, warnings } = serverConfigOf(env.disk, 'the options of ZooKeeper', {
-    ...singleKeeper,
+    ...localKeeper,
     dataDir: `${directory}/zookeeper`,
     ...(securing === undefined
       ? { clientPort: String(port) }
@@ -280,12 +250,6 @@ async function startKeeper(
   return server;
 }
 
-/** Values as a file would have them: in JavaScript numbers are given as numbers. */
-function texts(config: Readonly<Record<string, unknown>> = {}): Record<string, string> {
-  const given = Object.entries(config).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(given.map(([key, value]) => [key, String(value)]));
-}
-
 async function startKafka(
   { env, directory, host, securing, observed }: Place,
   options: StartOptions,
@@ -296,7 +260,8 @@ async function startKafka(
   const protocol = securing?.protocol ?? 'PLAINTEXT';
   const named = host === '0.0.0.0' && !('listeners' in config) ? securing?.namedHost : undefined;
   const plain = {
-    ...singleBroker,
+    'broker.id': '0',
+    ...localBroker(1),
     ...quickGroupsBeside(config),
     listeners: `${protocol}://${host}:${port}`,
     ...(named && {
@@ -318,14 +283,6 @@ async function startKafka(
   return startBroker(env, loaded.config, told).catch((error: unknown) => {
     throw portTaken(error, port, host, '--kafka-port');
   });
-}
-
-/** Who sets a minimum has Apache's default for what it bounds, which ours may be below. */
-function quickGroupsBeside(config: Readonly<Record<string, string>>): Record<string, string> {
-  const minimumOf = (key: string) => key.replace('.heartbeat.', '.min.heartbeat.');
-  return Object.fromEntries(
-    Object.entries(singleBrokerGroups).filter(([key]) => !(minimumOf(key) in config)),
-  );
 }
 
 function codeOf(error: unknown): string {

@@ -105,6 +105,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'metrics',
     'console/server',
   ],
+  testkit: ['zookeeper/server', 'kafka', 'clients', 'wire', 'env', 'embedded/settings.ts'],
   cli: [
     'zookeeper/server',
     'kafka/server',

@@ -16,14 +16,14 @@ function isDirectory<F extends TreeFile>(node: Directory<F> | F | undefined): no
   return node !== undefined && 'entries' in node;
 }
 
-function copyEntries<F extends TreeFile>(from: Directory<F>, to: Directory<F>): void {
+function copyEntries<F extends TreeFile>(from: Directory<F>, to: Directory<F>, copyOf: (file: F) => F): void {
   for (const [name, entry] of from.entries) {
     if (isDirectory(entry)) {
       const directory: Directory<F> = { entries: new Map() };
-      copyEntries(entry, directory);
+      copyEntries(entry, directory, copyOf);
       to.entries.set(name, directory);
     } else {
-      to.entries.set(name, entry);
+      to.entries.set(name, copyOf(entry));
     }
   }
 }
@@ -85,10 +85,10 @@ export class FileTree<F extends TreeFile> {
     }
   }
 
-  /** A tree of its own with the same files in it. */
-  clone(): FileTree<F> {
+  /** A tree of its own with the same files in it, or with what `copyOf` makes of them. */
+  clone(copyOf = (file: F) => file): FileTree<F> {
     const copy = new FileTree<F>();
-    copyEntries(this.root, copy.root);
+    copyEntries(this.root, copy.root, copyOf);
     return copy;
   }
 

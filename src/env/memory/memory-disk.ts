@@ -15,11 +15,15 @@ class MemoryFile extends PagedBytes {
     super();
     this.modifiedMs = modifiedMs;
   }
+
+  override clone(): MemoryFile {
+    return this.copyInto(new MemoryFile(this.modifiedMs));
+  }
 }
 
 /** Files in memory, gone with the process: for tests and for servers whose data need not outlive them. */
 export class MemoryDisk implements Disk {
-  private readonly tree = new FileTree<MemoryFile>();
+  private tree = new FileTree<MemoryFile>();
   private readonly locked = new Set<string>();
   private readonly clock: Clock;
   private readonly capacityBytes: number;
@@ -27,6 +31,13 @@ export class MemoryDisk implements Disk {
   constructor(clock: Clock, capacityBytes = DEFAULT_CAPACITY_BYTES) {
     this.clock = clock;
     this.capacityBytes = capacityBytes;
+  }
+
+  /** Another disk with the same content and no locks. They share their memory as far as neither writes. */
+  copy(clock: Clock): MemoryDisk {
+    const copy = new MemoryDisk(clock, this.capacityBytes);
+    copy.tree = this.tree.clone((file) => file.clone());
+    return copy;
   }
 
   open(path: string, mode: OpenMode): DiskFile {

@@ -9,6 +9,8 @@ const SMALLEST_PAGE_BYTES = 512;
  */
 export class PagedBytes {
   private pages: (Buffer | undefined)[] = [];
+  /** Pages that a copy has too: they are replaced, not written to. */
+  private shared: Set<Buffer | undefined> | undefined;
   private length = 0;
   private allocated = 0;
 
@@ -58,23 +60,30 @@ export class PagedBytes {
     if (length < this.length) {
       const last = Math.floor(length / PAGE_BYTES);
       for (const page of this.pages.splice(last + 1)) this.allocated -= page?.length ?? 0;
-      this.pages[last]?.fill(0, length - last * PAGE_BYTES);
+      if (this.pages[last] !== undefined) this.page(last, 0).fill(0, length - last * PAGE_BYTES);
     }
     this.length = length;
   }
 
   clone(): PagedBytes {
-    const copy = new PagedBytes();
-    copy.pages = this.pages.map((page) => page && Buffer.from(page));
+    return this.copyInto(new PagedBytes());
+  }
+
+  /** No bytes are copied until one of the two writes. */
+  protected copyInto<T extends PagedBytes>(copy: T): T {
+    this.shared = new Set(this.pages);
+    copy.shared = new Set(this.pages);
+    copy.pages = [...this.pages];
     copy.length = this.length;
     copy.allocated = this.allocated;
     return copy;
   }
 
-  /** The page at `index`, at least `bytes` long. */
+  /** The page at `index`, at least `bytes` long, to write to. */
   private page(index: number, bytes: number): Buffer {
     const page = this.pages[index];
-    if (page !== undefined && page.length >= bytes) return page;
+    const isShared = this.shared?.delete(page) === true;
+    if (page !== undefined && page.length >= bytes && !isShared) return page;
     let size = page?.length ?? SMALLEST_PAGE_BYTES;
     while (size < bytes) size *= 2;
     const larger = Buffer.alloc(size);

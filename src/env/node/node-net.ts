@@ -1,6 +1,7 @@
 import { lookup, lookupService } from 'node:dns/promises';
 import * as net from 'node:net';
 import { hostname } from 'node:os';
+import { setImmediate } from 'node:timers';
 import type { Connection, ConnectOptions, Listener, Net } from '../net.ts';
 import { Inlet } from './inlet.ts';
 import { NodeConnection } from './node-connection.ts';

@@ -6,34 +6,47 @@ const LONGEST_DELAY_MS = 0x7fff_ffff;
 /** The runtime counts whole milliseconds, so its timers come up to so much early. Those that a test has faked come far earlier. */
 const MOST_EARLY_MS = 2;
 
-function after(delayMs: number, action: () => void, { inBackground }: TimerOptions = {}): Timer {
+/** The functions of the runtime. */
+type Runtime = Pick<
+  typeof globalThis,
+  'setTimeout' | 'clearTimeout' | 'setInterval' | 'clearInterval' | 'setImmediate'
+> & {
+  readonly performance: { now(): number };
+};
+
+function after(
+  runtime: Runtime,
+  delayMs: number,
+  action: () => void,
+  { inBackground }: TimerOptions = {},
+): Timer {
   assert(delayMs >= 0, `timer delay ${delayMs} must not be negative`);
   let handle: NodeJS.Timeout;
   const arm = (restMs: number): void => {
     const stepMs = Math.min(Math.ceil(restMs), LONGEST_DELAY_MS);
-    handle = setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : come()), stepMs);
+    handle = runtime.setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : come()), stepMs);
     if (inBackground === true) handle.unref();
   };
-  const dueMs = performance.now() + delayMs;
+  const dueMs = runtime.performance.now() + delayMs;
   let earlyMs = Math.min(delayMs, MOST_EARLY_MS);
   // Who finds by the clock that it is not time yet would wait for another timer, which nobody has set.
   const come = (): void => {
-    const leftMs = dueMs - performance.now();
+    const leftMs = dueMs - runtime.performance.now();
     if (leftMs > 0 && leftMs < earlyMs) {
       earlyMs = leftMs;
       arm(1);
     } else action();
   };
   arm(delayMs);
-  return { cancel: () => clearTimeout(handle) };
+  return { cancel: () => runtime.clearTimeout(handle) };
 }
 
-function every(intervalMs: number, action: () => void, options: TimerOptions = {}): Timer {
+function every(runtime: Runtime, intervalMs: number, action: () => void, options: TimerOptions = {}): Timer {
   assert(intervalMs > 0, `timer interval ${intervalMs} must be positive`);
   if (intervalMs <= LONGEST_DELAY_MS) {
-    const handle = setInterval(action, intervalMs);
+    const handle = runtime.setInterval(action, intervalMs);
     if (options.inBackground === true) handle.unref();
-    return { cancel: () => clearInterval(handle) };
+    return { cancel: () => runtime.clearInterval(handle) };
   }
   // Intervals that mean "never" (2^63-1 in a configuration) are longer than the runtime can count.
   let timer: Timer;
@@ -42,11 +55,19 @@ function every(intervalMs: number, action: () => void, options: TimerOptions = {
       arm();
       action();
     };
-    timer = after(intervalMs, next, options);
+    timer = after(runtime, intervalMs, next, options);
   };
   arm();
   return { cancel: () => timer.cancel() };
 }
 
+export function timersUpon(runtime: Runtime): Timers {
+  return {
+    after: (delayMs, action, options) => after(runtime, delayMs, action, options),
+    every: (intervalMs, action, options) => every(runtime, intervalMs, action, options),
+    soon: (action) => void runtime.setImmediate(action),
+  };
+}
+
 /** Timers of the event loop. */
-export const nodeTimers: Timers = { after, every, soon: (action) => void setImmediate(action) };
+export const nodeTimers = timersUpon(globalThis);

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { nextTick } from 'node:process';
 import { assert } from '../../base/assert.ts';
 import type { Connection, ConnectionHandler } from '../net.ts';
 
@@ -15,7 +16,7 @@ const settled = Promise.resolve();
 /** Runs `action` after the callback under way and all promise reactions that it sets off, before any other event. */
 export function atEndOfTurn(action: () => void): void {
   // Ticks run before promise reactions, a tick set by a reaction after all of them.
-  void settled.then(() => process.nextTick(action));
+  void settled.then(() => nextTick(action));
 }
 
 type Addresses = Pick<Connection, 'remoteHost' | 'remotePort' | 'localHost' | 'localPort'>;

@@ -108,6 +108,8 @@ export interface Broker extends AsyncDisposable {
   readonly bootstrapServers: string;
   /** Of `/metrics`, where `streamkeeper.metrics.listener` is set. */
   readonly metricsUrl?: string | undefined;
+  /** @internal What it knows of the cluster. */
+  readonly metadata: MetadataCache;
   /** Stops serving, flushes the logs and leaves ZooKeeper. */
   close(): Promise<void>;
 }
@@ -144,7 +146,7 @@ class BrokerServer implements Broker {
   private readonly env: Env;
   private readonly loggers: Loggers;
   private readonly options: BrokerOptions;
-  private readonly metadata = new MetadataCache();
+  readonly metadata = new MetadataCache();
   private readonly dynamicConfig: DynamicConfig;
   private readonly topicConfigs: TopicConfigs;
   private readonly groupConfigs: GroupConfigs;

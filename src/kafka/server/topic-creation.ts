@@ -57,7 +57,7 @@ export function createTopicCreation(parts: {
   };
 }
 
-function offsetsTopic(config: BrokerConfig): InternalTopicSettings {
+export function offsetsTopic(config: BrokerConfig): InternalTopicSettings {
   return {
     numPartitions: config.offsetsTopicNumPartitions,
     replicationFactor: config.offsetsTopicReplicationFactor,
@@ -69,7 +69,7 @@ function offsetsTopic(config: BrokerConfig): InternalTopicSettings {
   };
 }
 
-function transactionsTopic(config: BrokerConfig): InternalTopicSettings {
+export function transactionsTopic(config: BrokerConfig): InternalTopicSettings {
   return {
     numPartitions: config.transactionStateLogNumPartitions,
     replicationFactor: config.transactionStateLogReplicationFactor,

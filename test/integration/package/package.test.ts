@@ -308,6 +308,10 @@ describe('the packed package', { timeout: 240_000 }, () => {
     ],
     ['./kafka', ['ConfigError', 'loadBrokerConfig', 'readServerProperties', 'startBroker']],
     ['./clients', [...KAFKA_CLIENTS, ...ZOOKEEPER_CLIENT].sort()],
+    [
+      './testkit',
+      ['KafkaContainer', 'StartedKafkaContainer', 'clusterFixture', 'startCluster', 'useCluster'],
+    ],
     ['./zookeeper-client', ZOOKEEPER_CLIENT],
     ['./schema-registry', ['SchemaRegistry', 'SchemaRegistryError', 'createSchemaRegistry', 'schemaIdOf']],
     ['./kafkajs', ['default', ...Object.keys(createRequire(import.meta.url)('kafkajs') as object)].sort()],

@@ -1,0 +1,107 @@
+import { addressOf } from '../base/address.ts';
+import { getOrPut } from '../base/get-or-put.ts';
+import { localBroker, localKeeper, quickGroupsBeside } from '../embedded/settings.ts';
+import type { Env } from '../env/env.ts';
+import { syncDirectoryAsync } from '../env/off-thread.ts';
+import { type Broker, type BrokerOptions, startBroker } from '../kafka/server/broker.ts';
+import { type BrokerConfig, loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
+import type { ZooKeeperServerOptions } from '../zookeeper/server/config.ts';
+import { serverConfigOf } from '../zookeeper/server/config-file.ts';
+import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
+import type { Layout } from './layout.ts';
+import type { MachineName, Machines } from './machines.ts';
+
+export const LOG_DIRECTORY = '/kafka';
+const DATA_DIRECTORY = '/zookeeper';
+const MOST_REPLICAS = 3;
+
+/** How each server of a cluster is set up, and its start on a machine. */
+export class Blueprint {
+  readonly layout: Layout;
+  readonly bootstrapServers: string;
+  readonly zookeeperConnect: string;
+  private readonly places: Pick<Machines, 'addressOf'>;
+  /** Read once, so that a warning is given once and a restart is quick. */
+  private readonly brokerConfigs = new Map<number, BrokerConfig>();
+  private readonly keeperOptions = new Map<number, ZooKeeperServerOptions>();
+
+  constructor(layout: Layout, places: Pick<Machines, 'addressOf'>) {
+    this.layout = layout;
+    this.places = places;
+    this.bootstrapServers = layout.brokerIds.map((id) => this.addressOf({ role: 'broker', id })).join();
+    this.zookeeperConnect = layout.zookeeperIds.map((id) => this.addressOf({ role: 'zookeeper', id })).join();
+  }
+
+  addressOf(machine: MachineName): string {
+    return addressOf(this.places.addressOf(machine, 'client'));
+  }
+
+  /** Resolves when it listens; a member of an ensemble serves later, when there is a leader. */
+  async runZooKeeper(id: number, env: Env): Promise<RunningZooKeeperServer> {
+    if (env.disk.stat(`${DATA_DIRECTORY}/myid`) === undefined) {
+      env.disk.makeDirectory(DATA_DIRECTORY);
+      const file = env.disk.open(`${DATA_DIRECTORY}/myid`, 'create');
+      file.write([Buffer.from(`${id}\n`)], 0);
+      await file.sync();
+      file.close();
+      for (const directory of [DATA_DIRECTORY, '/']) await syncDirectoryAsync(env.disk, directory);
+    }
+    const read = (): ZooKeeperServerOptions => {
+      const { options, warnings } = serverConfigOf(env.disk, 'zookeeperConfig', this.keeperSettings(id));
+      for (const warning of warnings) env.log.warn(warning);
+      return options;
+    };
+    return startZooKeeperServer(env, getOrPut(this.keeperOptions, id, read));
+  }
+
+  /** Resolves when it serves. */
+  async runBroker(id: number, env: Env, options: BrokerOptions = {}): Promise<Broker> {
+    return startBroker(env, this.brokerConfig(id, env), options);
+  }
+
+  brokerConfig(id: number, { log }: Pick<Env, 'log'>): BrokerConfig {
+    return getOrPut(this.brokerConfigs, id, () => {
+      const given = Object.entries(this.brokerSettings(id));
+      const { config, warnings } = loadBrokerConfig(
+        given.map(([key, value]) => ({ key, value, where: 'config' })),
+      );
+      for (const warning of warnings) log.warn(warning);
+      return config;
+    });
+  }
+
+  private brokerSettings(id: number): Record<string, string> {
+    const { brokerIds, config } = this.layout;
+    const replicas = Math.min(brokerIds.length, MOST_REPLICAS);
+    return {
+      ...localBroker(replicas),
+      ...quickGroupsBeside(config),
+      'default.replication.factor': String(replicas),
+      'offsets.topic.num.partitions': '1',
+      'transaction.state.log.num.partitions': '1',
+      ...config,
+      'broker.id': String(id),
+      listeners: `PLAINTEXT://${this.addressOf({ role: 'broker', id })}`,
+      'log.dirs': LOG_DIRECTORY,
+      'zookeeper.connect': this.zookeeperConnect,
+    };
+  }
+
+  private keeperSettings(id: number): Record<string, string> {
+    const { layout, places } = this;
+    const members = layout.zookeeperIds.map((each) => {
+      const machine = { role: 'zookeeper', id: each } as const;
+      const { port } = places.addressOf(machine, 'election');
+      return [`server.${each}`, `${addressOf(places.addressOf(machine, 'quorum'))}:${port}`];
+    });
+    const { host, port } = places.addressOf({ role: 'zookeeper', id }, 'client');
+    return {
+      ...localKeeper,
+      ...(members.length > 1 && { initLimit: '10', syncLimit: '5', ...Object.fromEntries(members) }),
+      ...layout.zookeeperConfig,
+      dataDir: DATA_DIRECTORY,
+      clientPort: String(port),
+      clientPortAddress: host,
+    };
+  }
+}

@@ -1,0 +1,278 @@
+import { type Duration, millisecondsOf } from '../base/duration.ts';
+import { Admin, type AdminOptions } from '../clients/kafka/admin/admin.ts';
+import { Consumer } from '../clients/kafka/consumer/consumer.ts';
+import type { ConsumerOptions } from '../clients/kafka/consumer/consumer-options.ts';
+import { Producer } from '../clients/kafka/producer/producer.ts';
+import type { ProducerOptions, Sendable } from '../clients/kafka/producer/producer-options.ts';
+import { ShareConsumer } from '../clients/kafka/share/share-consumer.ts';
+import type { ShareConsumerOptions } from '../clients/kafka/share/share-options.ts';
+import type { ZooKeeperClientOptions } from '../clients/zookeeper/client-options.ts';
+import { ZooKeeperClient } from '../clients/zookeeper/zookeeper-client.ts';
+import type { Env } from '../env/env.ts';
+import type { LogLevel } from '../env/log.ts';
+import { createNodeEnv } from '../env/node/create-node-env.ts';
+import { unfakedTime } from '../env/node/unfaked-time.ts';
+import { Blueprint } from './blueprint.ts';
+import { refuseUnknown, wholeNumber } from './checks.ts';
+import { Era } from './era.ts';
+import { TestGroup } from './group.ts';
+import { QUICK_RETRIES } from './inspector.ts';
+import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './layout.ts';
+import { type Disks, LoopbackMachines } from './loopback/loopback-machines.ts';
+import { TestBroker, TestZooKeeper } from './servers.ts';
+import { TestTopic } from './topic.ts';
+import { Waiting } from './waiting.ts';
+import { TestZnode } from './znode.ts';
+
+export interface TestClusterOptions extends LayoutOptions {
+  /** Of the first broker; the others take the next ones. Default: free ports. */
+  readonly port?: number;
+  /** The same for ZooKeeper. */
+  readonly zookeeperPort?: number;
+  /** For how long assertions wait, in real time. Default 4 s: they fail, and say why, before a runner's 5 s are over. */
+  readonly patience?: Duration;
+  /** What servers and the cluster's clients log to standard error. Default `error`. */
+  readonly logLevel?: LogLevel | 'silent';
+}
+
+export const CLUSTER_OPTIONS = [...LAYOUT_OPTIONS, 'port', 'zookeeperPort', 'patience', 'logLevel'];
+
+/** The options of a client, without the address. */
+type Own<Options> = Omit<Options, 'bootstrapServers' | 'connectString'>;
+
+/** All that a cluster had stored at one moment. It can be restored any number of times, also into others of the same size. */
+export class Snapshot {
+  /** @internal */
+  readonly content: { readonly disks: Disks; readonly layout: Layout; readonly era: number };
+
+  /** @internal */
+  constructor(content: Snapshot['content']) {
+    this.content = content;
+  }
+}
+
+/** Starts ZooKeeper and brokers in this process, in memory, on ports of 127.0.0.1. See docs/testing.md. */
+export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  return new TestCluster(options).open();
+}
+
+/**
+ * A cluster for tests.
+ *
+ *     new --open--> renewing --> serving --reset, restore--> renewing;   any --close--> closed
+ */
+export class TestCluster implements AsyncDisposable {
+  readonly #options: TestClusterOptions;
+  readonly #layout: Layout;
+  readonly #real: Env;
+  readonly #waiting: Waiting;
+  readonly #machines: LoopbackMachines;
+  #blueprint: Blueprint | undefined;
+  #era: Era | undefined;
+  #eraNumber = -1;
+  /** Starts, resets and the end take their turns. */
+  #lastChange: Promise<unknown> = Promise.resolve();
+  #closing: Promise<void> | undefined;
+
+  /** @internal */
+  constructor(options: TestClusterOptions) {
+    refuseUnknown('startCluster', options, CLUSTER_OPTIONS);
+    this.#options = options;
+    this.#layout = layoutOf(options);
+    this.#real = { ...createNodeEnv({ logLevel: options.logLevel ?? 'error' }), ...unfakedTime };
+    this.#waiting = new Waiting(this.#real, millisecondsOf(options.patience ?? 4000, 'patience'));
+    this.#machines = new LoopbackMachines(this.#real);
+  }
+
+  /** `host:port` of all brokers, with commas between them. */
+  get bootstrapServers(): string {
+    return this.#started().bootstrapServers;
+  }
+
+  /** The same for ZooKeeper. */
+  get zookeeperConnect(): string {
+    return this.#started().zookeeperConnect;
+  }
+
+  get brokers(): TestBroker[] {
+    return this.#layout.brokerIds.map((id) => this.broker(id));
+  }
+
+  get zookeepers(): TestZooKeeper[] {
+    return this.#layout.zookeeperIds.map((id) => this.zookeeper(id));
+  }
+
+  broker(id: number): TestBroker {
+    return new TestBroker(this.#now, { role: 'broker', id });
+  }
+
+  zookeeper(id = 1): TestZooKeeper {
+    return new TestZooKeeper(this.#now, { role: 'zookeeper', id });
+  }
+
+  topic(name: string): TestTopic {
+    return new TestTopic(() => this.#now().inspector, name);
+  }
+
+  group(id: string): TestGroup {
+    return new TestGroup(() => this.#now().inspector, id);
+  }
+
+  znode(path: string): TestZnode {
+    return new TestZnode(() => this.#now().inspector, path);
+  }
+
+  /** Like all clients that the cluster makes, it is closed by `reset`, `restore` and `close`. It does not linger. */
+  producer<K = Sendable, V = Sendable>(options: Own<ProducerOptions<K, V>> = {}): Producer<K, V> {
+    const all = { ...this.#clientOptions(), lingerMs: 0, ...options };
+    return this.#now().client(
+      (env) => new Producer(env, all),
+      (client) => client.close({ timeoutMs: 0 }),
+    );
+  }
+
+  /** It begins at the earliest offset, unless it is told otherwise. */
+  consumer<K = Buffer, V = Buffer>(options: Own<ConsumerOptions<K, V>> = {}): Consumer<K, V> {
+    const all = { ...this.#clientOptions(), autoOffsetReset: 'earliest' as const, ...options };
+    const close = (client: Consumer<K, V>) =>
+      client.close({ timeoutMs: 0, commit: false, leaveGroup: false });
+    return this.#now().client((env) => new Consumer(env, all), close);
+  }
+
+  shareConsumer<K = Buffer, V = Buffer>(options: Own<ShareConsumerOptions<K, V>>): ShareConsumer<K, V> {
+    const all = { ...this.#clientOptions(), ...options };
+    return this.#now().client(
+      (env) => new ShareConsumer(env, all),
+      (client) => client.close({ timeoutMs: 0 }),
+    );
+  }
+
+  admin(options: Own<AdminOptions> = {}): Admin {
+    const all = { ...this.#clientOptions(), ...options };
+    return this.#now().client(
+      (env) => new Admin(env, all),
+      (client) => client.close(),
+    );
+  }
+
+  async zookeeperClient(options: Own<ZooKeeperClientOptions> = {}): Promise<ZooKeeperClient> {
+    const all = { connectString: this.zookeeperConnect, ...options };
+    return this.#now().client(
+      (env) => ZooKeeperClient.connect(env, all),
+      async (client) => (await client).close(),
+    );
+  }
+
+  /** Makes it as it was at the start, at the same addresses, whatever has happened since. */
+  reset(): Promise<void> {
+    return this.#inTurn(() => this.#renew(undefined));
+  }
+
+  /** What all servers have stored, at this very moment. It takes no memory until they change it. */
+  snapshot(): Promise<Snapshot> {
+    return this.#inTurn(async () => {
+      this.#now();
+      return new Snapshot({ disks: this.#machines.copyDisks(), layout: this.#layout, era: this.#eraNumber });
+    });
+  }
+
+  /** As `reset`, but all servers start with what they had stored then. */
+  async restore(snapshot: Snapshot): Promise<void> {
+    if (!(snapshot instanceof Snapshot)) throw new TypeError('restore takes what snapshot() resolves to');
+    const sizeOf = ({ brokerIds, zookeeperIds }: Layout) =>
+      `brokers: ${brokerIds.length}, zookeeper: ${zookeeperIds.length}`;
+    const [its, own] = [sizeOf(snapshot.content.layout), sizeOf(this.#layout)];
+    if (its !== own) throw new RangeError(`the snapshot needs a cluster with ${its}; this one has ${own}`);
+    await this.#inTurn(() => this.#renew(snapshot));
+  }
+
+  /** Another cluster, on free ports, with all that this one has stored. It is closed by itself. */
+  async fork(): Promise<TestCluster> {
+    const snapshot = await this.snapshot();
+    return new TestCluster({ ...this.#options, port: 0, zookeeperPort: 0 }).open(snapshot);
+  }
+
+  /** Ends servers and the cluster's clients, and frees ports and memory. */
+  close(): Promise<void> {
+    this.#closing ??= this.#inTurn(async () => {
+      await this.#endEra();
+      this.#machines.replaceDisks(new Map());
+      await this.#machines.ports.close();
+    });
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** @internal */
+  async open(snapshot?: Snapshot): Promise<this> {
+    try {
+      await this.#inTurn(async () => {
+        const { port = 0, zookeeperPort = 0 } = this.#options;
+        const broker = wholeNumber('port', port, 0, 65_536 - this.#layout.brokerIds.length);
+        const zookeeper = wholeNumber(
+          'zookeeperPort',
+          zookeeperPort,
+          0,
+          65_536 - this.#layout.zookeeperIds.length,
+        );
+        await this.#machines.takePorts(this.#layout, { broker, zookeeper });
+        this.#blueprint = new Blueprint(this.#layout, this.#machines);
+        await this.#renew(snapshot);
+      });
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+    return this;
+  }
+
+  async #renew(snapshot: Snapshot | undefined): Promise<void> {
+    const machines = this.#machines;
+    const blueprint = this.#started();
+    await this.#endEra();
+    machines.ports.detain();
+    try {
+      machines.replaceDisks(snapshot?.content.disks ?? new Map());
+      this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.era ?? -1) + 1;
+      this.#era = new Era({ real: this.#real, blueprint, machines, waiting: this.#waiting, hooks: {} });
+      await this.#era.begin(this.#eraNumber, snapshot === undefined);
+    } finally {
+      machines.ports.admit();
+    }
+  }
+
+  async #endEra(): Promise<void> {
+    const era = this.#era;
+    this.#era = undefined;
+    await era?.end();
+  }
+
+  #inTurn<T>(change: () => Promise<T>): Promise<T> {
+    if (this.#closing !== undefined) return Promise.reject(new Error('the cluster is closed'));
+    const done = this.#lastChange.then(change);
+    // Its failure goes to its own caller.
+    this.#lastChange = done.catch(() => undefined);
+    return done;
+  }
+
+  readonly #now = (): Era => {
+    this.#started();
+    if (this.#closing !== undefined) throw new Error('the cluster is closed');
+    if (this.#era === undefined) throw new Error('the cluster is being reset: await that first');
+    return this.#era;
+  };
+
+  #started(): Blueprint {
+    if (this.#blueprint !== undefined) return this.#blueprint;
+    throw new Error(
+      'the cluster has not started yet: use it in a test or a hook, not while the file is loaded',
+    );
+  }
+
+  #clientOptions() {
+    return { bootstrapServers: this.bootstrapServers, ...QUICK_RETRIES };
+  }
+}

@@ -1,0 +1,130 @@
+import type { Env } from '../env/env.ts';
+import type { ClusterImage } from '../kafka/metadata/cluster-image.ts';
+import { endSession } from '../kafka/zk/client-session.ts';
+import { SessionFile } from '../kafka/zk/session-file.ts';
+import { encodeProducerIdBlock, producerIdBlockPath } from '../kafka/zk/znodes/producer-id-block.ts';
+import { type Blueprint, LOG_DIRECTORY } from './blueprint.ts';
+import { firstTopics } from './first-topics.ts';
+import { Inspector, SERVERS_PATIENCE } from './inspector.ts';
+import type { LoopbackMachines, LoopbackProcess } from './loopback/loopback-machines.ts';
+import { type NodeHooks, Nodes } from './nodes.ts';
+import type { Waiting } from './waiting.ts';
+
+/** A handler that never returns must not keep the next test from starting. */
+const CLOSING_PATIENCE_MS = 200;
+const PRODUCER_IDS_PER_ERA = 1_000_000n;
+
+export interface EraParts {
+  readonly real: Env;
+  readonly blueprint: Blueprint;
+  readonly machines: LoopbackMachines;
+  readonly waiting: Waiting;
+  readonly hooks: NodeHooks;
+}
+
+/** The servers and clients of a cluster from one start, reset or restore to the next. Nothing of it outlives its end. */
+export class Era {
+  readonly nodes: Nodes;
+  readonly inspector: Inspector;
+  private readonly parts: EraParts;
+  private readonly processes: LoopbackProcess[] = [];
+  private readonly closers: (() => Promise<unknown>)[] = [];
+
+  constructor(parts: EraParts) {
+    this.parts = parts;
+    this.nodes = new Nodes(parts.blueprint, parts.machines, parts.hooks);
+    const make = (env: Env) => new Inspector(env, this.nodes, parts.waiting);
+    this.inspector = this.client(make, (inspector) => inspector.close());
+  }
+
+  /** A client on a machine of its own, which is closed at the end. */
+  client<C>(make: (env: Env) => C, close: (client: C) => Promise<unknown>): C {
+    const machine = this.parts.machines.spawn('client', 'client');
+    this.processes.push(machine);
+    const client = make(machine.env);
+    this.closers.push(async () => close(await client));
+    return client;
+  }
+
+  /** Starts all servers on what the disks hold. `number` is above that of all eras that have written to them. */
+  async begin(number: number, isEmpty: boolean): Promise<void> {
+    const { nodes, inspector } = this;
+    const { blueprint, waiting, real } = this.parts;
+    const { brokerIds, zookeeperIds } = blueprint.layout;
+    await nodes.startAll('zookeeper');
+    const idle = () => zookeeperIds.find((id) => nodes.modeOf(id) === undefined);
+    await waiting.until(
+      'ZooKeeper should serve',
+      () => idle()?.toString().concat(' does not'),
+      SERVERS_PATIENCE,
+    );
+    // Of all, before one starts: those of a fork would find the brokers of the original registered.
+    await Promise.all([this.skipProducerIds(number), ...brokerIds.map((id) => this.endSessionOf(id))]);
+    await nodes.startAll('broker');
+    const absent = (image: ClusterImage) => brokerIds.find((id) => image.broker(id) === undefined);
+    const amiss = (image: ClusterImage) => absent(image)?.toString().concat(' is not');
+    await inspector.agreed('all brokers should be known', amiss, SERVERS_PATIENCE);
+    await (isEmpty ? inspector.create(firstTopics(blueprint, real)) : this.recover());
+  }
+
+  /** Ends the session that a broker which is down has left, as its running out would do. */
+  async endSessionOf(id: number): Promise<void> {
+    const { blueprint, machines } = this.parts;
+    const left = new SessionFile(machines.diskOf({ role: 'broker', id }), LOG_DIRECTORY).read();
+    if (left === null) return;
+    const serving = blueprint.layout.zookeeperIds.filter((each) => this.nodes.modeOf(each) !== undefined);
+    const connectString = serving.map((each) => blueprint.addressOf({ role: 'zookeeper', id: each })).join();
+    const { within } = SERVERS_PATIENCE;
+    await endSession(
+      this.inspector.env,
+      { connectString, sessionTimeoutMs: within, connectTimeoutMs: within },
+      left,
+    );
+  }
+
+  async end(): Promise<void> {
+    for (const process of this.processes) process.mute();
+    // Begun while the servers are there, so that nobody takes their end for a failure; how it goes is of no account.
+    const closed = Promise.allSettled(this.closers.map((close) => close()));
+    await this.parts.waiting.pause(0);
+    this.nodes.killAll();
+    await new Promise<unknown>((resolve) => {
+      const timer = this.parts.real.timers.after(CLOSING_PATIENCE_MS, () => resolve(undefined));
+      void closed.then(resolve).then(() => timer.cancel());
+    });
+    for (const process of this.processes) process.end();
+  }
+
+  /** A producer that has outlived an era must not share its id with a new one, whose records would pass for duplicates. */
+  private async skipProducerIds(number: number): Promise<void> {
+    if (number === 0) return;
+    const last = BigInt(number) * PRODUCER_IDS_PER_ERA - 1n;
+    const block = encodeProducerIdBlock({ brokerId: 1, first: last, last });
+    await this.inspector.inZooKeeper(async (client) => {
+      if ((await client.exists(producerIdBlockPath)) === null)
+        await client.create(producerIdBlockPath, block);
+      else await client.setData(producerIdBlockPath, block);
+    });
+  }
+
+  /** Brokers come back one by one, and the first would lead everything. */
+  private async recover(): Promise<void> {
+    const { inspector } = this;
+    const partitionsOf = (image: ClusterImage) =>
+      [...image.topics()].flatMap(({ partitions }) => [...partitions.values()]);
+    const first =
+      (isAmiss: (partition: ReturnType<typeof partitionsOf>[number]) => boolean) => (image: ClusterImage) => {
+        const found = partitionsOf(image).find(isAmiss);
+        return (
+          found && `${found.topic}-${found.partition} has leader ${found.leader} and ISR ${found.isr.join()}`
+        );
+      };
+    const behind = first(({ leader, isr, replicas }) => leader < 0 || isr.length < replicas.length);
+    await inspector.agreed('all replicas should be in sync', behind, SERVERS_PATIENCE);
+    const displaced = first(({ leader, replicas }) => leader !== replicas[0]);
+    if (displaced(inspector.image) === undefined) return;
+    // Which need no election say so; whether the others have had theirs is seen below.
+    await inspector.admin.electLeaders('PREFERRED').settled();
+    await inspector.agreed('the preferred replicas should lead', displaced, SERVERS_PATIENCE);
+  }
+}

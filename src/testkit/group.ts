@@ -1,0 +1,147 @@
+import { partitionKey } from '../clients/kafka/admin/item-results.ts';
+import type { TopicPartition } from '../clients/kafka/cluster/cluster-metadata.ts';
+import { isKafkaError } from '../clients/kafka/kafka-error.ts';
+import { refuseUnknown } from './checks.ts';
+import type { Inspector } from './inspector.ts';
+import { readToEnd } from './reading.ts';
+import { counted, shown } from './records.ts';
+import type { WaitOptions } from './waiting.ts';
+
+/** A number for each partition, named as `orders-0`. */
+export type ByPartition = Record<string, number>;
+
+export interface TestGroupState {
+  /** Such as `Stable`, `PreparingRebalance` or `Empty`; `Dead` where there is no such group. */
+  readonly state: string;
+  readonly isShareGroup: boolean;
+  readonly members: readonly {
+    readonly memberId: string;
+    readonly clientId: string;
+    readonly assignment: readonly TopicPartition[];
+  }[];
+}
+
+export interface LagOptions {
+  /** Default: all in which it has committed, and those of its members' partitions. */
+  readonly topics?: readonly string[];
+}
+
+type Committed = TopicPartition & { readonly offset: number; readonly lag?: number | undefined };
+
+/** A group of consumers of any protocol, or a share group. */
+export class TestGroup {
+  readonly id: string;
+  readonly #inspector: () => Inspector;
+
+  /** @internal */
+  constructor(inspector: () => Inspector, id: string) {
+    this.#inspector = inspector;
+    this.id = id;
+  }
+
+  async describe(): Promise<TestGroupState> {
+    const { admin } = this.#inspector();
+    const unlessUnknown = (error: unknown): undefined => {
+      if (!isKafkaError(error, 'GROUP_ID_NOT_FOUND')) throw error;
+    };
+    const isShareGroup = (await admin.listGroups()).some(
+      ({ groupId, protocolType }) => groupId === this.id && protocolType === 'share',
+    );
+    const asked = isShareGroup
+      ? admin.describeShareGroups([this.id])
+      : admin.describeConsumerGroups([this.id]);
+    const group = (await asked.catch(unlessUnknown))?.get(this.id);
+    const members = (group?.members ?? []).map(({ memberId, clientId, assignment }) => ({
+      memberId,
+      clientId,
+      assignment,
+    }));
+    return { state: group?.state ?? 'Dead', isShareGroup, members };
+  }
+
+  /** What it has committed; of a share group, the first offset that is not done with. */
+  async offsets(): Promise<ByPartition> {
+    const committed = await this.#committed(await this.describe());
+    return Object.fromEntries([...committed].map(([name, { offset }]) => [name, offset]));
+  }
+
+  /** The records that wait for it. Markers of transactions and aborted records, which nobody processes, do not count. */
+  async lag(options: LagOptions = {}): Promise<ByPartition> {
+    refuseUnknown('lag', options, ['topics']);
+    return this.#lag(options);
+  }
+
+  /** Waits until it has committed all that its topics have. */
+  async shouldHaveNoLag(options: LagOptions & WaitOptions = {}): Promise<void> {
+    refuseUnknown('shouldHaveNoLag', options, ['topics', 'within']);
+    const look = async (signal: AbortSignal) => {
+      const lag = await this.#lag(options, signal);
+      if (Object.keys(lag).length === 0) return 'it has committed nothing, and no member has a partition';
+      return Object.values(lag).some((count) => count > 0) ? `its lag is ${shown(lag)}` : undefined;
+    };
+    await this.#inspector().waiting.until(`group ${this.id} should have no lag`, look, options);
+  }
+
+  /** Waits until it has committed exactly these in the partitions that are named: `{ 'orders-0': 2 }`. */
+  async shouldHaveOffsets(expected: Readonly<ByPartition>, options: WaitOptions = {}): Promise<void> {
+    refuseUnknown('shouldHaveOffsets', options, ['within']);
+    const look = async () => {
+      const offsets = await this.offsets();
+      return Object.entries(expected).every(([name, offset]) => offsets[name] === offset)
+        ? undefined
+        : `it has ${shown(offsets)}`;
+    };
+    await this.#inspector().waiting.until(
+      `group ${this.id} should have committed ${shown(expected)}`,
+      look,
+      options,
+    );
+  }
+
+  /** Waits until no rebalance is under way, and it has so many members, or any. */
+  async shouldBeStable(options: { readonly members?: number } & WaitOptions = {}): Promise<void> {
+    refuseUnknown('shouldBeStable', options, ['members', 'within']);
+    const wanted = options.members;
+    const look = async () => {
+      const { state, members } = await this.describe();
+      if (state === (wanted === 0 ? 'Empty' : 'Stable') && members.length === (wanted ?? members.length))
+        return undefined;
+      if (state === 'Dead') return 'there is no such group';
+      const lines = members.map(
+        ({ memberId, assignment }) =>
+          `\n  ${memberId}: ${assignment.map(partitionKey).join(', ') || 'nothing'}`,
+      );
+      return `it is ${state} with ${counted(members.length, 'member')}${lines.join('')}`;
+    };
+    const expected = `group ${this.id} should be stable${wanted === undefined ? '' : ` with ${counted(wanted, 'member')}`}`;
+    await this.#inspector().waiting.until(expected, look, options);
+  }
+
+  async #committed({ isShareGroup }: TestGroupState): Promise<ReadonlyMap<string, Committed>> {
+    const { admin } = this.#inspector();
+    if (!isShareGroup) return (await admin.listConsumerGroupOffsets([this.id])).get(this.id) ?? new Map();
+    const starts = (await admin.listShareGroupOffsets([this.id])).get(this.id) ?? [];
+    return new Map([...starts].map(([name, start]) => [name, { ...start, offset: start.startOffset }]));
+  }
+
+  async #lag({ topics }: LagOptions, signal?: AbortSignal): Promise<ByPartition> {
+    const inspector = this.#inspector();
+    const group = await this.describe();
+    const committed = await this.#committed(group);
+    const known = [...committed.values(), ...group.members.flatMap(({ assignment }) => assignment)];
+    const starts = [...new Set(topics ?? known.map(({ topic }) => topic))].sort().flatMap((topic) => {
+      const partitions = inspector.image.topic(topic)?.partitions;
+      if (partitions === undefined && topics !== undefined) throw new Error(`there is no topic ${topic}`);
+      return [...(partitions?.keys() ?? [])].map((partition) => {
+        return { topic, partition, offset: committed.get(partitionKey({ topic, partition }))?.offset };
+      });
+    });
+    const lag: ByPartition = Object.fromEntries(starts.map((start) => [partitionKey(start), 0]));
+    for (const record of await readToEnd(inspector, starts, 'read_committed', signal)) {
+      const name = partitionKey(record);
+      // A share group may be done with records behind its first open one, which only its brokers know.
+      lag[name] = Math.min((lag[name] ?? 0) + 1, committed.get(name)?.lag ?? Number.POSITIVE_INFINITY);
+    }
+    return lag;
+  }
+}

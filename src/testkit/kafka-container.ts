@@ -1,0 +1,139 @@
+import { startCluster, type TestCluster } from './cluster.ts';
+import { OWN_BROKER_KEYS } from './layout.ts';
+import { LOOPBACK } from './loopback/held-ports.ts';
+
+/** The ports within the container of `@testcontainers/kafka`. */
+const KAFKA_PORT = 9093;
+const ZOOKEEPER_PORT = 2181;
+
+/** Variables of the images that are about the JVM, or about what is not there. */
+const WITHOUT_MEANING =
+  /^KAFKA_(?:HEAP_OPTS|JVM_PERFORMANCE_OPTS|JMX_.*|LOG4J_.*|TOOLS_LOG4J_LOGLEVEL|CONFLUENT_SUPPORT_METRICS_ENABLE)$/;
+
+function refusal(what: string, remedy: string): Error {
+  return new Error(`${what} cannot be served without a container: ${remedy}`);
+}
+
+/** `KAFKA_NUM_PARTITIONS` and `KAFKA_CFG_NUM_PARTITIONS` are `num.partitions`; `__` is `_`, and `___` is `-`. */
+function keyOf(variable: string): string {
+  const name = /^KAFKA_(?:CFG_)?(.+)$/.exec(variable)?.[1];
+  if (name === undefined || name === 'OPTS')
+    throw refusal(variable, 'only the variables for keys of server.properties are known');
+  const key = name.toLowerCase().replaceAll(/_{1,3}/g, (marks) => '._-'.charAt(marks.length - 1));
+  if (OWN_BROKER_KEYS.test(key))
+    throw refusal(variable, 'leave it out. There is one broker, with id 1 and one plain listener');
+  return key;
+}
+
+/** In the place of `KafkaContainer` of `@testcontainers/kafka`: a broker and a ZooKeeper in this process. */
+export class KafkaContainer {
+  /** As it was named. Whatever it is, the broker is this package's. */
+  readonly image: string | undefined;
+  readonly #config: Record<string, string> = {};
+  readonly #hostPorts = new Map<number, number>();
+
+  constructor(image?: string) {
+    this.image = image;
+  }
+
+  withExposedPorts(
+    ...ports: readonly (number | { readonly container: number; readonly host: number })[]
+  ): this {
+    for (const given of ports) {
+      const { container, host } = typeof given === 'number' ? { container: given, host: 0 } : given;
+      checkPort(container);
+      this.#hostPorts.set(container, host);
+    }
+    return this;
+  }
+
+  withEnvironment(environment: Readonly<Record<string, string>>): this {
+    for (const [variable, value] of Object.entries(environment)) {
+      if (!WITHOUT_MEANING.test(variable)) this.#config[keyOf(variable)] = value;
+    }
+    return this;
+  }
+
+  /** There is nothing to pull or to wait for, so it is never reached. */
+  withStartupTimeout(_timeoutMs: number): this {
+    return this;
+  }
+
+  withKraft(): never {
+    throw refusal(
+      'withKraft()',
+      'leave it out. The broker runs with ZooKeeper, which producers and consumers do not see',
+    );
+  }
+
+  withZooKeeper(_host: string, _port: number): never {
+    throw refusal(
+      'withZooKeeper()',
+      `use the one at getMappedPort(${ZOOKEEPER_PORT}), or start({ zookeeper: { connect } }) of streamkeeper`,
+    );
+  }
+
+  withSaslSslListener(_options: object): never {
+    throw refusal('withSaslSslListener()', 'use start({ security: true }) of streamkeeper');
+  }
+
+  withNetwork(_network: unknown): never {
+    throw refusal(
+      'withNetwork()',
+      `the broker is at ${LOOPBACK}; for other containers run streamkeeper start --host`,
+    );
+  }
+
+  withReuse(): never {
+    throw refusal('withReuse()', 'leave it out. A start takes milliseconds');
+  }
+
+  async start(): Promise<StartedKafkaContainer> {
+    const [port = 0, zookeeperPort = 0] = [KAFKA_PORT, ZOOKEEPER_PORT].map((each) =>
+      this.#hostPorts.get(each),
+    );
+    return new StartedKafkaContainer(await startCluster({ config: this.#config, port, zookeeperPort }));
+  }
+}
+
+export class StartedKafkaContainer implements AsyncDisposable {
+  /** For assertions, `reset` and all else of the test kit. */
+  readonly cluster: TestCluster;
+
+  /** @internal */
+  constructor(cluster: TestCluster) {
+    this.cluster = cluster;
+  }
+
+  getHost(): string {
+    return LOOPBACK;
+  }
+
+  getMappedPort(port: number): number {
+    checkPort(port);
+    const address = port === KAFKA_PORT ? this.cluster.bootstrapServers : this.cluster.zookeeperConnect;
+    return Number(address.split(':')[1]);
+  }
+
+  getFirstMappedPort(): number {
+    return this.getMappedPort(KAFKA_PORT);
+  }
+
+  /** The broker keeps its data and its port. */
+  restart(): Promise<void> {
+    return this.cluster.broker(1).restart();
+  }
+
+  stop(): Promise<void> {
+    return this.cluster.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+}
+
+function checkPort(port: number): void {
+  if (port !== KAFKA_PORT && port !== ZOOKEEPER_PORT)
+    throw refusal(`port ${port}`, `there are ${KAFKA_PORT} for Kafka and ${ZOOKEEPER_PORT} for ZooKeeper`);
+}

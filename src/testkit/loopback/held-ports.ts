@@ -1,0 +1,85 @@
+import { assert } from '../../base/assert.ts';
+import type { Connection, ConnectOptions, Listener, Net } from '../../env/net.ts';
+
+export const LOOPBACK = '127.0.0.1';
+
+type Accept = (connection: Connection) => void;
+
+/**
+ * The real ports of a cluster, held from its start to its end: one that was let go while its server is down might be given to
+ * another test. Where no server listens, connections are broken as they come, or kept waiting while the cluster is renewed.
+ */
+export class HeldPorts {
+  /** The real network, on which `listen` takes one of these ports. */
+  readonly net: Net;
+  private readonly real: Net;
+  private readonly listeners: Listener[] = [];
+  private readonly servers = new Map<number, Accept>();
+  private waiting: { port: number; connection: Connection }[] | undefined;
+
+  constructor(real: Net) {
+    this.real = real;
+    this.net = {
+      listen: async ({ port, ...rest }, accept) =>
+        this.holds(port) ? this.lend(port, accept) : real.listen({ port, ...rest }, accept),
+      connect: (options) => this.connect(options),
+      resolve: async (host) => (host === LOOPBACK ? [host] : real.resolve(host)),
+      hostname: () => real.hostname(),
+    };
+  }
+
+  /** 0 takes a free one. */
+  async take(wanted: number): Promise<number> {
+    const listener = await this.real.listen({ host: LOOPBACK, port: wanted }, (connection) =>
+      this.arrive(connection.localPort, connection),
+    );
+    this.listeners.push(listener);
+    return listener.port;
+  }
+
+  /** Until {@link admit}, who connects waits. */
+  detain(): void {
+    this.waiting ??= [];
+  }
+
+  admit(): void {
+    const { waiting = [] } = this;
+    this.waiting = undefined;
+    for (const { port, connection } of waiting) this.arrive(port, connection);
+  }
+
+  async close(): Promise<void> {
+    this.servers.clear();
+    this.admit();
+    await Promise.all(this.listeners.splice(0).map((listener) => listener.close()));
+  }
+
+  private holds(port: number): boolean {
+    return this.listeners.some((held) => held.port === port);
+  }
+
+  /** A follower that was let in where its leader does not listen yet would wait instead of trying again. */
+  private async connect(options: ConnectOptions): Promise<Connection> {
+    const { host, port } = options;
+    if (host !== LOOPBACK || !this.holds(port) || this.servers.has(port)) return this.real.connect(options);
+    throw Object.assign(new Error(`ECONNREFUSED: cannot connect to ${host}:${port}`), {
+      code: 'ECONNREFUSED',
+    });
+  }
+
+  private arrive(port: number, connection: Connection): void {
+    const accept = this.servers.get(port);
+    if (accept !== undefined) accept(connection);
+    else if (this.waiting !== undefined) this.waiting.push({ port, connection });
+    else connection.destroy();
+  }
+
+  private lend(port: number, accept: Accept): Listener {
+    assert(!this.servers.has(port), `port ${port} has a server already`);
+    this.servers.set(port, accept);
+    const close = async (): Promise<void> => {
+      if (this.servers.get(port) === accept) this.servers.delete(port);
+    };
+    return { host: LOOPBACK, port, close };
+  }
+}

@@ -1,0 +1,108 @@
+import { assert } from '../../base/assert.ts';
+import { getOrPut } from '../../base/get-or-put.ts';
+import type { Env } from '../../env/env.ts';
+import { MemoryDisk } from '../../env/memory/memory-disk.ts';
+import type { Layout } from '../layout.ts';
+import type { MachineName, Machines, PortName } from '../machines.ts';
+import { HeldPorts, LOOPBACK } from './held-ports.ts';
+import { MortalNet } from './mortal-net.ts';
+import { mutableLog } from './mutable-log.ts';
+import { ClusterTime } from './plain-time.ts';
+
+/** The disks of all machines at one moment. Nobody writes to these. */
+export type Disks = ReadonlyMap<string, MemoryDisk>;
+
+/** A server's or a client's share of this process. */
+export interface LoopbackProcess {
+  readonly env: Env;
+  /** It logs nothing more. */
+  mute(): void;
+  end(): void;
+}
+
+const nameOf = ({ role, id }: MachineName): string => `${role}-${id}`;
+
+/** Machines within this process: ports of 127.0.0.1, disks in memory, one time for all. */
+export class LoopbackMachines implements Machines {
+  readonly ports: HeldPorts;
+  readonly time: ClusterTime;
+  private readonly real: Env;
+  private readonly portNumbers = new Map<string, number>();
+  private readonly processes = new Map<string, LoopbackProcess>();
+  private disks = new Map<string, MemoryDisk>();
+
+  constructor(real: Env) {
+    this.real = real;
+    this.ports = new HeldPorts(real.net);
+    this.time = new ClusterTime({ ...real, net: this.ports.net });
+  }
+
+  /** `first` has the port of the first server of each role, which the others follow; with 0 all take free ones. */
+  async takePorts(layout: Layout, first: Readonly<Record<MachineName['role'], number>>): Promise<void> {
+    const take = async (machine: MachineName, port: PortName): Promise<void> => {
+      const wanted = port === 'client' && first[machine.role] > 0 ? first[machine.role] + machine.id - 1 : 0;
+      this.portNumbers.set(`${nameOf(machine)} ${port}`, await this.ports.take(wanted));
+    };
+    for (const id of layout.brokerIds) await take({ role: 'broker', id }, 'client');
+    const ports: PortName[] = layout.zookeeperIds.length > 1 ? ['client', 'quorum', 'election'] : ['client'];
+    for (const port of ports)
+      for (const id of layout.zookeeperIds) await take({ role: 'zookeeper', id }, port);
+  }
+
+  addressOf(machine: MachineName, port: PortName): { host: string; port: number } {
+    return { host: LOOPBACK, port: this.portNumbers.get(`${nameOf(machine)} ${port}`) ?? 0 };
+  }
+
+  boot(machine: MachineName): Env {
+    const name = nameOf(machine);
+    assert(!this.processes.has(name), `${name} runs already`);
+    const process = this.spawn(machine.role, name);
+    this.processes.set(name, process);
+    return { ...process.env, disk: this.diskOf(machine) };
+  }
+
+  kill(machine: MachineName): void {
+    const name = nameOf(machine);
+    const process = this.processes.get(name);
+    if (process === undefined) return;
+    this.processes.delete(name);
+    process.end();
+    // What is left of the process may go on writing: to a disk that nobody reads.
+    this.disks.set(name, this.diskOf(machine).copy(this.time.clock));
+  }
+
+  /** A process with the real disk. */
+  spawn(role: MachineName['role'] | 'client', name: string): LoopbackProcess {
+    const timed = this.time.machine(role);
+    const net = new MortalNet(timed.net);
+    let isHeard = true;
+    const log = mutableLog(this.real.log.child({ machine: name }), () => isHeard);
+    const mute = (): void => {
+      isHeard = false;
+    };
+    const end = (): void => {
+      mute();
+      net.end();
+      timed.end();
+    };
+    return { env: { ...this.real, clock: timed.clock, timers: timed.timers, net, log }, mute, end };
+  }
+
+  diskOf(machine: MachineName): MemoryDisk {
+    return getOrPut(this.disks, nameOf(machine), () => new MemoryDisk(this.time.clock));
+  }
+
+  copyDisks(): Disks {
+    return this.copiesOf(this.disks);
+  }
+
+  /** Machines for which there is none get an empty one. */
+  replaceDisks(disks: Disks): void {
+    assert(this.processes.size === 0, 'disks are replaced under running servers');
+    this.disks = this.copiesOf(disks);
+  }
+
+  private copiesOf(disks: Disks): Map<string, MemoryDisk> {
+    return new Map([...disks].map(([name, disk]) => [name, disk.copy(this.time.clock)]));
+  }
+}

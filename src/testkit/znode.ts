@@ -1,0 +1,88 @@
+import { isDeepStrictEqual } from 'node:util';
+import { checkPath } from '../clients/zookeeper/path.ts';
+import type { ZooKeeperClient } from '../clients/zookeeper/zookeeper-client.ts';
+import { isZooKeeperError } from '../clients/zookeeper/zookeeper-error.ts';
+import { refuseUnknown } from './checks.ts';
+import type { Inspector } from './inspector.ts';
+import { bytesOf, type Content, isContent, shown } from './records.ts';
+import type { WaitOptions } from './waiting.ts';
+
+const ABSENT = 'there is no such znode';
+
+function except(code: 'NONODE' | 'NODEEXISTS'): (error: unknown) => undefined {
+  return (error) => {
+    if (!isZooKeeperError(error, code)) throw error;
+  };
+}
+
+/** A node of ZooKeeper, whether it exists or not. */
+export class TestZnode {
+  readonly path: string;
+  readonly #inspector: () => Inspector;
+
+  /** @internal */
+  constructor(inspector: () => Inspector, path: string) {
+    checkPath(path);
+    this.#inspector = inspector;
+    this.path = path;
+  }
+
+  /** Gives it this data; makes it, and its parents, where they are missing. */
+  async write(content: Content): Promise<void> {
+    const bytes = bytesOf(content);
+    const data = bytes && Buffer.from(bytes);
+    await this.#inspector().inZooKeeper(async (client) => {
+      const names = this.path.split('/');
+      for (let depth = 2; depth < names.length; depth++)
+        await client.create(names.slice(0, depth).join('/')).catch(except('NODEEXISTS'));
+      if ((await client.create(this.path, data).catch(except('NODEEXISTS'))) === undefined)
+        await client.setData(this.path, data);
+    });
+  }
+
+  /** Its data as UTF-8; null where it has none. Rejects where it does not exist. */
+  async read(): Promise<string | null> {
+    const { data } = await this.#inspector().inZooKeeper((client) => client.getData(this.path));
+    return data?.toString() ?? null;
+  }
+
+  /** Waits until it has this data: text, bytes, what a `RegExp` finds, or anything else as JSON. */
+  shouldHave(expected: Content, options: WaitOptions = {}): Promise<void> {
+    return this.#until(`have ${shown(expected)}`, options, async (client) => {
+      const node = await client.getData(this.path).catch(except('NONODE'));
+      if (node === undefined) return ABSENT;
+      return isContent(node.data, expected) ? undefined : `it has ${shown(node.data?.toString() ?? null)}`;
+    });
+  }
+
+  /** Waits until it has exactly these children, or so many. */
+  shouldHaveChildren(expected: readonly string[] | number, options: WaitOptions = {}): Promise<void> {
+    return this.#until(`have as children ${shown(expected)}`, options, async (client) => {
+      const names = (await client.getChildren(this.path).catch(except('NONODE')))?.sort();
+      if (names === undefined) return ABSENT;
+      const holds =
+        typeof expected === 'number'
+          ? names.length === expected
+          : isDeepStrictEqual(names, [...expected].sort());
+      return holds ? undefined : `it has ${shown(names)}`;
+    });
+  }
+
+  shouldBeGone(options: WaitOptions = {}): Promise<void> {
+    return this.#until('be gone', options, async (client) =>
+      (await client.exists(this.path)) === null ? undefined : 'it exists',
+    );
+  }
+
+  async #until(
+    what: string,
+    options: WaitOptions,
+    look: (client: ZooKeeperClient) => Promise<string | undefined>,
+  ): Promise<void> {
+    refuseUnknown('an assertion', options, ['within']);
+    const inspector = this.#inspector();
+    await inspector.inZooKeeper((client) =>
+      inspector.waiting.until(`znode ${this.path} should ${what}`, () => look(client), options),
+    );
+  }
+}
