@@ -13,7 +13,11 @@ export class Inlet {
   /** Hears of bytes that nobody takes yet. */
   onWaiting: (() => void) | undefined;
   /** For the socket to be made; it emits no `data` then. */
-  readonly onread: net.OnReadOpts = { buffer: shared, callback: (count) => this.receive(count) };
+  readonly onread: net.OnReadOpts = {
+    buffer: shared,
+    // Node hands `shared` back; Bun 1.3 reads into memory of its own.
+    callback: (count, memory) => this.receive((memory as Buffer).subarray(0, count)),
+  };
 
   /** What came before, in order. */
   get waiting(): readonly Buffer[] {
@@ -31,8 +35,7 @@ export class Inlet {
   }
 
   /** Returns false to stop reading. */
-  private receive(count: number): boolean {
-    const bytes = shared.subarray(0, count);
+  private receive(bytes: Buffer): boolean {
     if (this.take === undefined) {
       this.early.push(Buffer.from(bytes));
       this.onWaiting?.();
