@@ -77,6 +77,9 @@ export class Blueprint {
       ...localBroker(replicas),
       ...quickGroupsBeside(config),
       'default.replication.factor': String(replicas),
+      // After a leap of the clock, connections of clients in real time would look idle, and every fetch slow.
+      'connections.max.idle.ms': '-1',
+      'streamkeeper.slow.request.ms': '-1',
       'offsets.topic.num.partitions': '1',
       'transaction.state.log.num.partitions': '1',
       ...config,

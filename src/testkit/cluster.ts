@@ -40,10 +40,23 @@ export const CLUSTER_OPTIONS = [...LAYOUT_OPTIONS, 'port', 'zookeeperPort', 'pat
 /** The options of a client, without the address. */
 type Own<Options> = Omit<Options, 'bootstrapServers' | 'connectString'>;
 
+/** What `producer`, `consumer`, `shareConsumer`, `admin` or `zookeeperClient` has made. */
+type Client = { close(): Promise<void> };
+
+/** Who has set a limit wants to see it kept. */
+const pollsOf = (options: { maxPollIntervalMs?: number }) => ({
+  mindsPolls: options.maxPollIntervalMs !== undefined,
+});
+
 /** All that a cluster had stored at one moment. It can be restored any number of times, also into others of the same size. */
 export class Snapshot {
   /** @internal */
-  readonly content: { readonly disks: Disks; readonly layout: Layout; readonly era: number };
+  readonly content: {
+    readonly disks: Disks;
+    readonly layout: Layout;
+    readonly era: number;
+    readonly leadMs: number;
+  };
 
   /** @internal */
   constructor(content: Snapshot['content']) {
@@ -136,7 +149,7 @@ export class TestCluster implements AsyncDisposable {
     const all = { ...this.#clientOptions(), autoOffsetReset: 'earliest' as const, ...options };
     const close = (client: Consumer<K, V>) =>
       client.close({ timeoutMs: 0, commit: false, leaveGroup: false });
-    return this.#now().client((env) => new Consumer(env, all), close);
+    return this.#now().client((env) => new Consumer(env, all), close, pollsOf(options));
   }
 
   shareConsumer<K = Buffer, V = Buffer>(options: Own<ShareConsumerOptions<K, V>>): ShareConsumer<K, V> {
@@ -144,6 +157,7 @@ export class TestCluster implements AsyncDisposable {
     return this.#now().client(
       (env) => new ShareConsumer(env, all),
       (client) => client.close({ timeoutMs: 0 }),
+      pollsOf(options),
     );
   }
 
@@ -163,6 +177,30 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
+  /** The cluster's `Date.now()`. */
+  now(): number {
+    return this.#machines.time.clock.nowMs();
+  }
+
+  /** Lets time pass at once: what would have expired has, and what lives stays alive. See docs/testkit-time.md. */
+  advance(duration: Duration): Promise<void> {
+    return this.#inTurn(() => this.#machines.time.advance(duration));
+  }
+
+  /** A client of this cluster does nothing and hears nothing until `thaw`; its connections stay open. */
+  freeze(client: Client): void {
+    this.#now().clients.machineOf(client).freeze();
+  }
+
+  thaw(client: Client): void {
+    this.#now().clients.machineOf(client).thaw();
+  }
+
+  /** A client of this cluster ends without a word: its session and its place in a group stay until they run out. */
+  async kill(client: Client): Promise<void> {
+    await this.#now().clients.kill(client);
+  }
+
   /** Makes it as it was at the start, at the same addresses, whatever has happened since. */
   reset(): Promise<void> {
     return this.#inTurn(() => this.#renew(undefined));
@@ -172,7 +210,12 @@ export class TestCluster implements AsyncDisposable {
   snapshot(): Promise<Snapshot> {
     return this.#inTurn(async () => {
       this.#now();
-      return new Snapshot({ disks: this.#machines.copyDisks(), layout: this.#layout, era: this.#eraNumber });
+      return new Snapshot({
+        disks: this.#machines.copyDisks(),
+        layout: this.#layout,
+        era: this.#eraNumber,
+        leadMs: this.#machines.time.leadMs,
+      });
     });
   }
 
@@ -235,6 +278,7 @@ export class TestCluster implements AsyncDisposable {
     await this.#endEra();
     machines.ports.detain();
     try {
+      machines.time.leadMs = snapshot?.content.leadMs ?? 0;
       machines.replaceDisks(snapshot?.content.disks ?? new Map());
       this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.era ?? -1) + 1;
       this.#era = new Era({ real: this.#real, blueprint, machines, waiting: this.#waiting, hooks: {} });

@@ -8,6 +8,8 @@ import { firstTopics } from './first-topics.ts';
 import { Inspector, SERVERS_PATIENCE } from './inspector.ts';
 import type { LoopbackMachines, LoopbackProcess } from './loopback/loopback-machines.ts';
 import { type NodeHooks, Nodes } from './nodes.ts';
+import { ClientMachines } from './time/client-machines.ts';
+import type { MachineOptions } from './time/cluster-time.ts';
 import type { Waiting } from './waiting.ts';
 
 /** A handler that never returns must not keep the next test from starting. */
@@ -26,6 +28,7 @@ export interface EraParts {
 export class Era {
   readonly nodes: Nodes;
   readonly inspector: Inspector;
+  readonly clients = new ClientMachines();
   private readonly parts: EraParts;
   private readonly processes: LoopbackProcess[] = [];
   private readonly closers: (() => Promise<unknown>)[] = [];
@@ -38,11 +41,19 @@ export class Era {
   }
 
   /** A client on a machine of its own, which is closed at the end. */
-  client<C>(make: (env: Env) => C, close: (client: C) => Promise<unknown>): C {
-    const machine = this.parts.machines.spawn('client', 'client');
+  client<C>(make: (env: Env) => C, close: (client: C) => Promise<unknown>, options?: MachineOptions): C {
+    const machine = this.parts.machines.spawn('client', 'client', options);
     this.processes.push(machine);
     const client = make(machine.env);
     this.closers.push(async () => close(await client));
+    const kill = (): Promise<unknown> => {
+      machine.mute();
+      return close(client);
+    };
+    const add = (made: unknown): void => this.clients.add(made, { machine: machine.timed, close: kill });
+    // Who asked for it hears when it cannot connect.
+    if (client instanceof Promise) client.then(add, () => undefined);
+    else add(client);
     return client;
   }
 
@@ -83,7 +94,10 @@ export class Era {
   }
 
   async end(): Promise<void> {
-    for (const process of this.processes) process.mute();
+    for (const machine of this.processes) {
+      machine.mute();
+      machine.timed.thaw();
+    }
     // Begun while the servers are there, so that nobody takes their end for a failure; how it goes is of no account.
     const closed = Promise.allSettled(this.closers.map((close) => close()));
     await this.parts.waiting.pause(0);

@@ -49,6 +49,7 @@ import { securedStartScenario } from './scenarios/secured-start.ts';
 import { shareConsoleScenarios } from './scenarios/share-console.ts';
 import { shareFailoverScenario } from './scenarios/share-failover.ts';
 import { shareGroupsToolScenario } from './scenarios/share-groups-tool.ts';
+import { sevenDaysScenario } from './scenarios/testkit-seven-days.ts';
 import { tokensMixedScenario } from './scenarios/tokens-mixed.ts';
 import { zookeeperEnsembleScenarios } from './scenarios/zookeeper-ensemble.ts';
 import { zookeeperFailoverScenarios } from './scenarios/zookeeper-failover.ts';
@@ -122,6 +123,7 @@ export const allScenarios: readonly Scenario[] = [
   largeNodeScenario,
   ...consoleFrameScenarios,
   ...consoleRecordsScenarios,
+  sevenDaysScenario,
   mainJobScenario,
   ...documentationScenarios,
 ];

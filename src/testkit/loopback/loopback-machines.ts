@@ -4,10 +4,10 @@ import type { Env } from '../../env/env.ts';
 import { MemoryDisk } from '../../env/memory/memory-disk.ts';
 import type { Layout } from '../layout.ts';
 import type { MachineName, Machines, PortName } from '../machines.ts';
+import { ClusterTime, type MachineOptions, type TimedMachine } from '../time/cluster-time.ts';
 import { HeldPorts, LOOPBACK } from './held-ports.ts';
 import { MortalNet } from './mortal-net.ts';
 import { mutableLog } from './mutable-log.ts';
-import { ClusterTime } from './plain-time.ts';
 
 /** The disks of all machines at one moment. Nobody writes to these. */
 export type Disks = ReadonlyMap<string, MemoryDisk>;
@@ -15,6 +15,7 @@ export type Disks = ReadonlyMap<string, MemoryDisk>;
 /** A server's or a client's share of this process. */
 export interface LoopbackProcess {
   readonly env: Env;
+  readonly timed: TimedMachine;
   /** It logs nothing more. */
   mute(): void;
   end(): void;
@@ -41,7 +42,9 @@ export class LoopbackMachines implements Machines {
   async takePorts(layout: Layout, first: Readonly<Record<MachineName['role'], number>>): Promise<void> {
     const take = async (machine: MachineName, port: PortName): Promise<void> => {
       const wanted = port === 'client' && first[machine.role] > 0 ? first[machine.role] + machine.id - 1 : 0;
-      this.portNumbers.set(`${nameOf(machine)} ${port}`, await this.ports.take(wanted));
+      const taken = await this.ports.take(wanted);
+      this.portNumbers.set(`${nameOf(machine)} ${port}`, taken);
+      this.time.reserve(taken);
     };
     for (const id of layout.brokerIds) await take({ role: 'broker', id }, 'client');
     const ports: PortName[] = layout.zookeeperIds.length > 1 ? ['client', 'quorum', 'election'] : ['client'];
@@ -72,8 +75,8 @@ export class LoopbackMachines implements Machines {
   }
 
   /** A process with the real disk. */
-  spawn(role: MachineName['role'] | 'client', name: string): LoopbackProcess {
-    const timed = this.time.machine(role);
+  spawn(role: MachineName['role'] | 'client', name: string, options?: MachineOptions): LoopbackProcess {
+    const timed = this.time.machine(role, options);
     const net = new MortalNet(timed.net);
     let isHeard = true;
     const log = mutableLog(this.real.log.child({ machine: name }), () => isHeard);
@@ -85,7 +88,7 @@ export class LoopbackMachines implements Machines {
       net.end();
       timed.end();
     };
-    return { env: { ...this.real, clock: timed.clock, timers: timed.timers, net, log }, mute, end };
+    return { env: { ...this.real, clock: timed.clock, timers: timed.timers, net, log }, timed, mute, end };
   }
 
   diskOf(machine: MachineName): MemoryDisk {

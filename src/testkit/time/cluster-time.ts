@@ -1,0 +1,121 @@
+import { type Duration, millisecondsOf } from '../../base/duration.ts';
+import type { Clock } from '../../env/clock.ts';
+import type { Env } from '../../env/env.ts';
+import type { Connection } from '../../env/net.ts';
+import type { LeapStage } from '../../env/timers.ts';
+import { Activity } from './activity.ts';
+import { Guest, type StandIn } from './guest.ts';
+import { KafkaStandIn } from './kafka-stand-in.ts';
+import { LinkedNet, Switchboard } from './linked-net.ts';
+import { Passage } from './passage.ts';
+import { Timeline } from './timeline.ts';
+import { Turns } from './turns.ts';
+import { ZooKeeperStandIn } from './zookeeper-stand-in.ts';
+
+/** Beyond it the monotonic clock is too coarse for fractions of a millisecond. */
+const MOST_LEAD_MS = 100 * 365 * 86_400_000;
+
+export type MachineRole = 'broker' | 'zookeeper' | 'client';
+
+export interface MachineOptions {
+  /** Time that is advanced counts as time in which a consumer was not asked for records. Default false. */
+  readonly mindsPolls?: boolean;
+}
+
+/** What a server or a client has of the cluster's time. */
+export interface TimedMachine extends Pick<Env, 'clock' | 'timers' | 'net'> {
+  /** It does nothing and hears nothing, and its connections stay open. */
+  freeze(): void;
+  thaw(): void;
+  /** Its connections within the cluster break, and it gets no new ones. */
+  cut(): void;
+  /** Cut, and none of its timers goes off any more. */
+  end(): void;
+}
+
+/** The time of one cluster: its clock, the timers and links of its machines, and `advance`. See docs/testkit-time.md. */
+export class ClusterTime {
+  private readonly real: Pick<Env, 'clock' | 'timers' | 'net'>;
+  private readonly timeline: Timeline;
+  private readonly activity: Activity;
+  private readonly switchboard = new Switchboard();
+  private readonly machines = new Map<Turns, MachineOptions>();
+  private readonly guests = new Set<Guest>();
+
+  constructor(real: Pick<Env, 'clock' | 'timers' | 'net'>) {
+    this.real = real;
+    this.timeline = new Timeline(real);
+    this.activity = new Activity(real);
+  }
+
+  get clock(): Clock {
+    return this.timeline;
+  }
+
+  /** How far the cluster's date is ahead of the real one. It is set only while no machine runs. */
+  get leadMs(): number {
+    return this.timeline.wallLeadMs;
+  }
+
+  set leadMs(leadMs: number) {
+    this.timeline.wallLeadMs = leadMs;
+  }
+
+  /** A port on which a machine is going to listen: the others never reach it by a socket. */
+  reserve(port: number): void {
+    this.switchboard.doors.set(port, undefined);
+  }
+
+  machine(role: MachineRole, options: MachineOptions = {}): TimedMachine {
+    const { timeline, activity, switchboard } = this;
+    const turns = new Turns(timeline, activity, role === 'client');
+    const admit = (socket: Connection): Connection =>
+      new Guest(socket, this.standInAt(role, net, socket.localPort), this.guests);
+    const net: LinkedNet = new LinkedNet({ real: this.real.net, switchboard, activity, turns, admit });
+    this.machines.set(turns, options);
+    return {
+      clock: timeline,
+      timers: turns,
+      net,
+      freeze: () => turns.freeze(),
+      thaw: () => turns.thaw(),
+      cut: () => net.cut(),
+      end: () => {
+        this.machines.delete(turns);
+        turns.end();
+        net.cut();
+      },
+    };
+  }
+
+  /** One at a time. */
+  async advance(duration: Duration): Promise<void> {
+    const durationMs = millisecondsOf(duration, 'the time to advance by');
+    const { timeline, activity, guests } = this;
+    if (timeline.wallLeadMs + durationMs > MOST_LEAD_MS)
+      throw new RangeError('a cluster can be advanced by 100 years in all: give less, or start another');
+    // Who has just closed a socket is seen to be gone.
+    await activity.turn();
+    await activity.turn();
+    const standIn = (): void => {
+      for (const guest of guests) guest.beat();
+    };
+    timeline.stop();
+    try {
+      await new Passage({ timeline, activity, standIn, tell: (stage) => this.tell(stage) }).run(durationMs);
+    } finally {
+      timeline.flow();
+    }
+  }
+
+  private tell(stage: LeapStage): void {
+    for (const [turns, { mindsPolls }] of this.machines)
+      if (stage !== 'waited' || mindsPolls !== true) turns.tell(stage);
+  }
+
+  private standInAt(role: MachineRole, net: LinkedNet, port: number): StandIn {
+    if (role === 'zookeeper') return new ZooKeeperStandIn();
+    const connect = (): Promise<Connection> => net.connect({ host: '127.0.0.1', port });
+    return new KafkaStandIn({ realClock: this.real.clock, clock: this.timeline, connect });
+  }
+}

@@ -1,0 +1,162 @@
+import { assert } from '../../base/assert.ts';
+import type { Connection, ConnectionHandler } from '../../env/net.ts';
+import type { Timer } from '../../env/timers.ts';
+import type { Turns } from './turns.ts';
+
+const HOST = '127.0.0.1';
+/** As a socket: so much is taken for a receiver that does not read, and as much again waits before `write` says to stop. */
+const BUFFER_BYTES = 256 * 1024;
+/** After `end` the other side has so long to close, too. */
+const LINGER_MS = 2000;
+
+export interface LinkSide {
+  readonly turns: Turns;
+  readonly port: number;
+  /** Its connections that are open. */
+  readonly open: Set<Link>;
+}
+
+/** One end of a connection within this process. It has no socket, so it can be known that nothing is on its way. */
+export class Link implements Connection {
+  readonly remoteHost = HOST;
+  readonly localHost = HOST;
+  readonly remotePort: number;
+  readonly localPort: number;
+  private readonly side: LinkSide;
+  private peer: Link = this;
+  private handler: ConnectionHandler | undefined;
+  private outbox: Buffer[] = [];
+  private outboxBytes = 0;
+  private inbox: Buffer[] = [];
+  private inboxBytes = 0;
+  private state: 'open' | 'ending' | 'destroyed' | 'closed' = 'open';
+  private hasPeerEnded = false;
+  private isPaused = false;
+  private owesDrain = false;
+  private isTurnDue = false;
+  private linger: Timer | undefined;
+
+  private constructor(side: LinkSide, remotePort: number) {
+    this.side = side;
+    this.localPort = side.port;
+    this.remotePort = remotePort;
+    side.open.add(this);
+  }
+
+  static pair(near: LinkSide, far: LinkSide): [Link, Link] {
+    const [one, other] = [new Link(near, far.port), new Link(far, near.port)];
+    one.peer = other;
+    other.peer = one;
+    return [one, other];
+  }
+
+  get pendingBytes(): number {
+    return this.outboxBytes;
+  }
+
+  start(handler: ConnectionHandler): void {
+    assert(this.handler === undefined, 'connection started twice');
+    this.handler = handler;
+    this.wake();
+  }
+
+  write(chunks: readonly Buffer[], waits = false): boolean {
+    if (this.state !== 'open') return false;
+    // A copy: the memory is the writer's again once it is sent, and the receiver may change what it gets.
+    const bytes = Buffer.concat(chunks);
+    this.outbox.push(bytes);
+    this.outboxBytes += bytes.length;
+    if (waits || this.outboxBytes > BUFFER_BYTES) this.owesDrain = true;
+    if (this.side.turns.isRunning && this.peer.inboxBytes < BUFFER_BYTES) this.send();
+    if (this.owesDrain || this.outbox.length > 0) this.wake();
+    return !this.owesDrain;
+  }
+
+  pause(): void {
+    this.isPaused = true;
+  }
+
+  resume(): void {
+    this.isPaused = false;
+    if (this.inbox.length > 0 || this.hasPeerEnded) this.wake();
+  }
+
+  end(): void {
+    if (this.state !== 'open') return;
+    this.state = 'ending';
+    this.send();
+    this.tellPeerOfEnd();
+    this.resume();
+    this.linger = this.side.turns.after(LINGER_MS, () => this.destroy(), { inBackground: true });
+  }
+
+  destroy(): void {
+    if (this.state === 'destroyed' || this.state === 'closed') return;
+    this.state = 'destroyed';
+    this.side.open.delete(this);
+    this.linger?.cancel();
+    [this.outbox, this.outboxBytes, this.inbox, this.inboxBytes] = [[], 0, [], 0];
+    this.tellPeerOfEnd();
+    this.wake();
+  }
+
+  private get isGone(): boolean {
+    return this.state === 'destroyed' || this.state === 'closed';
+  }
+
+  private tellPeerOfEnd(): void {
+    this.peer.hasPeerEnded = true;
+    this.peer.wake();
+  }
+
+  private send(): void {
+    const { peer } = this;
+    if (this.outbox.length === 0) return;
+    if (!peer.isGone) {
+      for (const bytes of this.outbox) peer.inbox.push(bytes);
+      peer.inboxBytes += this.outboxBytes;
+      peer.wake();
+    }
+    this.outbox = [];
+    this.outboxBytes = 0;
+  }
+
+  private wake(): void {
+    if (this.isTurnDue) return;
+    this.isTurnDue = true;
+    this.side.turns.soon(() => {
+      this.isTurnDue = false;
+      this.turn();
+    });
+  }
+
+  /** One event, so that what it sets off has run before the next. */
+  private turn(): void {
+    const { handler } = this;
+    if (this.peer.inboxBytes < BUFFER_BYTES) this.send();
+    if (handler === undefined || this.state === 'closed') return;
+    if (this.state === 'destroyed') {
+      this.state = 'closed';
+      handler.close();
+    } else if (this.owesDrain && this.state === 'open' && this.outbox.length === 0) {
+      this.owesDrain = false;
+      this.wake();
+      handler.drain?.();
+    } else if (this.inbox.length > 0) {
+      if (!this.isPaused) this.deliver(handler);
+    } else if (this.hasPeerEnded) {
+      this.send();
+      this.destroy();
+    }
+  }
+
+  private deliver(handler: ConnectionHandler): void {
+    const [first] = this.inbox;
+    const bytes = this.inbox.length === 1 && first !== undefined ? first : Buffer.concat(this.inbox);
+    this.inbox = [];
+    this.inboxBytes = 0;
+    if (this.peer.outbox.length > 0) this.peer.wake();
+    if (this.hasPeerEnded) this.wake();
+    if (bytes.length > 0) handler.data(bytes);
+  }
+}

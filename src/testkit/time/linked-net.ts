@@ -1,0 +1,92 @@
+import type { Connection, ConnectOptions, Listener, Net } from '../../env/net.ts';
+import type { Activity } from './activity.ts';
+import { Link } from './link.ts';
+import type { Turns } from './turns.ts';
+
+const OWN_HOSTS = new Set(['127.0.0.1', 'localhost']);
+/** Links come from ports below those that systems give to sockets. */
+const FIRST_PORT = 1024;
+const PORTS = 31_744;
+
+interface Door {
+  readonly turns: Turns;
+  readonly open: Set<Link>;
+  readonly accept: (connection: Connection) => void;
+}
+
+/** The ports of one cluster. */
+export class Switchboard {
+  /** One at which nobody listens has no door. */
+  readonly doors = new Map<number, Door | undefined>();
+  private links = 0;
+
+  nextPort(): number {
+    return FIRST_PORT + (this.links++ % PORTS);
+  }
+}
+
+export interface LinkedNetParts {
+  readonly real: Net;
+  readonly switchboard: Switchboard;
+  readonly activity: Activity;
+  readonly turns: Turns;
+  /** What a server is given of a connection that comes through its real port. */
+  readonly admit: (connection: Connection) => Connection;
+}
+
+/** The network of one machine: real ports for everybody, and links in place of sockets to the cluster's own. */
+export class LinkedNet implements Net {
+  private readonly parts: LinkedNetParts;
+  private readonly open = new Set<Link>();
+  private isCut = false;
+
+  constructor(parts: LinkedNetParts) {
+    this.parts = parts;
+  }
+
+  async listen(options: Parameters<Net['listen']>[0], accept: Door['accept']): Promise<Listener> {
+    const { real, switchboard, activity, turns, admit } = this.parts;
+    const listener = await activity.during(real.listen(options, (connection) => accept(admit(connection))));
+    const { host, port } = listener;
+    const door = { turns, open: this.open, accept };
+    switchboard.doors.set(port, door);
+    const close = (): Promise<void> => {
+      if (switchboard.doors.get(port) === door) switchboard.doors.set(port, undefined);
+      return activity.during(listener.close());
+    };
+    return { host, port, close };
+  }
+
+  async connect(options: ConnectOptions): Promise<Connection> {
+    const { real, switchboard, activity, turns } = this.parts;
+    const { host, port } = options;
+    if (!this.isCut && !(OWN_HOSTS.has(host) && switchboard.doors.has(port))) return real.connect(options);
+    await new Promise<void>((resolve) => activity.soon(resolve));
+    const door = switchboard.doors.get(port);
+    if (door === undefined || this.isCut) {
+      throw Object.assign(new Error(`ECONNREFUSED: cannot connect to ${host}:${port}`), {
+        code: 'ECONNREFUSED',
+      });
+    }
+    const [near, far] = Link.pair(
+      { turns, open: this.open, port: switchboard.nextPort() },
+      { turns: door.turns, open: door.open, port },
+    );
+    door.turns.take(() => door.accept(far));
+    return near;
+  }
+
+  /** For good: its links break, and it reaches nobody any more. */
+  cut(): void {
+    this.isCut = true;
+    for (const link of this.open) link.destroy();
+  }
+
+  resolve(host: string): Promise<string[]> {
+    return this.parts.activity.during(this.parts.real.resolve(host));
+  }
+
+  hostname(): string {
+    return this.parts.real.hostname();
+  }
+}

@@ -1,0 +1,114 @@
+import { assert } from '../../base/assert.ts';
+import type { Clock } from '../../env/clock.ts';
+import type { Env } from '../../env/env.ts';
+import type { Timer, TimerOptions } from '../../env/timers.ts';
+
+/** Whom a timer is for. */
+export interface TimerOwner {
+  readonly isClient: boolean;
+  /** Runs what is due: now, later or never. */
+  take(action: () => void): void;
+}
+
+export interface Alarm {
+  /** By the monotonic clock. */
+  readonly dueMs: number;
+  readonly delayMs: number;
+  readonly owner: TimerOwner;
+  readonly options: TimerOptions | undefined;
+  readonly action: () => void;
+  /** While time flows. */
+  real: Timer | undefined;
+}
+
+/**
+ * The clock of a cluster and all that is set by it.
+ *
+ *     flowing (as real time does, ahead of it; every alarm is a real timer)  --stop-->  standing
+ *     standing (moved and rung by hand)  --flow-->  flowing
+ */
+export class Timeline implements Clock {
+  private readonly real: Pick<Env, 'clock' | 'timers'>;
+  /** In the order in which they were set. */
+  private readonly waiting = new Set<Alarm>();
+  private standing: { monotonicMs: number; readonly wallAheadMs: number } | undefined;
+  private leadMs = 0;
+  /** How far the wall clock is ahead of the real one. */
+  wallLeadMs = 0;
+
+  constructor(real: Pick<Env, 'clock' | 'timers'>) {
+    this.real = real;
+  }
+
+  nowMs(): number {
+    const { standing } = this;
+    if (standing === undefined) return this.real.clock.nowMs() + this.wallLeadMs;
+    return Math.round(standing.monotonicMs + standing.wallAheadMs);
+  }
+
+  monotonicMs(): number {
+    return this.standing?.monotonicMs ?? this.real.clock.monotonicMs() + this.leadMs;
+  }
+
+  get alarms(): Iterable<Alarm> {
+    return this.waiting;
+  }
+
+  set(owner: TimerOwner, delayMs: number, action: () => void, options: TimerOptions | undefined): Timer {
+    assert(delayMs >= 0, `timer delay ${delayMs} must not be negative`);
+    const alarm: Alarm = {
+      dueMs: this.monotonicMs() + delayMs,
+      delayMs,
+      owner,
+      options,
+      action,
+      real: undefined,
+    };
+    this.waiting.add(alarm);
+    if (this.standing === undefined) this.arm(alarm, delayMs);
+    return { cancel: () => this.cancel(alarm) };
+  }
+
+  cancel(alarm: Alarm): void {
+    this.waiting.delete(alarm);
+    alarm.real?.cancel();
+  }
+
+  /** The one that is due first, if that is no later than `untilMs`. */
+  next(untilMs: number): Alarm | undefined {
+    let first: Alarm | undefined;
+    for (const alarm of this.waiting) if (first === undefined || alarm.dueMs < first.dueMs) first = alarm;
+    return first !== undefined && first.dueMs <= untilMs ? first : undefined;
+  }
+
+  ring(alarm: Alarm): void {
+    this.waiting.delete(alarm);
+    alarm.owner.take(alarm.action);
+  }
+
+  stop(): void {
+    const monotonicMs = this.monotonicMs();
+    // The next millisecond: what was stamped in this one is then older than the time that passes, however quick the test was.
+    this.standing = { monotonicMs, wallAheadMs: this.nowMs() + 1 - monotonicMs };
+    for (const alarm of this.waiting) alarm.real?.cancel();
+  }
+
+  moveTo(monotonicMs: number): void {
+    assert(this.standing !== undefined, 'time is moved while it flows');
+    this.standing.monotonicMs = Math.max(this.standing.monotonicMs, monotonicMs);
+  }
+
+  /** Neither clock goes back, and neither falls behind the real one. */
+  flow(): void {
+    const { clock } = this.real;
+    this.leadMs = Math.max(this.leadMs, this.monotonicMs() - clock.monotonicMs());
+    this.wallLeadMs = Math.max(this.wallLeadMs, this.nowMs() - clock.nowMs());
+    this.standing = undefined;
+    const nowMs = this.monotonicMs();
+    for (const alarm of this.waiting) this.arm(alarm, Math.max(0, alarm.dueMs - nowMs));
+  }
+
+  private arm(alarm: Alarm, delayMs: number): void {
+    alarm.real = this.real.timers.after(delayMs, () => this.ring(alarm), alarm.options);
+  }
+}
