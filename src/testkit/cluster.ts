@@ -6,6 +6,8 @@ import { Producer } from '../clients/kafka/producer/producer.ts';
 import type { ProducerOptions, Sendable } from '../clients/kafka/producer/producer-options.ts';
 import { ShareConsumer } from '../clients/kafka/share/share-consumer.ts';
 import type { ShareConsumerOptions } from '../clients/kafka/share/share-options.ts';
+import type { Kafka } from '../clients/kafkajs/kafkajs.ts';
+import type { KafkaConfig } from '../clients/kafkajs/types/common.ts';
 import type { ZooKeeperClientOptions } from '../clients/zookeeper/client-options.ts';
 import { ZooKeeperClient } from '../clients/zookeeper/zookeeper-client.ts';
 import type { Env } from '../env/env.ts';
@@ -17,6 +19,7 @@ import { refuseUnknown, wholeNumber } from './checks.ts';
 import { Era } from './era.ts';
 import { TestGroup } from './group.ts';
 import { QUICK_RETRIES } from './inspector.ts';
+import { KeptKafka } from './kept-kafka.ts';
 import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './layout.ts';
 import { type Disks, LoopbackMachines } from './loopback/loopback-machines.ts';
 import { TestBroker, TestZooKeeper } from './servers.ts';
@@ -166,6 +169,15 @@ export class TestCluster implements AsyncDisposable {
     return this.#now().client(
       (env) => new Admin(env, all),
       (client) => client.close(),
+    );
+  }
+
+  /** What `new Kafka(config)` of `streamkeeper/kafkajs` gives, on the cluster's clock. */
+  kafkajs(config: Omit<KafkaConfig, 'brokers' | 'socketFactory'> = {}): Kafka {
+    const all = { ...config, brokers: this.bootstrapServers.split(',') };
+    return this.#now().client(
+      (env) => new KeptKafka(env, all),
+      (kafka) => kafka.disconnectAll(),
     );
   }
 

@@ -1,0 +1,30 @@
+import { CompatKafka } from '../clients/kafkajs/kafka.ts';
+import type { Admin, AdminConfig } from '../clients/kafkajs/types/admin.ts';
+import type { Consumer, ConsumerConfig } from '../clients/kafkajs/types/consumer.ts';
+import type { Producer, ProducerConfig } from '../clients/kafkajs/types/producer.ts';
+
+/** kafkajs's `Kafka`, which knows the clients that it has made, so that none outlives a test. */
+export class KeptKafka extends CompatKafka {
+  readonly #clients: { disconnect(): Promise<void> }[] = [];
+
+  override producer(config?: ProducerConfig): Producer {
+    return this.#kept(super.producer(config));
+  }
+
+  override consumer(config: ConsumerConfig): Consumer {
+    return this.#kept(super.consumer(config));
+  }
+
+  override admin(config?: AdminConfig): Admin {
+    return this.#kept(super.admin(config));
+  }
+
+  disconnectAll(): Promise<unknown> {
+    return Promise.all(this.#clients.splice(0).map((client) => client.disconnect()));
+  }
+
+  #kept<C extends { disconnect(): Promise<void> }>(client: C): C {
+    this.#clients.push(client);
+    return client;
+  }
+}
