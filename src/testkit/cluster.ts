@@ -17,13 +17,17 @@ import { unfakedTime } from '../env/node/unfaked-time.ts';
 import { Blueprint } from './blueprint.ts';
 import { refuseUnknown, wholeNumber } from './checks.ts';
 import { Era } from './era.ts';
+import { interferenceOf } from './era-interference.ts';
+import type { Faults } from './faults/faults.ts';
 import { TestGroup } from './group.ts';
 import { QUICK_RETRIES } from './inspector.ts';
+import type { Interference } from './interference.ts';
 import { KeptKafka } from './kept-kafka.ts';
 import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './layout.ts';
 import { type Disks, LoopbackMachines } from './loopback/loopback-machines.ts';
 import { TestBroker, TestZooKeeper } from './servers.ts';
 import { TestTopic } from './topic.ts';
+import type { Traffic } from './traffic/traffic.ts';
 import { Waiting } from './waiting.ts';
 import { TestZnode } from './znode.ts';
 
@@ -83,6 +87,7 @@ export class TestCluster implements AsyncDisposable {
   readonly #real: Env;
   readonly #waiting: Waiting;
   readonly #machines: LoopbackMachines;
+  readonly #interference: Interference;
   #blueprint: Blueprint | undefined;
   #era: Era | undefined;
   #eraNumber = -1;
@@ -96,7 +101,10 @@ export class TestCluster implements AsyncDisposable {
     this.#options = options;
     this.#layout = layoutOf(options);
     this.#real = { ...createNodeEnv({ logLevel: options.logLevel ?? 'error' }), ...unfakedTime };
-    this.#waiting = new Waiting(this.#real, millisecondsOf(options.patience ?? 4000, 'patience'));
+    const patienceMs = millisecondsOf(options.patience ?? 4000, 'patience');
+    this.#waiting = new Waiting(this.#real, patienceMs);
+    const eras = { current: () => this.#era, now: this.#now };
+    this.#interference = interferenceOf({ real: this.#real, layout: this.#layout, patienceMs, ...eras });
     this.#machines = new LoopbackMachines(this.#real);
   }
 
@@ -108,6 +116,16 @@ export class TestCluster implements AsyncDisposable {
   /** The same for ZooKeeper. */
   get zookeeperConnect(): string {
     return this.#started().zookeeperConnect;
+  }
+
+  /** Errors, delays and worse for chosen requests. See docs/testkit-faults.md. */
+  get faults(): Faults {
+    return this.#interference.faults;
+  }
+
+  /** The requests of clients, once `traffic.record()` has been called. */
+  get traffic(): Traffic {
+    return this.#interference.traffic;
   }
 
   get brokers(): TestBroker[] {
@@ -293,7 +311,13 @@ export class TestCluster implements AsyncDisposable {
       machines.time.leadMs = snapshot?.content.leadMs ?? 0;
       machines.replaceDisks(snapshot?.content.disks ?? new Map());
       this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.era ?? -1) + 1;
-      this.#era = new Era({ real: this.#real, blueprint, machines, waiting: this.#waiting, hooks: {} });
+      this.#era = new Era({
+        real: this.#real,
+        blueprint,
+        machines,
+        waiting: this.#waiting,
+        hooks: this.#interference,
+      });
       await this.#era.begin(this.#eraNumber, snapshot === undefined);
     } finally {
       machines.ports.admit();
@@ -303,6 +327,7 @@ export class TestCluster implements AsyncDisposable {
   async #endEra(): Promise<void> {
     const era = this.#era;
     this.#era = undefined;
+    this.#interference.reset();
     await era?.end();
   }
 

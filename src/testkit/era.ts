@@ -21,7 +21,7 @@ export interface EraParts {
   readonly blueprint: Blueprint;
   readonly machines: LoopbackMachines;
   readonly waiting: Waiting;
-  readonly hooks: NodeHooks;
+  readonly hooks: NodeHooks & { kit(env: Env): Env };
 }
 
 /** The servers and clients of a cluster from one start, reset or restore to the next. Nothing of it outlives its end. */
@@ -36,7 +36,7 @@ export class Era {
   constructor(parts: EraParts) {
     this.parts = parts;
     this.nodes = new Nodes(parts.blueprint, parts.machines, parts.hooks);
-    const make = (env: Env) => new Inspector(env, this.nodes, parts.waiting);
+    const make = (env: Env) => new Inspector(parts.hooks.kit(env), this.nodes, parts.waiting);
     this.inspector = this.client(make, (inspector) => inspector.close());
   }
 

@@ -105,7 +105,15 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'metrics',
     'console/server',
   ],
-  testkit: ['zookeeper/server', 'kafka', 'clients', 'wire', 'env', 'embedded/settings.ts'],
+  testkit: [
+    'zookeeper/server',
+    'kafka',
+    'clients',
+    'wire',
+    'env',
+    'embedded/settings.ts',
+    'storage/replace-file.ts',
+  ],
   cli: [
     'zookeeper/server',
     'kafka/server',

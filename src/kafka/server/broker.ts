@@ -82,6 +82,8 @@ export interface BrokerOptions {
    * @internal No part of the published declarations, for it drags in half of the broker.
    */
   readonly onReplicas?: (replicas: ReplicaManager) => void;
+  /** @internal Given the handlers and what they know of the cluster before the broker serves, for the test kit. */
+  readonly onHandlers?: (table: HandlerTable, metadata: MetadataCache) => void;
   /** @internal For metrics of the process and its event loop. */
   readonly process?: ProcessFacts;
   /** @internal Given the broker's metrics and readiness before it starts, for an endpoint of the owner's. */
@@ -357,6 +359,7 @@ class BrokerServer implements Broker {
     });
     const quotas = new BrokerQuotas(env, this.dynamicConfig, this.entities);
     const table = new HandlerTable(handlers, () => features.features);
+    this.options.onHandlers?.(table, metadata);
     const { requests: counts } = this.status;
     const dispatcher = new RequestDispatcher(env, table, this.options.interceptors, {
       throttle: new RequestThrottle(env.clock, quotas.clients),

@@ -25,12 +25,12 @@ import type { RequestThrottle } from './request-throttle.ts';
 
 /**
  * Stands between the connections and the handlers: may answer a request itself, delay it or change its answer.
- * The place for injected faults.
+ * The place for injected faults. `next` may be given another request or context to go on with.
  */
 export type RequestInterceptor = (
   request: unknown,
   context: RequestContext,
-  next: () => Answer<unknown>,
+  next: (request?: unknown, context?: RequestContext) => Answer<unknown>,
 ) => Answer<unknown>;
 
 /** The frame to send back, or what else happens to the connection. */
@@ -121,14 +121,23 @@ export class RequestDispatcher {
     return this.finish(api, handler, header, answer);
   }
 
-  private run(handler: Handler, request: unknown, context: RequestContext): Answer<unknown> {
-    if (this.interceptors.length === 0) return handler.handle(request, context);
-    let next = () => handler.handle(request, context);
-    for (const interceptor of this.interceptors.toReversed()) {
-      const inner = next;
-      next = () => interceptor(request, context, inner);
-    }
-    return next();
+  private run(handler: Handler, request: unknown, context: RequestContext, depth = 0): Answer<unknown> {
+    const interceptor = this.interceptors[depth];
+    if (interceptor === undefined) return handler.handle(request, context);
+    return this.intercept(interceptor, handler, request, context, depth);
+  }
+
+  /** Apart from `run`, which would pay for the closure at every request. */
+  private intercept(
+    interceptor: RequestInterceptor,
+    handler: Handler,
+    request: unknown,
+    context: RequestContext,
+    depth: number,
+  ): Answer<unknown> {
+    return interceptor(request, context, (nextRequest = request, nextContext = context) =>
+      this.run(handler, nextRequest, nextContext, depth + 1),
+    );
   }
 
   private finish(

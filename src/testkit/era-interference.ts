@@ -1,0 +1,34 @@
+import type { Env } from '../env/env.ts';
+import type { Era } from './era.ts';
+import { Interference } from './interference.ts';
+import type { Layout } from './layout.ts';
+import { TestBroker } from './servers.ts';
+import { TestTopic } from './topic.ts';
+
+interface Eras {
+  readonly real: Env;
+  readonly layout: Layout;
+  readonly patienceMs: number;
+  /** Undefined between two. */
+  current(): Era | undefined;
+  /** Throws between two. */
+  now(): Era;
+}
+
+/** One for all eras of a cluster, so that who has kept `cluster.faults` can use it after a reset. */
+export function interferenceOf({ real, layout, patienceMs, current, now }: Eras): Interference {
+  return new Interference({
+    get env() {
+      return current()?.inspector.env ?? real;
+    },
+    patience: { timers: real.timers, ms: patienceMs },
+    seed: 1,
+    brokerIds: layout.brokerIds,
+    zookeeperIds: layout.zookeeperIds,
+    files: real.disk,
+    isRunning: (machine) => current()?.nodes.isRunning(machine) === true,
+    killBroker: async (id) => new TestBroker(now, { role: 'broker', id }).kill(),
+    moveLeader: async (topic, partition) => new TestTopic(() => now().inspector, topic).moveLeader(partition),
+    asKit: (work) => work(now().inspector.env, now().inspector.clientOptions),
+  });
+}

@@ -1,0 +1,178 @@
+import { inspect } from 'node:util';
+import { type Duration, millisecondsOf } from '../../base/duration.ts';
+import { ErrorCode as KafkaError } from '../../wire/kafka/errors.ts';
+import { ErrorCode as ZooKeeperError } from '../../wire/zookeeper/errors.ts';
+import { refuseUnknown, wholeNumber } from '../checks.ts';
+import type { BrokerInsides } from '../requests/broker-insides.ts';
+import { checkChoice, checkTexts, listOf } from '../requests/choices.ts';
+import { apiNamed, checkFilter, FILTER_OPTIONS, type RequestFilter } from '../requests/request-filter.ts';
+import type { Fault } from './fault.ts';
+import type { CommonEffect, FaultBook, KafkaEffect, Machine, Share, When } from './fault-book.ts';
+import type { FaultHost } from './fault-host.ts';
+import { expireMembers, type MemberChoice } from './group-expiry.ts';
+import { canStrike } from './kafka-effects.ts';
+import type { ZooKeeperFaults } from './zookeeper-faults.ts';
+import { checkOperationFilter, type OperationFilter } from './zookeeper-filter.ts';
+
+export interface Timing {
+  /** Before the server has carried out the request, or after. Default 'before'. */
+  readonly when?: When;
+}
+
+/** What can happen to requests of either protocol. Each goes on until it is lifted, unless it says otherwise. */
+export interface Effects<ErrorName extends string> {
+  error(name: ErrorName, options?: Timing): Fault;
+  /** Holds back the request, or its answer, and with it all that follows on the connection. */
+  delay(duration: Duration, options?: Timing): Fault;
+  /** Closes the connection in the place of an answer. */
+  disconnect(options?: Timing): Fault;
+  /** Carried out, and never answered. */
+  loseAnswer(): Fault;
+  /** Neither carried out nor answered; nor is anything that follows on the connection. */
+  blackHole(): Fault;
+  /** Ends the session of the sender, a member of a group or a client of ZooKeeper, before it is served. Once by default. */
+  expireSession(): Fault;
+}
+
+export interface KafkaEffects extends Effects<Exclude<keyof typeof KafkaError, 'NONE'>> {
+  /** The answer names this throttle time, and the connection is not read from for so long. */
+  throttle(duration: Duration): Fault;
+  /** Has other replicas lead the chosen partitions, and then serves the request. Once by default. */
+  moveLeader(): Fault;
+  /** Kills the broker that is asked, which does not answer. Once by default. */
+  killBroker(options?: Timing): Fault;
+  /** From this request on the disk of the broker that is asked is full, until the fault is lifted. */
+  diskFull(): Fault;
+}
+
+export type ZooKeeperEffects = Effects<Exclude<keyof typeof ZooKeeperError, 'OK'>>;
+
+/** Members of a group, a broker, or a client of ZooKeeper: anything that has a `sessionId`. */
+export type SessionOwner = MemberChoice | { readonly broker: number } | { readonly sessionId: bigint };
+
+const MAX_INT32 = 0x7fff_ffff;
+const SHARE_OPTIONS = ['share', 'seed'];
+
+/** Makes a cluster misbehave: docs/testkit-faults.md. */
+export class Faults {
+  readonly #host: FaultHost;
+  readonly #book: FaultBook;
+  readonly #brokers: BrokerInsides;
+  readonly #zookeeper: ZooKeeperFaults;
+
+  /** @internal */
+  constructor(host: FaultHost, book: FaultBook, brokers: BrokerInsides, zookeeper: ZooKeeperFaults) {
+    this.#host = host;
+    this.#book = book;
+    this.#brokers = brokers;
+    this.#zookeeper = zookeeper;
+  }
+
+  /** Chooses requests to brokers; nothing happens until an effect is called. */
+  on(choice: RequestFilter & Share = {}): KafkaEffects {
+    refuseUnknown('faults.on', choice, [...Object.keys(FILTER_OPTIONS), ...SHARE_OPTIONS]);
+    checkFilter(choice, this.#host.brokerIds);
+    checkShare(choice);
+    const filter = { ...choice };
+    const add = (effect: KafkaEffect): Fault => {
+      const unfit = listOf(filter.api, 'api').find((name) => !canStrike(effect, apiNamed(name)));
+      if (unfit === undefined) return this.#book.addKafka(filter, effect);
+      const needed =
+        effect.kind === 'moveLeader' ? 'partitions, such as Produce' : 'a member, such as Heartbeat';
+      throw new TypeError(`${effect.kind} needs requests that name ${needed}: ${unfit} does not`);
+    };
+    return {
+      ...commonEffects(KafkaError, add),
+      throttle: (duration) =>
+        add({ kind: 'throttle', ms: Math.min(MAX_INT32, Math.ceil(millisecondsOf(duration, 'throttle'))) }),
+      moveLeader: () => add({ kind: 'moveLeader' }),
+      killBroker: (options) => add({ kind: 'killBroker', when: whenOf('killBroker', options) }),
+      diskFull: () => add({ kind: 'diskFull' }),
+    };
+  }
+
+  /** Chooses operations of ZooKeeper's clients; nothing happens until an effect is called. */
+  onZooKeeper(choice: OperationFilter & Share = {}): ZooKeeperEffects {
+    const names = ['operation', 'path', 'sessionId', 'server', 'broker', 'where', ...SHARE_OPTIONS];
+    refuseUnknown('faults.onZooKeeper', choice, names);
+    checkOperationFilter(choice, this.#host);
+    checkShare(choice);
+    const filter = { ...choice };
+    return commonEffects(ZooKeeperError, (effect) => {
+      const needsSession = effect.kind === 'error' || effect.kind === 'expireSession';
+      if (needsSession && listOf(filter.operation, 'operation').includes('connect')) {
+        throw new TypeError(
+          `${effect.kind} needs a session, which connect has not yet: delay it, or disconnect`,
+        );
+      }
+      return this.#book.addZooKeeper(filter, effect);
+    });
+  }
+
+  /** Every write to the disk of this server fails with ENOSPC, and counts as a hit. */
+  diskFull(machine: Machine): Fault {
+    refuseUnknown('faults.diskFull', machine, ['broker', 'zookeeper']);
+    if (Object.keys(machine).length !== 1)
+      throw new TypeError('diskFull takes { broker: 1 } or { zookeeper: 1 }');
+    if ('broker' in machine) checkChoice('broker', machine.broker, this.#host.brokerIds);
+    else checkChoice('server of ZooKeeper', machine.zookeeper, this.#host.zookeeperIds);
+    return this.#book.addFullDisk({ ...machine });
+  }
+
+  /** Ends sessions now, as if they had timed out; their owners learn of it as they would then. Rejects where there is none. */
+  async expireSession(owner: SessionOwner): Promise<void> {
+    const isObject = typeof owner === 'object' && owner !== null;
+    if (isObject && 'sessionId' in owner && typeof owner.sessionId === 'bigint') {
+      await this.#zookeeper.expire({ sessionId: owner.sessionId });
+    } else if (isObject && 'broker' in owner) {
+      refuseUnknown('faults.expireSession of a broker', owner, ['broker']);
+      checkChoice('broker', owner.broker, this.#host.brokerIds);
+      await this.#zookeeper.expire(owner);
+    } else if (isObject && 'group' in owner && typeof owner.group === 'string') {
+      refuseUnknown('faults.expireSession of members', owner, ['group', 'clientId', 'memberId']);
+      checkTexts(owner.clientId, 'clientId');
+      checkTexts(owner.memberId, 'memberId');
+      await expireMembers(this.#brokers, owner);
+    } else {
+      throw new TypeError(
+        "expireSession takes { group: 'name' }, { broker: 1 }, a client of ZooKeeper or { sessionId: 1n }",
+      );
+    }
+  }
+
+  liftAll(): void {
+    this.#book.liftAll('go on');
+  }
+}
+
+function commonEffects<Name extends string>(
+  errors: Readonly<Record<Name, number>>,
+  add: (effect: CommonEffect) => Fault,
+): Effects<Name> {
+  return {
+    error(name, options) {
+      const names = (Object.keys(errors) as Name[]).filter((each) => errors[each] !== 0);
+      checkChoice('error', name, names);
+      return add({ kind: 'error', code: errors[name], when: whenOf('error', options) });
+    },
+    delay: (duration, options) =>
+      add({ kind: 'delay', ms: millisecondsOf(duration, 'delay'), when: whenOf('delay', options) }),
+    disconnect: (options) => add({ kind: 'disconnect', when: whenOf('disconnect', options) }),
+    loseAnswer: () => add({ kind: 'loseAnswer' }),
+    blackHole: () => add({ kind: 'blackHole' }),
+    expireSession: () => add({ kind: 'expireSession' }),
+  };
+}
+
+function whenOf(effect: string, options: Timing = {}): When {
+  refuseUnknown(effect, options, ['when']);
+  const { when = 'before' } = options;
+  checkChoice('moment', when, ['before', 'after']);
+  return when;
+}
+
+function checkShare({ share = 1, seed = 0 }: Share): void {
+  wholeNumber('seed', seed, 0, Number.MAX_SAFE_INTEGER);
+  if (typeof share === 'number' && share >= 0 && share <= 1) return;
+  throw new TypeError(`share is a number from 0 to 1, not ${inspect(share)}`);
+}

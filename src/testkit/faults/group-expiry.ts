@@ -1,0 +1,104 @@
+import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
+import { LeaveGroupRequest, LeaveGroupResponse } from '../../wire/kafka/messages/13-leave-group.ts';
+import {
+  DescribeGroupsRequest,
+  DescribeGroupsResponse,
+} from '../../wire/kafka/messages/15-describe-groups.ts';
+import {
+  ConsumerGroupHeartbeatRequest,
+  ConsumerGroupHeartbeatResponse,
+} from '../../wire/kafka/messages/68-consumer-group-heartbeat.ts';
+import {
+  ConsumerGroupDescribeRequest,
+  ConsumerGroupDescribeResponse,
+} from '../../wire/kafka/messages/69-consumer-group-describe.ts';
+import {
+  ShareGroupHeartbeatRequest,
+  ShareGroupHeartbeatResponse,
+} from '../../wire/kafka/messages/76-share-group-heartbeat.ts';
+import {
+  ShareGroupDescribeRequest,
+  ShareGroupDescribeResponse,
+} from '../../wire/kafka/messages/77-share-group-describe.ts';
+import type { BrokerInsides } from '../requests/broker-insides.ts';
+import { fitsText, type TextFilter } from '../requests/choices.ts';
+
+/** Members of a group: all, or those that fit. */
+export interface MemberChoice {
+  readonly group: string;
+  readonly clientId?: TextFilter;
+  readonly memberId?: TextFilter;
+}
+
+interface Member {
+  readonly memberId: string;
+  readonly clientId: string;
+  leave(): Promise<{ readonly errorCode: number } | undefined>;
+}
+
+const LEAVING_EPOCH = -1;
+const CONSUMER_MEMBER = 1;
+
+/**
+ * The coordinator lets members go without their knowing, as at the end of their sessions: the group rebalances, and they
+ * hear UNKNOWN_MEMBER_ID next. Throws where there is no such member.
+ */
+export async function expireMembers(brokers: BrokerInsides, choice: MemberChoice): Promise<void> {
+  const members: Member[] = [];
+  for (const broker of brokers.running) members.push(...(await membersAt(brokers, broker, choice.group)));
+  const chosen = members.filter(
+    ({ clientId, memberId }) => fitsText(choice.clientId, clientId) && fitsText(choice.memberId, memberId),
+  );
+  if (chosen.length === 0) {
+    const there = members.map(({ clientId, memberId }) => `${memberId} of client ${clientId}`).join(', ');
+    throw new Error(`group ${choice.group} has no ${there === '' ? 'members' : `such member, but ${there}`}`);
+  }
+  for (const answer of await Promise.all(chosen.map((member) => member.leave()))) {
+    const code = answer?.errorCode ?? ErrorCode.UNSUPPORTED_VERSION;
+    if (code === ErrorCode.NONE || code === ErrorCode.UNKNOWN_MEMBER_ID) continue;
+    throw new Error(`the coordinator of group ${choice.group} lets no member go: ${errorOf(code).name}`);
+  }
+}
+
+/** None at a broker that is not the coordinator. */
+async function membersAt(brokers: BrokerInsides, broker: number, groupId: string): Promise<Member[]> {
+  const leaveClassic = (memberId: string) =>
+    brokers.ask(broker, [LeaveGroupRequest, LeaveGroupResponse], { groupId, members: [{ memberId }] });
+  const leaving = (memberId: string) => ({ groupId, memberId, memberEpoch: LEAVING_EPOCH });
+  const asked = { groupIds: [groupId], includeAuthorizedOperations: false };
+  const consumers = await brokers.ask(
+    broker,
+    [ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse],
+    asked,
+  );
+  const sharers = await brokers.ask(broker, [ShareGroupDescribeRequest, ShareGroupDescribeResponse], asked);
+  const ofEpochs: Member[] = [
+    ...(consumers?.groups[0]?.members ?? []).map(({ memberId, clientId, memberType }) => ({
+      memberId,
+      clientId,
+      leave: () =>
+        memberType === CONSUMER_MEMBER
+          ? brokers.ask(
+              broker,
+              [ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse],
+              leaving(memberId),
+            )
+          : leaveClassic(memberId),
+    })),
+    ...(sharers?.groups[0]?.members ?? []).map(({ memberId, clientId }) => ({
+      memberId,
+      clientId,
+      leave: () =>
+        brokers.ask(broker, [ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse], leaving(memberId)),
+    })),
+  ];
+  if (ofEpochs.length > 0) return ofEpochs;
+  const classic = await brokers.ask(broker, [DescribeGroupsRequest, DescribeGroupsResponse], {
+    groups: [groupId],
+  });
+  return (classic?.groups[0]?.members ?? []).map(({ memberId, clientId }) => ({
+    memberId,
+    clientId,
+    leave: () => leaveClassic(memberId),
+  }));
+}

@@ -1,0 +1,203 @@
+import type { Env } from '../../env/env.ts';
+import { type Answer, closeConnection, noResponse, type RequestContext } from '../../kafka/api/handler.ts';
+import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
+import type { BrokerInsides } from '../requests/broker-insides.ts';
+import { type Asked, hasField, rolesOfApi, type Struct, type Subject } from '../requests/subjects.ts';
+import { ErrorAnswer } from './error-answer.ts';
+import type { FaultBook, KafkaEffect, KafkaRule, When } from './fault-book.ts';
+import type { FaultHost } from './fault-host.ts';
+import { forgettingOthers } from './fetch-sessions.ts';
+import { expireMembers } from './group-expiry.ts';
+
+/** What faults remember of a connection. */
+export interface Line {
+  /** A request has been dropped: nothing that was sent after it may be carried out. */
+  isCut: boolean;
+  /** Resolves when no Produce is held back any more. */
+  ahead: Promise<void> | undefined;
+}
+
+/** A request on its way through the faults. */
+export interface Passage {
+  readonly host: FaultHost;
+  readonly book: FaultBook;
+  readonly brokers: BrokerInsides;
+  /** Of the broker. */
+  readonly env: Env;
+  readonly broker: number;
+  readonly context: RequestContext;
+  readonly line: Line;
+}
+
+interface Hit extends Passage {
+  readonly rule: KafkaRule;
+  readonly asked: Asked;
+  readonly chosen: readonly Subject[];
+  /** The other faults, and then the broker. */
+  next(rest?: Struct): Answer<unknown>;
+}
+
+/** Leaders are moved of partitions and sessions ended of members, which not every request names. */
+export function canStrike(
+  effect: KafkaEffect,
+  api: Api,
+  chosen?: readonly Subject[],
+  request?: Struct,
+): boolean {
+  if (effect.kind === 'moveLeader') {
+    return (
+      rolesOfApi(api).has('partition') && (chosen?.some(({ partition }) => partition !== undefined) ?? true)
+    );
+  }
+  if (effect.kind !== 'expireSession') return true;
+  const { fields } = api.request;
+  if (!('groupId' in fields && 'memberId' in fields)) return false;
+  // Who joins has no session yet.
+  if (api.key === ApiKey.JoinGroup || request?.memberEpoch === 0) return false;
+  return request === undefined || (Boolean(request.memberId) && Boolean(request.groupId));
+}
+
+export function strike(hit: Hit): Answer<unknown> {
+  const { rule, next, host, broker } = hit;
+  const { effect, fault } = rule;
+  switch (effect.kind) {
+    case 'error':
+      return completed(hit, withError(hit, effect.code, effect.when));
+    case 'disconnect':
+      return completed(hit, effect.when === 'before' ? cut(hit) : then(next(), () => cut(hit)));
+    case 'throttle':
+      return completed(hit, throttled(hit, effect.ms));
+    case 'delay':
+      if (effect.when === 'after') return then(next(), (answer) => delayed(hit, effect.ms, () => answer));
+      return delayed(hit, effect.ms, next);
+    case 'blackHole':
+      hit.line.isCut = true;
+      return swallowed(hit);
+    case 'loseAnswer':
+      return then(next(), (answer) => (answer === noResponse ? completed(hit, answer) : swallowed(hit)));
+    case 'killBroker': {
+      const kill = () => afterEvent(hit, host.killBroker(broker), () => cut(hit));
+      // No broker dies in the middle of a turn.
+      return then(effect.when === 'before' ? Promise.resolve() : Promise.resolve(next()), kill);
+    }
+    case 'moveLeader':
+      return afterEvent(hit, moveLeaders(hit), next);
+    case 'expireSession': {
+      const { groupId, memberId } = hit.asked.request;
+      return afterEvent(
+        hit,
+        expireMembers(hit.brokers, { group: String(groupId), memberId: String(memberId) }),
+        next,
+      );
+    }
+    case 'diskFull': {
+      const full = hit.book.addFullDisk({ broker });
+      fault.hold(() => full.lift());
+      return completed(hit, next());
+    }
+  }
+}
+
+function then(answer: Answer<unknown>, next: (answer: unknown) => Answer<unknown>): Answer<unknown> {
+  return answer instanceof Promise ? answer.then(next) : next(answer);
+}
+
+function completed({ rule }: Hit, answer: Answer<unknown>): Answer<unknown> {
+  return then(answer, (result) => {
+    rule.fault.complete();
+    return result;
+  });
+}
+
+function cut({ line }: Hit): typeof closeConnection {
+  line.isCut = true;
+  return closeConnection;
+}
+
+/** A request goes on though its fault has failed: the test learns of that from `hit` and from the log. */
+async function afterEvent(
+  { rule }: Hit,
+  event: Promise<unknown>,
+  next: () => Answer<unknown>,
+): Promise<unknown> {
+  await event.then(
+    () => rule.fault.complete(),
+    (error: unknown) => rule.fault.fail(error),
+  );
+  return next();
+}
+
+async function moveLeaders({ host, chosen }: Hit): Promise<void> {
+  for (const { topic, partition } of chosen) {
+    if (topic !== undefined && partition !== undefined) await host.moveLeader(topic, partition);
+  }
+}
+
+function withError(hit: Hit, code: number, when: When): Answer<unknown> {
+  const { asked, rule, next } = hit;
+  const { api, request } = asked;
+  const error = new ErrorAnswer(asked, rule.filter, code);
+  const answer = (served: unknown): unknown => {
+    // Who wants no answers learns of errors by losing the connection.
+    if (api.key === ApiKey.Produce && request.acks === 0) return cut(hit);
+    return typeof served === 'symbol' ? served : error.answer(served as Struct | undefined);
+  };
+  const isFetch = api.key === ApiKey.Fetch || api.key === ApiKey.ShareFetch;
+  // A fetch that has an error to tell does not wait for records.
+  const promptly = (fetch: Struct): Struct => (isFetch ? { ...fetch, maxWaitMs: 0 } : fetch);
+  if (when === 'after') return then(next(promptly(request)), answer);
+  const isShared = api.key === ApiKey.ShareFetch || api.key === ApiKey.ShareAcknowledge;
+  // The epoch of a share session goes on with every request that is answered by partition.
+  const rest = error.rest() ?? (isShared && !error.isOfWhole ? { ...request, topics: [] } : undefined);
+  if (rest === undefined) return answer(undefined);
+  return then(next(promptly(api.key === ApiKey.ShareFetch ? forgettingOthers(request, rest) : rest)), answer);
+}
+
+/** As quotas do it (KIP-219): the answer leaves at once, and the next request waits. */
+function throttled(
+  { asked, context: { connection }, env, next }: Hit,
+  throttleTimeMs: number,
+): Answer<unknown> {
+  const mute = (): void => {
+    connection.mutedUntilMs = Math.max(
+      connection.mutedUntilMs ?? 0,
+      env.clock.monotonicMs() + throttleTimeMs,
+    );
+  };
+  // A producer's next requests are taken up before this one is answered.
+  if (asked.api.key === ApiKey.Produce) mute();
+  return then(next(), (answer) => {
+    if (asked.api.key !== ApiKey.Produce) mute();
+    const canTell = hasField(asked.api.response.fields, 'throttleTimeMs', asked.version);
+    return canTell && typeof answer === 'object' ? { ...answer, throttleTimeMs } : answer;
+  });
+}
+
+/** What is delayed is carried out though its client has given up meanwhile, as on a slow network. */
+async function delayed(hit: Hit, ms: number, next: () => Answer<unknown>): Promise<unknown> {
+  const { fault } = hit.rule;
+  const ending = await new Promise((resolve) => {
+    const timer = hit.env.timers.after(ms, () => {
+      forget();
+      resolve('go on');
+    });
+    const forget = fault.hold((how) => {
+      timer.cancel();
+      resolve(how);
+    });
+    fault.complete();
+  });
+  return ending === 'go on' && hit.host.isRunning({ role: 'broker', id: hit.broker }) ? next() : cut(hit);
+}
+
+/** Never answered: answers leave in order, so no later one of the connection is either. */
+function swallowed({ rule: { fault }, context: { connection } }: Hit): Promise<typeof closeConnection> {
+  return new Promise((resolve) => {
+    const forget = fault.hold(() => resolve(closeConnection));
+    connection.closeListeners.add(() => {
+      forget();
+      resolve(closeConnection);
+    });
+    fault.complete();
+  });
+}

@@ -1,0 +1,99 @@
+import type { Env } from '../../env/env.ts';
+import type { Connection, ConnectionHandler, Net } from '../../env/net.ts';
+import { type FaultBook, strikes } from './fault-book.ts';
+import type { FaultHost } from './fault-host.ts';
+import { overriding } from './overriding.ts';
+import { fitsOperation } from './zookeeper-filter.ts';
+import { type Maker, ZooKeeperTap } from './zookeeper-tap.ts';
+
+/** The connections to the servers of ZooKeeper, each of which goes through the faults. */
+export class ZooKeeperFaults {
+  readonly #host: FaultHost;
+  readonly #book: FaultBook;
+  readonly #taps = new Set<ZooKeeperTap>();
+  /** Who has made a connection, unless a client: ZooKeeper's protocol has no client ids. */
+  readonly #makers = new Map<string, Maker>();
+
+  constructor(host: FaultHost, book: FaultBook) {
+    this.#host = host;
+    this.#book = book;
+  }
+
+  netOf(maker: Maker, net: Net): Net {
+    return overriding(net, {
+      connect: async (options) => {
+        const connection = await net.connect(options);
+        const key = keyOf(connection.localHost, connection.localPort, connection.remotePort);
+        this.#makers.set(key, maker);
+        // The port may be a client's next.
+        const start = (handler: ConnectionHandler): void =>
+          connection.start(
+            overriding(handler, {
+              close: (error) => {
+                if (this.#makers.get(key) === maker) this.#makers.delete(key);
+                handler.close(error);
+              },
+            }),
+          );
+        return overriding(connection, { start });
+      },
+    });
+  }
+
+  netOfServer(server: number, env: Env): Net {
+    // A server that was killed has not said goodbye to any.
+    for (const tap of this.#taps) if (tap.server === server) tap.gone();
+    const tapped = (connection: Connection): Connection => {
+      const key = keyOf(connection.remoteHost, connection.remotePort, connection.localPort);
+      const tap: ZooKeeperTap = new ZooKeeperTap(connection, server, {
+        timers: env.timers,
+        makerOf: () => {
+          const maker = this.#makers.get(key);
+          this.#makers.delete(key);
+          return maker;
+        },
+        rules: () => this.#book.zookeeper,
+        strikes: (rule, seen) =>
+          rule.fault.isActive &&
+          fitsOperation(rule.filter, seen, rule.effect.kind === 'blackHole') &&
+          strikes(rule, seen),
+        onGone: () => this.#taps.delete(tap),
+      });
+      this.#taps.add(tap);
+      return tap.connection;
+    };
+    const { net } = env;
+    return overriding(net, {
+      listen: (options, accept) => net.listen(options, (connection) => accept(tapped(connection))),
+    });
+  }
+
+  /** All servers and clients are gone, without a word. */
+  clear(): void {
+    this.#makers.clear();
+    for (const tap of this.#taps) tap.gone();
+  }
+
+  /** Resolves when ZooKeeper has ended the session. Throws for one that has no connection. */
+  async expire(whose: { readonly broker: number } | { readonly sessionId: bigint }): Promise<void> {
+    const isMeant = (tap: ZooKeeperTap) =>
+      'broker' in whose ? tap.broker === whose.broker : tap.sessionId === whose.sessionId;
+    const tap = [...this.#taps].findLast(
+      (each) =>
+        each.hasSession && isMeant(each) && this.#host.isRunning({ role: 'zookeeper', id: each.server }),
+    );
+    if (tap === undefined) {
+      const name =
+        'broker' in whose
+          ? `broker ${whose.broker}`
+          : `session 0x${BigInt.asUintN(64, whose.sessionId).toString(16)}`;
+      throw new Error(
+        `${name} has no connection to ZooKeeper: only a session that is connected can be expired`,
+      );
+    }
+    await tap.expire();
+  }
+}
+
+const keyOf = (host: string, port: number, serverPort: number): string =>
+  `${host.replace(/^::ffff:/, '')} ${port} ${serverPort}`;

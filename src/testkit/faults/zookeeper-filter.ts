@@ -1,0 +1,141 @@
+import { ByteReader } from '../../base/byte-reader.ts';
+import { MalformedError } from '../../base/malformed-error.ts';
+import { readMultiRequest } from '../../wire/zookeeper/multi.ts';
+import { OpCode, type OpName, opName } from '../../wire/zookeeper/op-codes.ts';
+import { SyncRequest } from '../../wire/zookeeper/protocol.ts';
+import { checkChoice, checkTexts, fitsText, listOf, type TextFilter } from '../requests/choices.ts';
+
+const ON_A_PATH = [
+  'create',
+  'delete',
+  'exists',
+  'getData',
+  'setData',
+  'getACL',
+  'setACL',
+  'getChildren',
+  'sync',
+  'check',
+  'checkWatches',
+  'removeWatches',
+  'getEphemerals',
+  'getAllChildrenNumber',
+  'addWatch',
+] as const;
+
+/** What a client's library sends by itself. */
+const HOUSEKEEPING = ['connect', 'ping', 'auth', 'sasl', 'setWatches', 'closeSession'] as const;
+
+const OPERATIONS = [...ON_A_PATH, 'multi', 'multiRead', 'reconfig', 'whoAmI', ...HOUSEKEEPING] as const;
+
+export type OperationName = (typeof OPERATIONS)[number];
+
+/** Clients choose among these by what their server can do, and their users do not know which. */
+const VARIANTS: Readonly<Partial<Record<OpName, OperationName>>> = {
+  create2: 'create',
+  createContainer: 'create',
+  createTTL: 'create',
+  getChildren2: 'getChildren',
+  setWatches2: 'setWatches',
+};
+
+/** A request that has come to a server of ZooKeeper. */
+export interface SeenOperation {
+  readonly operation: OperationName;
+  /** As the server sees them, with any chroot; of a sequential node without its number. Several in a multi. */
+  readonly paths: readonly string[];
+  /** Of a multi: what it does to each of `paths`. */
+  readonly parts: readonly OperationName[];
+  /** 0 while a client asks for a new session. */
+  readonly sessionId: bigint;
+  readonly server: number;
+  /** Whose session it is, unless a client's. */
+  readonly broker: number | undefined;
+}
+
+/** Which operations are meant: those that fit all that is given. A list means any of it. */
+export interface OperationFilter {
+  /** A multi is also chosen by what is in it. Default: all but what a client's library sends by itself. */
+  readonly operation?: OperationName | readonly OperationName[];
+  readonly path?: TextFilter;
+  readonly sessionId?: bigint;
+  /** The id of the server that is asked. */
+  readonly server?: number | readonly number[];
+  /** The sessions of these brokers. Default: those of clients. */
+  readonly broker?: number | readonly number[];
+  readonly where?: (operation: SeenOperation) => boolean;
+}
+
+export function checkOperationFilter(
+  filter: OperationFilter,
+  {
+    brokerIds,
+    zookeeperIds,
+  }: { readonly brokerIds: readonly number[]; readonly zookeeperIds: readonly number[] },
+): void {
+  for (const operation of listOf(filter.operation, 'operation'))
+    checkChoice('operation', operation, OPERATIONS);
+  checkTexts(filter.path, 'path');
+  for (const path of listOf(filter.path, 'path')) {
+    if (typeof path === 'string' && !path.startsWith('/'))
+      throw new TypeError(`a path begins with /, unlike '${path}'`);
+  }
+  for (const server of listOf(filter.server, 'server'))
+    checkChoice('server of ZooKeeper', server, zookeeperIds);
+  for (const broker of listOf(filter.broker, 'broker')) checkChoice('broker', broker, brokerIds);
+  if (filter.sessionId !== undefined && typeof filter.sessionId !== 'bigint') {
+    throw new TypeError('sessionId is a bigint');
+  }
+  if (filter.where !== undefined && typeof filter.where !== 'function') {
+    throw new TypeError('where is a function that takes an operation and says true or false');
+  }
+}
+
+/** With `isAll` a filter that names no operation means those of housekeeping too. */
+export function fitsOperation(filter: OperationFilter, seen: SeenOperation, isAll: boolean): boolean {
+  const { operation, broker, paths, parts } = seen;
+  const isAmong = <T>(wanted: T | readonly T[] | undefined, value: T) =>
+    wanted === undefined || listOf(wanted, 'a filter').includes(value);
+  const isOfSender =
+    filter.broker === undefined
+      ? broker === undefined || filter.sessionId !== undefined
+      : isAmong<number | undefined>(filter.broker, broker);
+  if (!isOfSender || !isAmong(filter.server, seen.server) || !isAmong(filter.sessionId, seen.sessionId))
+    return false;
+  if (filter.operation === undefined && !isAll && HOUSEKEEPING.some((name) => name === operation))
+    return false;
+  const isNamed = isAmong(filter.operation, operation);
+  if (isNamed && filter.path === undefined) return true;
+  return paths.some(
+    (path, at) =>
+      fitsText(filter.path, path) && (isNamed || isAmong(filter.operation, parts[at] ?? operation)),
+  );
+}
+
+function nameOf(type: number): OperationName | undefined {
+  const name = opName(type);
+  return name === undefined ? undefined : (VARIANTS[name] ?? OPERATIONS.find((known) => known === name));
+}
+
+/** Undefined for what is no operation: the server has its own answer to that. */
+export function readOperation(
+  type: number,
+  body: Buffer,
+): Pick<SeenOperation, 'operation' | 'paths' | 'parts'> | undefined {
+  const operation = nameOf(type);
+  if (operation === undefined) return undefined;
+  try {
+    const reader = new ByteReader(body);
+    if (type === OpCode.multi || type === OpCode.multiRead) {
+      const all = readMultiRequest(reader);
+      const paths = all.map(({ request }) => request.path ?? '');
+      return { operation, paths, parts: all.map((part) => nameOf(part.type) ?? operation) };
+    }
+    // Each of these begins with its path, which is all that a sync has.
+    const hasPath = ON_A_PATH.some((name) => name === operation);
+    return { operation, paths: hasPath ? [SyncRequest.read(reader).path ?? ''] : [], parts: [] };
+  } catch (error) {
+    if (error instanceof MalformedError) return undefined;
+    throw error;
+  }
+}

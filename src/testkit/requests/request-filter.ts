@@ -1,0 +1,101 @@
+import { type Api, ApiKey, type ApiName, apis } from '../../wire/kafka/apis.ts';
+import { wholeNumber } from '../checks.ts';
+import { checkChoice, checkTexts, fitsText, listOf, type TextFilter } from './choices.ts';
+import { NOT_SERVED, type Role } from './shapes.ts';
+import { rolesOfApi, type Subject } from './subjects.ts';
+
+/** Who has sent a request: users' clients, other brokers, or the kit for its assertions. */
+export type Sender = 'clients' | 'brokers' | 'kit';
+
+/** A request that has come to a broker. */
+export interface SeenRequest {
+  readonly api: ApiName;
+  readonly version: number;
+  readonly broker: number;
+  readonly clientId: string;
+  readonly from: Sender;
+  /** Decoded, with the names of Apache's protocol guide in camel case. */
+  readonly request: Readonly<Record<string, unknown>>;
+}
+
+/** Which requests are meant: those that fit all that is given. A list means any of it. */
+export interface RequestFilter {
+  readonly api?: ApiName | readonly ApiName[];
+  readonly topic?: TextFilter;
+  readonly partition?: number | readonly number[];
+  readonly group?: TextFilter;
+  readonly transactionalId?: TextFilter;
+  /** The id of the broker that is asked. */
+  readonly broker?: number | readonly number[];
+  readonly clientId?: TextFilter;
+  /** Default 'clients'. */
+  readonly from?: Sender | readonly Sender[];
+  readonly where?: (request: SeenRequest) => boolean;
+}
+
+export const FILTER_OPTIONS = {
+  api: true,
+  topic: true,
+  partition: true,
+  group: true,
+  transactionalId: true,
+  broker: true,
+  clientId: true,
+  from: true,
+  where: true,
+} as const;
+
+const ROLES: readonly Role[] = ['topic', 'partition', 'group', 'transactionalId'];
+const SENDERS: readonly Sender[] = ['clients', 'brokers', 'kit'];
+
+export function apiNamed(name: ApiName): Api {
+  checkChoice('API', name, Object.keys(ApiKey));
+  return apis.get(ApiKey[name]) as Api;
+}
+
+export function rolesIn(filter: RequestFilter): Role[] {
+  return ROLES.filter((role) => filter[role] !== undefined);
+}
+
+/** Throws for what could never fit, for a test would pass without its fault. */
+export function checkFilter(filter: RequestFilter, brokerIds: readonly number[]): void {
+  for (const name of listOf(filter.api, 'api')) {
+    const roles = rolesOfApi(apiNamed(name));
+    if (NOT_SERVED.has(name)) throw new TypeError(`${name} is not served by these brokers`);
+    const lacking = rolesIn(filter).find((role) => !roles.has(role));
+    if (lacking === undefined) continue;
+    const others = [...roles, 'clientId', 'broker'].join(', ');
+    throw new TypeError(`${name} cannot be chosen by ${lacking}, but by ${others}`);
+  }
+  for (const name of ['topic', 'group', 'transactionalId', 'clientId'] as const)
+    checkTexts(filter[name], name);
+  for (const partition of listOf(filter.partition, 'partition'))
+    wholeNumber('partition', partition, 0, Number.MAX_SAFE_INTEGER);
+  for (const broker of listOf(filter.broker, 'broker')) checkChoice('broker', broker, brokerIds);
+  for (const sender of listOf(filter.from, 'from')) checkChoice('sender', sender, SENDERS);
+  if (filter.where !== undefined && typeof filter.where !== 'function') {
+    throw new TypeError('where is a function that takes a request and says true or false');
+  }
+}
+
+const isAmong = <T>(wanted: T | readonly T[] | undefined, value: T): boolean =>
+  wanted === undefined || wanted === value || (Array.isArray(wanted) && wanted.includes(value));
+
+/** All but what the body says. */
+export function fitsHead(filter: RequestFilter, seen: SeenRequest): boolean {
+  return (
+    isAmong(filter.api, seen.api) &&
+    isAmong(filter.from ?? 'clients', seen.from) &&
+    isAmong(filter.broker, seen.broker) &&
+    fitsText(filter.clientId, seen.clientId)
+  );
+}
+
+export function fitsSubject(filter: RequestFilter, subject: Subject): boolean {
+  return rolesIn(filter).every((role) => {
+    if (subject.open?.includes(role) === true) return true;
+    if (role === 'partition') return isAmong(filter.partition, subject.partition ?? -1);
+    const text = subject[role];
+    return text !== undefined && fitsText(filter[role], text);
+  });
+}

@@ -1,0 +1,115 @@
+import { MalformedError } from '../../base/malformed-error.ts';
+import { errorOf } from '../../wire/kafka/errors.ts';
+import { batchesIn } from '../../wire/kafka/records/batch.ts';
+import { readBatch } from '../../wire/kafka/records/records.ts';
+import { apiNamed, type SeenRequest } from '../requests/request-filter.ts';
+import { answeredAt } from '../requests/shapes.ts';
+import {
+  type Asked,
+  answeredSubjectsOf,
+  fieldOf,
+  itemsOf,
+  levelsOf,
+  type Struct,
+  type Subject,
+  subjectOf,
+  subjectsOf,
+} from '../requests/subjects.ts';
+import type { Outcome, Recorded, Recording } from './recording.ts';
+
+/** A record that a Produce has brought, or the answer to a fetch has taken away. */
+export interface TrafficRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[];
+  readonly timestamp: number;
+}
+
+/** A request as its client has sent it, with what the client was answered. */
+export interface Exchange extends SeenRequest {
+  /** Since the first of the recording. */
+  readonly atMs: number;
+  readonly outcome: Outcome;
+  readonly response: Readonly<Record<string, unknown>> | undefined;
+  /** The names of the errors anywhere in the answer, each once. */
+  readonly errors: readonly string[];
+  readonly topics: readonly string[];
+  readonly records: readonly TrafficRecord[];
+}
+
+/** Throws MalformedError for bytes that are no such request. */
+export function askedOf(
+  { api, version }: Recorded,
+  bytes: Buffer | undefined,
+  { topicNames }: Recording,
+): Asked {
+  const known = apiNamed(api);
+  const request = bytes === undefined ? {} : (known.request.at(version).decode(bytes) as Struct);
+  return { api: known, version, request, topicName: (id) => topicNames.get(id) };
+}
+
+export function responseOf({ api, version }: Asked, bytes: Buffer | undefined): Struct | undefined {
+  return bytes === undefined ? undefined : (api.response.at(version).decode(bytes) as Struct);
+}
+
+export function exchangeOf(
+  recorded: Recorded,
+  recording: Recording,
+): { exchange: Exchange; subjects: Subject[] } {
+  const { api, version, broker, clientId, from, atMs, outcome } = recorded;
+  const asked = askedOf(recorded, recorded.request, recording);
+  const { request } = asked;
+  const response = responseOf(asked, recorded.response);
+  const subjects = [
+    ...subjectsOf(asked),
+    ...(response === undefined ? [] : answeredSubjectsOf(asked, response)),
+  ];
+  const topics = [...new Set(subjects.flatMap(({ topic }) => topic ?? []))];
+  const errors = [...new Set(errorsIn(response))];
+  const records = recordsOf(asked, response);
+  const head = { api, version, broker, clientId, from, atMs, outcome };
+  return { exchange: { ...head, request, response, errors, topics, records }, subjects };
+}
+
+function errorsIn(value: unknown): string[] {
+  if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return [];
+  return Object.entries(value).flatMap(([name, inner]) =>
+    /errorCode$/i.test(name) && inner !== 0 ? [errorOf(Number(inner)).name] : errorsIn(inner),
+  );
+}
+
+function recordsOf(asked: Asked, response: Struct | undefined): TrafficRecord[] {
+  const isProduce = asked.api.name === 'Produce';
+  const [outer] = levelsOf(asked);
+  const inner = outer?.inner;
+  const holder = isProduce ? asked.request : response;
+  if (outer === undefined || inner === undefined || holder === undefined) return [];
+  const [side, at] = isProduce ? (['asked', undefined] as const) : (['answered', answeredAt] as const);
+  if (!isProduce && asked.api.name !== 'Fetch' && asked.api.name !== 'ShareFetch') return [];
+  return itemsOf(holder, outer[side]).flatMap((ofTopic) =>
+    itemsOf(ofTopic, inner[side]).flatMap((item) => {
+      const outerSubject = subjectOf(asked, {}, outer.names, ofTopic, at);
+      const { topic = '', partition = -1 } = subjectOf(asked, outerSubject, inner.names, item, at);
+      return readable(fieldOf(item, 'records')).map((record) => ({ topic, partition, ...record }));
+    }),
+  );
+}
+
+/** As far as they can be read: a client under test may send what the broker refuses as corrupt. */
+function readable(bytes: unknown): Omit<TrafficRecord, 'topic' | 'partition'>[] {
+  const records: Omit<TrafficRecord, 'topic' | 'partition'>[] = [];
+  if (!Buffer.isBuffer(bytes)) return records;
+  try {
+    for (const batch of batchesIn(bytes)) {
+      if (batch.isControl) continue;
+      for (const { key, value, headers, timestamp } of readBatch(batch)) {
+        records.push({ key, value, headers, timestamp: Number(timestamp) });
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof MalformedError)) throw error;
+  }
+  return records;
+}

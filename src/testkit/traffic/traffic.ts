@@ -1,0 +1,144 @@
+import { inspect } from 'node:util';
+import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
+import type { Disk } from '../../env/disk.ts';
+import type { Env } from '../../env/env.ts';
+import { replaceFileAsync } from '../../storage/replace-file.ts';
+import { refuseUnknown, wholeNumber } from '../checks.ts';
+import {
+  checkFilter,
+  FILTER_OPTIONS,
+  fitsHead,
+  fitsSubject,
+  type RequestFilter,
+} from '../requests/request-filter.ts';
+import { type Exchange, exchangeOf } from './exchange.ts';
+import type { Recording } from './recording.ts';
+import { Replay, type ReplayReport } from './replay.ts';
+import { decodeRecording, encodeRecording } from './traffic-file.ts';
+import type { TrafficLog } from './traffic-log.ts';
+
+/** What recording and replay need of their cluster. */
+export interface TrafficHost {
+  /** Lends a machine and the options of the kit's own clients. */
+  asKit<T>(work: (env: Env, options: ClusterOptions) => Promise<T>): Promise<T>;
+  /** Where recordings are saved. */
+  readonly files: Disk;
+
+  readonly brokerIds: readonly number[];
+}
+
+export interface RecordOptions extends RequestFilter {
+  /** Beyond either limit the oldest are dropped. Default 100,000. */
+  readonly maxRequests?: number;
+  /** Of requests and answers together. Default 64 MiB. */
+  readonly maxBytes?: number;
+}
+
+export interface ReplayOptions {
+  /** 1 keeps the original timing, 10 is ten times as fast. Default: without any wait. */
+  readonly speed?: number;
+  /** Whether offsets of groups are committed. Default true. */
+  readonly commits?: boolean;
+}
+
+const MAX_FILE_BYTES = 1024 ** 3;
+const OWNER_ONLY = 0o600;
+
+/** The requests to a cluster's brokers, for assertions and replay: docs/testkit-faults.md. */
+export class Traffic {
+  readonly #host: TrafficHost;
+  readonly #log: TrafficLog;
+
+  /** @internal */
+  constructor(host: TrafficHost, log: TrafficLog) {
+    this.#host = host;
+    this.#log = log;
+  }
+
+  /** Begins a recording, in the place of the last one. */
+  record(options: RecordOptions = {}): void {
+    refuseUnknown('traffic.record', options, [...Object.keys(FILTER_OPTIONS), 'maxRequests', 'maxBytes']);
+    const { maxRequests = 100_000, maxBytes = 64 * 1024 * 1024, ...filter } = options;
+    checkFilter(filter, this.#host.brokerIds);
+    wholeNumber('maxRequests', maxRequests, 1, Number.MAX_SAFE_INTEGER);
+    wholeNumber('maxBytes', maxBytes, 1, Number.MAX_SAFE_INTEGER);
+    this.#log.start(filter, { maxRequests, maxBytes });
+  }
+
+  /** What has been recorded stays. */
+  stop(): void {
+    this.#log.stop();
+  }
+
+  /** So many of the oldest requests have made room for others. */
+  get dropped(): number {
+    return this.#log.recording.dropped;
+  }
+
+  /** In the order in which they came. Unlike elsewhere `from` means all senders when it is left out. */
+  requests(filter: RequestFilter = {}): Exchange[] {
+    refuseUnknown('traffic.requests', filter, Object.keys(FILTER_OPTIONS));
+    const recording = this.#log.recording;
+    checkFilter(filter, [
+      ...new Set([...this.#host.brokerIds, ...recording.requests.map(({ broker }) => broker)]),
+    ]);
+    return recording.requests.flatMap((recorded) => {
+      if (!fitsHead({ ...filter, from: filter.from ?? recorded.from }, { ...recorded, request: {} }))
+        return [];
+      const { exchange, subjects } = exchangeOf(recorded, recording);
+      const fits =
+        subjects.some((subject) => fitsSubject(filter, subject)) && (filter.where?.(exchange) ?? true);
+      return fits ? [exchange] : [];
+    });
+  }
+
+  /** Writes the recording so far, without what logins, tokens and the configurations of brokers have in them. */
+  async save(path: string): Promise<void> {
+    checkPath(path);
+    await replaceFileAsync(
+      this.#host.files,
+      path,
+      encodeRecording(this.#log.recording),
+      undefined,
+      OWNER_ONLY,
+    );
+  }
+
+  /** Makes a saved recording this cluster's, for `requests` to look at. */
+  async load(path: string): Promise<void> {
+    this.#log.replaceBy(this.#read(path));
+  }
+
+  /** Does to this cluster what a recorded one has done: a file, or the `traffic` of another cluster. */
+  async replay(source: string | Traffic, options: ReplayOptions = {}): Promise<ReplayReport> {
+    refuseUnknown('traffic.replay', options, ['speed', 'commits']);
+    const { speed = Number.POSITIVE_INFINITY, commits = true } = options;
+    if (typeof speed !== 'number' || !(speed > 0))
+      throw new TypeError(`speed is a number above 0, not ${inspect(speed)}`);
+    if (typeof commits !== 'boolean')
+      throw new TypeError(`commits is true or false, not ${inspect(commits)}`);
+    const recording = source instanceof Traffic ? source.#log.recording : this.#read(source);
+    if (recording.dropped > 0) {
+      throw new Error(
+        `the recording lacks its first ${recording.dropped} requests: record with higher maxRequests and maxBytes, or with a filter`,
+      );
+    }
+    return this.#host.asKit((env, target) => new Replay(env, target).run(recording, { speed, commits }));
+  }
+
+  #read(path: string): Recording {
+    checkPath(path);
+    const { files } = this.#host;
+    const stat = files.stat(path);
+    if (stat?.kind !== 'file')
+      throw new Error(`there is no file ${path}: a recording is made by traffic.save()`);
+    if (stat.size > MAX_FILE_BYTES)
+      throw new Error(`${path} has ${stat.size} bytes, and a recording at most 1 GiB`);
+    return decodeRecording(files.readFile(path), path);
+  }
+}
+
+function checkPath(path: string): void {
+  if (typeof path !== 'string' || path === '')
+    throw new TypeError(`a recording is named by its path, not by ${inspect(path, { depth: 0 })}`);
+}
