@@ -47,13 +47,9 @@ export interface ListedOffset extends TopicPartition {
 export function listOffsets(
   call: AdminCall,
   queries: readonly OffsetQuery[],
-  options: ListOffsetsOptions,
+  { isolationLevel = 'read_uncommitted' }: ListOffsetsOptions,
 ): ItemResults<string, ListedOffset> {
-  const isolationLevel = oneOf(
-    'isolationLevel',
-    ['read_uncommitted', 'read_committed'],
-    options.isolationLevel,
-  );
+  oneOf('isolationLevel', ['read_uncommitted', 'read_committed'], isolationLevel);
   for (const { at } of queries) {
     // Callers without types may have left it out.
     if (typeof at === 'string' ? at in POINTS : at !== undefined) continue;
