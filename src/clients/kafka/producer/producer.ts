@@ -25,8 +25,8 @@ import {
 } from './producer-options.ts';
 import type { ProducerRecord } from './producer-record.ts';
 import { ProducerState } from './producer-state.ts';
-import { ManyReceipt, OneReceipt } from './receipts.ts';
-import { isTraced, traced } from './send-trace.ts';
+import { ManyReceipt, noting, OneReceipt } from './receipts.ts';
+import { isTraced, type SendTrace, traced } from './send-trace.ts';
 import { Sender } from './sender.ts';
 import {
   arePrompt,
@@ -170,16 +170,23 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     }
     const list = Array.isArray(records) ? (records as readonly ProducerRecord<K, V>[]) : [...records];
     if (!isTraced()) return this.sendAll(list, options);
-    return traced(this.cluster.settings.clientId, list, (all) => this.sendAll(all, options));
+    return traced(this.cluster.settings.clientId, list, (all, outcomes) =>
+      this.sendAll(all, options, outcomes),
+    );
   }
 
-  private sendAll(list: readonly ProducerRecord<K, V>[], { signal }: SendOptions): Promise<RecordMetadata[]> {
+  private sendAll(
+    list: readonly ProducerRecord<K, V>[],
+    { signal }: SendOptions,
+    outcomes?: SendTrace['outcomes'],
+  ): Promise<RecordMetadata[]> {
     const promise = new Promise<RecordMetadata[]>((resolve, reject) => {
       if (signal?.aborted === true) {
         reject(signal.reason);
         return;
       }
-      const receipt = new ManyReceipt(list.length, resolve, reject);
+      const many = new ManyReceipt(list.length, resolve, reject);
+      const receipt = outcomes === undefined ? many : noting(many, outcomes);
       for (const [slot, record] of list.entries()) this.enqueue(record, receipt, slot, signal);
     });
     return signal === undefined ? promise : unlessAborted(promise, signal);

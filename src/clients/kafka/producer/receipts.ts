@@ -52,3 +52,17 @@ export class ManyReceipt implements Receipt {
     else this.reject(this.error);
   }
 }
+
+/** Notes each outcome in its slot, and passes it on. */
+export function noting(receipt: Receipt, outcomes: (RecordMetadata | Error | undefined)[]): Receipt {
+  return {
+    acknowledged(slot, metadata) {
+      outcomes[slot] = metadata;
+      receipt.acknowledged(slot, metadata);
+    },
+    failed(slot, error) {
+      outcomes[slot] = error;
+      receipt.failed(slot, error);
+    },
+  };
+}

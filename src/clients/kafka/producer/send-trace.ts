@@ -14,6 +14,10 @@ export interface SendTrace {
   readonly records: readonly ProducerRecord<unknown, unknown>[];
   /** Headers that every record gets besides its own: `start` is where `traceparent` is added. */
   readonly headers: { key: string; value: HeaderValue }[];
+  /** By the index of a record: headers for that one alone, which take the place of its own of the same names. */
+  readonly ownHeaders: (Readonly<Record<string, HeaderValue>> | undefined)[];
+  /** By the index of a record, at `asyncEnd`: what became of it. None for those of a call that was aborted before. */
+  readonly outcomes: (RecordMetadata | Error | undefined)[];
   /** Where the records went, at `asyncEnd`. */
   result?: RecordMetadata | RecordMetadata[];
   /** Why they did not, at `error` and `asyncEnd`. */
@@ -32,23 +36,26 @@ export function isTraced(): boolean {
   return false;
 }
 
-/** Publishes a call from its begin to its outcome. `send` is given the records with the headers of subscribers. */
+/** Publishes a call from its begin to its outcome. `send` is given the records with the headers of subscribers, and where to note the outcomes of many. */
 export function traced<K, V, R extends RecordMetadata | RecordMetadata[]>(
   clientId: string,
   records: readonly ProducerRecord<K, V>[],
-  send: (records: readonly ProducerRecord<K, V>[]) => Promise<R>,
+  send: (records: readonly ProducerRecord<K, V>[], outcomes: SendTrace['outcomes']) => Promise<R>,
 ): Promise<R> {
-  const trace: SendTrace = { attributes: attributesOf(clientId, records), records, headers: [] };
+  const trace: SendTrace = {
+    attributes: attributesOf(clientId, records),
+    records,
+    headers: [],
+    ownHeaders: [],
+    outcomes: [],
+  };
   return channel.tracePromise(async () => {
-    const { headers } = trace;
-    const all =
-      headers.length === 0
-        ? records
-        : records.map((record) => ({ ...record, headers: [...headerList(record.headers), ...headers] }));
+    const all = records.map((record, index) => withHeaders(record, trace.headers, trace.ownHeaders[index]));
     try {
-      const result = await send(all);
+      const result = await send(all, trace.outcomes);
       const first: RecordMetadata | undefined = [result].flat()[0];
       if (records.length === 1 && first !== undefined) {
+        trace.outcomes[0] = first;
         trace.attributes['messaging.destination.partition.id'] = `${first.partition}`;
         trace.attributes['messaging.kafka.offset'] = first.offset;
       }
@@ -58,6 +65,17 @@ export function traced<K, V, R extends RecordMetadata | RecordMetadata[]>(
       throw error;
     }
   }, trace);
+}
+
+function withHeaders<K, V>(
+  record: ProducerRecord<K, V>,
+  common: SendTrace['headers'],
+  own: SendTrace['ownHeaders'][number] = {},
+): ProducerRecord<K, V> {
+  const added = [...common, ...headerList(own)];
+  if (added.length === 0) return record;
+  const kept = headerList(record.headers).filter(({ key }) => !Object.hasOwn(own, key));
+  return { ...record, headers: [...kept, ...added] };
 }
 
 function attributesOf<K, V>(clientId: string, records: readonly ProducerRecord<K, V>[]): TraceAttributes {

@@ -69,7 +69,10 @@ export function recordOf<K, V>(
   return Object.defineProperty(exact, 'header', HEADER) as ReceivedRecord<K, V>;
 }
 
-/** Not enumerable, and not of a prototype: records compare equal to plain objects, and are copied and printed as such. */
+/**
+ * Not enumerable, and not of a prototype: records compare equal to plain objects, and are copied and printed as such.
+ * V8 has no fast path for that: defining it costs more than decoding a small record.
+ */
 const HEADER: PropertyDescriptor = {
   value: function header(this: ConsumerRecord<unknown, unknown>, name: string): string | undefined {
     return this.headers.findLast(({ key }) => key === name)?.value?.toString('utf8');
