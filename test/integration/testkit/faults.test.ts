@@ -213,6 +213,17 @@ describe('connections', () => {
     await shouldHave(topic, 'other', 'a', 'b');
   });
 
+  test('delays run on the clock of the cluster', async () => {
+    const topic = await newTopic();
+    const fault = faults.on({ api: 'Produce' }).delay('20 s');
+    const sent = produce(await connect(), topic, 'a');
+    await fault.hit();
+    await cluster.advance('10 s');
+    await shouldHave(topic);
+    await cluster.advance('10 s');
+    assert.equal((await sent).offset, 0);
+  });
+
   test('a delay takes its time, and a throttle holds back the next request', async () => {
     const topic = await newTopic();
     const client = await connect();
