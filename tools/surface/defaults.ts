@@ -65,6 +65,22 @@ function addInline(facts: Facts, folder: string, codes: readonly string[]): void
   }
 }
 
+/** What `start` sets by itself. A further key is no addition: it changes a default. */
+async function addPresets(facts: Facts, checkout: Checkout): Promise<void> {
+  const code = checkout.code('embedded/start');
+  if (!checkout.modules('embedded').includes('embedded/settings')) {
+    // Older commits have them as tables in the text, whose values `addInline` finds.
+    facts.add('embedded presets', 'is', found(found(code, TABLE).join(), /([\w.]+)'?: /g));
+    return;
+  }
+  const { localBroker, localKeeper, quickGroupsBeside } =
+    await checkout.load<typeof import('../../src/embedded/settings.ts')>('embedded/settings');
+  const [brokerId] = found(code, /'broker\.id': '(\d+)'/g);
+  const presets = { 'broker.id': brokerId, ...localBroker(1), ...quickGroupsBeside({}), ...localKeeper };
+  facts.add('embedded presets', 'is', Object.keys(presets));
+  for (const [key, value] of Object.entries(presets)) facts.add(`embedded ${key}`, 'is', [`'${value}'`]);
+}
+
 /** What the options of clients and the keys of servers come to when nobody sets them. */
 export async function recordDefaults(checkout: Checkout): Promise<string> {
   const facts = new Facts();
@@ -85,9 +101,7 @@ export async function recordDefaults(checkout: Checkout): Promise<string> {
     facts.add(`zoo.cfg ${name}`, 'takes', property === undefined ? [field] : [field, `-D${property}`]);
   }
   for (const name of keys.ENSEMBLE_KEYS.keys()) facts.add(`zoo.cfg ${name}`, 'takes', []);
-  // A further key that `start` sets by itself is no addition: it changes a default.
-  const presets = found(checkout.code('embedded/start'), TABLE).join();
-  facts.add('embedded presets', 'is', found(presets, /([\w.]+)'?: /g));
+  await addPresets(facts, checkout);
   const ensemble = checkout
     .code('zookeeper/server/config-file')
     .matchAll(/ensembleValue\('(.*?)', (true|false|\d+)/g);
