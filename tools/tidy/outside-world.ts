@@ -4,6 +4,7 @@ import { lineAt, type SourceFile } from './source-file.ts';
 /** Modules of Node that compute and do nothing else. */
 const PURE_MODULES = [
   'assert',
+  'async_hooks',
   'buffer',
   'crypto',
   'diagnostics_channel',

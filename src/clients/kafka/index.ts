@@ -192,6 +192,7 @@ export type {
 export type {
   CommitTrace,
   ConsumerTraceAttributes,
+  ProcessTrace,
   RebalanceTrace,
   ReceiveTrace,
 } from './consumer/consumer-traces.ts';
@@ -206,6 +207,21 @@ export type {
 export type { AssignorName } from './consumer/group/assignors/known-assignors.ts';
 export type { PauseOptions } from './consumer/pauses.ts';
 export { SubscriptionPattern } from './consumer/subscription-pattern.ts';
+export { deadLetters } from './handlers/dead-letters.ts';
+export type {
+  BatchHandler,
+  BatchOptions,
+  ConsumerStatus,
+  DeadLetters,
+  HandlerContext,
+  PartitionStatus,
+  RecordHandler,
+  RetryOptions,
+  RunOptions,
+  StatusOptions,
+  TransformHandler,
+  TransformOptions,
+} from './handlers/handler-types.ts';
 export type { ClientErrorCode } from './kafka-error.ts';
 export { BrokerError, isKafkaError, isRetriable, KafkaError } from './kafka-error.ts';
 export { AuthenticationError, type AuthenticationErrorCode } from './network/authentication-error.ts';

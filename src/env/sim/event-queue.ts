@@ -1,3 +1,4 @@
+import { Heap } from '../../base/heap.ts';
 import type { Timer } from '../timers.ts';
 
 /** Shown in the trace; a function where the text costs more than the event. */
@@ -49,9 +50,9 @@ function isBefore(a: SimEvent, b: SimEvent): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.sequence < b.sequence);
 }
 
-/** A binary heap of events, earliest first. Cancelled ones are dropped when they come to the top. */
+/** Events, earliest first. Cancelled ones are dropped when they come to the top. */
 export class EventQueue {
-  private readonly heap: SimEvent[] = [];
+  private readonly heap = new Heap(isBefore);
   private sequence = 0;
 
   push(
@@ -64,54 +65,19 @@ export class EventQueue {
     this.sequence += 1;
     const event = new SimEvent(atMs, this.sequence, label, action, owner, phase);
     this.heap.push(event);
-    this.rise(this.heap.length - 1, event);
     return event;
   }
 
   /** The earliest event that still stands, left in place. */
   peek(): SimEvent | undefined {
     for (;;) {
-      const top = this.heap[0];
+      const top = this.heap.peek();
       if (top === undefined || !top.cancelled) return top;
       this.pop();
     }
   }
 
   pop(): SimEvent | undefined {
-    const top = this.heap[0];
-    const last = this.heap.pop();
-    if (top !== undefined && last !== undefined && top !== last) this.sink(last);
-    return top;
-  }
-
-  private rise(from: number, event: SimEvent): void {
-    let index = from;
-    while (index > 0) {
-      const parentIndex = (index - 1) >> 1;
-      const parent = this.heap[parentIndex];
-      if (parent === undefined || !isBefore(event, parent)) break;
-      this.heap[index] = parent;
-      index = parentIndex;
-    }
-    this.heap[index] = event;
-  }
-
-  private sink(event: SimEvent): void {
-    let index = 0;
-    for (;;) {
-      let childIndex = index * 2 + 1;
-      const left = this.heap[childIndex];
-      if (left === undefined) break;
-      const right = this.heap[childIndex + 1];
-      let child = left;
-      if (right !== undefined && isBefore(right, left)) {
-        child = right;
-        childIndex += 1;
-      }
-      if (!isBefore(child, event)) break;
-      this.heap[index] = child;
-      index = childIndex;
-    }
-    this.heap[index] = event;
+    return this.heap.pop();
   }
 }

@@ -57,7 +57,14 @@ export class AssignedPartition implements TopicPartition {
   logStartOffset = -1;
   readonly chunks: FetchedChunk[] = [];
   bufferedBytes = 0;
+  /** Of all chunks that have been handed out. */
+  handedBytes = 0;
   paused = false;
+  /** Handlers have enough of it at hand: it is fetched ahead, but not handed out. */
+  isHeld = false;
+  /** When a chunk last came, and since when one is needed of which no broker says anything. On the monotonic clock. */
+  fetchedAtMs = 0;
+  wantedSinceMs: number | undefined;
   /** Whether it stands in the row of those that have something to hand out. */
   inLine = false;
   /** The replica to read from, which the leader has named, and until when (KIP-392). */
@@ -68,6 +75,8 @@ export class AssignedPartition implements TopicPartition {
   outOfRange = false;
   /** Grows whenever the position jumps: what was asked for before is of no use then. */
   jumps = 0;
+  /** Grows when it is the user who makes it jump. */
+  seeks = 0;
   /** No longer assigned. */
   gone = false;
 

@@ -1,6 +1,7 @@
 import { channel, tracingChannel } from 'node:diagnostics_channel';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { KafkaError } from '../kafka-error.ts';
+import type { ConsumerBatch, ConsumerRecord } from './consumer-record.ts';
 
 /** Attributes under the names of OpenTelemetry's semantic conventions for messaging. */
 export type ConsumerTraceAttributes = Record<string, string | number>;
@@ -24,6 +25,20 @@ export interface CommitTrace {
   error?: unknown;
 }
 
+/** A handler is called, with a record or with a batch. Tracing channel `streamkeeper:kafka:consumer:process`. */
+export interface ProcessTrace {
+  readonly attributes: ConsumerTraceAttributes;
+  readonly record?: ConsumerRecord<unknown, unknown>;
+  readonly batch?: ConsumerBatch<unknown, unknown>;
+  error?: unknown;
+}
+
+type Processed =
+  | { readonly record: ConsumerRecord<unknown, unknown> }
+  | { readonly batch: ConsumerBatch<unknown, unknown> };
+
+const handling = tracingChannel<unknown, ProcessTrace>('streamkeeper:kafka:consumer:process');
+const PROCESS_EVENTS = [handling.start, handling.end, handling.asyncStart, handling.asyncEnd, handling.error];
 const receive = channel('streamkeeper:kafka:consumer:receive');
 const rebalance = channel('streamkeeper:kafka:consumer:rebalance');
 const commit = tracingChannel<unknown, CommitTrace>('streamkeeper:kafka:consumer:commit');
@@ -64,6 +79,31 @@ export class ConsumerTraces {
       partitions,
     };
     rebalance.publish(trace);
+  }
+
+  processed<T>(what: Processed, handle: () => T | Promise<T>): T | Promise<T> {
+    if (!PROCESS_EVENTS.some(({ hasSubscribers }) => hasSubscribers)) return handle();
+    const { topic, partition } = 'record' in what ? what.record : what.batch;
+    const attributes: ConsumerTraceAttributes = {
+      ...this.common,
+      'messaging.operation.name': 'process',
+      'messaging.operation.type': 'process',
+      'messaging.destination.name': topic,
+      'messaging.destination.partition.id': `${partition}`,
+      ...('record' in what
+        ? { 'messaging.kafka.offset': what.record.offset }
+        : { 'messaging.batch.message_count': what.batch.records.length }),
+    };
+    const traced = async (): Promise<T> => {
+      try {
+        return await handle();
+      } catch (error) {
+        attributes['error.type'] =
+          error instanceof KafkaError ? error.code : error instanceof Error ? error.name : 'Error';
+        throw error;
+      }
+    };
+    return handling.tracePromise(traced, { attributes, ...what });
   }
 
   committed(offsets: CommitTrace['offsets'], doCommit: () => Promise<void>): Promise<void> {

@@ -5,6 +5,18 @@ import type { Env } from '../../../env/env.ts';
 import type { CallOptions } from '../admin/call-options.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
+import { byBatch, byRecord } from '../handlers/attempts.ts';
+import { HandlerRun } from '../handlers/handler-run.ts';
+import type {
+  BatchHandler,
+  BatchOptions,
+  ConsumerStatus,
+  RecordHandler,
+  RunOptions,
+  StatusOptions,
+} from '../handlers/handler-types.ts';
+import { Handlers } from '../handlers/handlers.ts';
+import { batchSettings, runSettings } from '../handlers/settings.ts';
 import { KafkaError } from '../kafka-error.ts';
 import { isRefusal } from '../network/authentication-error.ts';
 import { topicNames } from '../topic-names.ts';
@@ -27,6 +39,7 @@ import { EARLIEST_TIMESTAMP, findOffsets, LATEST_TIMESTAMP } from './list-offset
 import { MetadataKeeper } from './metadata-keeper.ts';
 import { type PauseOptions, Pauses } from './pauses.ts';
 import { Positions } from './positions.ts';
+import { Reader } from './reader.ts';
 import { RecordSource } from './record-source.ts';
 import { recordStream } from './record-stream.ts';
 import { Driver, Sleepers } from './rhythm.ts';
@@ -40,14 +53,6 @@ export interface PollOptions {
 }
 
 const POLL_OPTIONS: OptionNames<PollOptions> = { timeoutMs: true, signal: true };
-
-interface ReadOptions extends PollOptions {
-  /** What was handed out before is not dealt with yet. */
-  readonly keep?: boolean;
-}
-
-/** After so many records in one go, sockets and timers get their turn. */
-const RECORDS_PER_TURN = 1000;
 
 /**
  * Reads records, alone or as a member of a group. As `org.apache.kafka.clients.consumer.KafkaConsumer`.
@@ -71,11 +76,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   /** Those who wait for something to change. */
   private readonly sleepers: Sleepers;
   private readonly driver: Driver;
-  private failure: { readonly error: unknown } | undefined;
-  private reading = false;
-  private recordsInTurn = 0;
-  /** While the membership changes the assignment, nothing is handed out. */
-  private turning: Promise<void> | undefined;
+  private readonly reader: Reader;
+  private readonly handlers: Handlers<K, V>;
   private closing: Promise<void> | undefined;
   /** The goodbye has been said: brokers cannot be asked any more. */
   private isGone = false;
@@ -92,8 +94,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.metadata = new MetadataKeeper(cluster, subscription, {
       ...settings,
       refreshed: () => this.metadataRefreshed(),
-      fail: (error) => this.fail(error),
-      isHalted: () => isRefusal(this.failure?.error),
+      fail: (error) => this.reader.fail(error),
+      isHalted: () => isRefusal(this.reader.error),
     });
     const context: ConsumerContext = {
       cluster,
@@ -103,7 +105,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       traces: new ConsumerTraces(cluster.settings.clientId, settings.groupId),
       drive: (delayMs) => (delayMs === undefined ? this.driver.drive() : this.driver.driveIn(delayMs)),
       wake: () => this.sleepers.wake(),
-      fail: (error) => this.fail(error),
+      fail: (error) => this.reader.fail(error),
       refreshMetadata: () => this.metadata.refresh(),
     };
     this.fetcher = new Fetcher(context);
@@ -111,6 +113,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.source = new RecordSource(context, this.fetcher, settings);
     this.group = settings.groupId === undefined ? undefined : new GroupSide(context, settings.groupId);
     this.found = new Positions(context, this.group?.offsets);
+    const { source, fetcher, group, sleepers } = this;
+    const reader = new Reader({ context, source, group, sleepers });
+    this.reader = reader;
+    this.handlers = new Handlers(this, { context, options, source, fetcher, group, sleepers, reader });
   }
 
   /**
@@ -182,20 +188,22 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
     const { maxPollRecords } = this.settings;
     const { source } = this;
-    return this.read(() => {
-      const records: ReceivedRecord<K, V>[] = [];
-      try {
-        while (records.length < maxPollRecords) {
-          const record = source.next();
-          if (record === undefined) break;
-          records.push(record);
+    return this.reader
+      .read(() => {
+        const records: ReceivedRecord<K, V>[] = [];
+        try {
+          while (records.length < maxPollRecords) {
+            const record = source.next();
+            if (record === undefined) break;
+            records.push(record);
+          }
+        } catch (error) {
+          // Those before it go first; it is met again.
+          if (records.length === 0) throw error;
         }
-      } catch (error) {
-        // Those before it go first; it is met again.
-        if (records.length === 0) throw error;
-      }
-      return records.length === 0 ? undefined : records;
-    }, options).then((records) => records ?? []);
+        return records.length === 0 ? undefined : records;
+      }, options)
+      .then((records) => records ?? []);
   }
 
   /**
@@ -207,7 +215,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const take = (): ReceivedRecord<K, V> | undefined => source.next();
     const iterator: AsyncIterableIterator<ReceivedRecord<K, V>> = {
       next: () => {
-        if (this.mayGoOn(options.signal)) {
+        if (this.reader.mayGoOn(options.signal)) {
           source.consume();
           try {
             const record = source.next();
@@ -235,7 +243,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   stream(): Readable {
     const { source } = this;
     return recordStream<K, V>({
-      next: (signal) => this.read(() => source.next(), { signal, keep: true }),
+      next: (signal) => this.reader.read(() => source.next(), { signal, keep: true }),
       done: (record) => this.subscription.find(record)?.consumeTo(record.offset + 1, record.leaderEpoch),
       left: () => void this.breakOff(),
     });
@@ -253,8 +261,35 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Commits offsets: those given, or the positions, which are behind all records that were handed out. Resolves when
-   * the coordinator has them. `onRevoked` may do so while the consumer is closed.
+   * Calls `handler` for every record, and commits up to the oldest that is not finished. Resolves after {@link stop},
+   * {@link close} or the signal; rejects with the error of a record that has failed for good and is not put aside.
+   */
+  run(handler: RecordHandler<K, V>, options: RunOptions = {}): Promise<void> {
+    return this.handlers.start(
+      (feed) => new HandlerRun(feed, byRecord(feed, handler), runSettings(options, this.settings)),
+    );
+  }
+
+  /** As {@link run}, with up to `size` records of a partition in a call. */
+  runBatches(handler: BatchHandler<K, V>, options: BatchOptions = {}): Promise<void> {
+    return this.handlers.start(
+      (feed) => new HandlerRun(feed, byBatch(feed, handler), batchSettings(options, this.settings)),
+    );
+  }
+
+  /** Ends a run or a transform once what is at hand is finished and committed. A handler that calls it does not wait. */
+  stop(): Promise<void> {
+    return this.handlers.outside(this.handlers.stop());
+  }
+
+  /** How a run or a transform gets on, for health checks. Asks no broker. */
+  status(options: StatusOptions = {}): ConsumerStatus {
+    return this.handlers.status(options);
+  }
+
+  /**
+   * Commits offsets: those given, or the positions, which are behind all records that were handed out (in a run: finished).
+   * Resolves when the coordinator has them. `onRevoked` may do so while the consumer is closed.
    */
   async commit(
     offsets?: readonly (TopicPartition & OffsetToCommit)[],
@@ -283,7 +318,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (!Number.isSafeInteger(offset) || offset < 0) {
       throw new KafkaError('INVALID_ARGUMENT', `offset is ${offset}: give a whole number from 0 on`);
     }
-    this.subscription.get(partition).jump(offset);
+    this.subscription.sought(partition).jump(offset);
     this.moved();
   }
 
@@ -308,8 +343,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const queries = partitions.map((one) => ({ ...plain(one), timestamp: timestampMs }));
     const late: TopicPartition[] = [];
     for (const [index, found] of (await this.offsetsForTimes(queries, options)).entries()) {
-      if (found !== undefined) this.subscription.find(found)?.jump(found.offset, found.leaderEpoch);
-      else late.push(...queries.slice(index, index + 1));
+      if (found === undefined) late.push(...queries.slice(index, index + 1));
+      else if (this.subscription.find(found) !== undefined)
+        this.subscription.sought(found).jump(found.offset, found.leaderEpoch);
     }
     this.resetAll(late, 'latest');
   }
@@ -321,7 +357,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const endMs = this.env.clock.monotonicMs() + (options.timeoutMs ?? this.cluster.settings.apiTimeoutMs);
     while (!assigned.hasPosition) {
       this.checkOpen();
-      this.throwFailure();
+      this.reader.throwFailure();
       if (this.env.clock.monotonicMs() >= endMs) {
         throw new KafkaError('TIMED_OUT', `the position of ${assigned} is not known yet`, {
           retriable: true,
@@ -394,10 +430,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...counts };
   }
 
-  /** Commits what was dealt with where that is automatic, leaves the group, and ends all reading. */
+  /** Stops a run, commits what was dealt with where that is automatic, leaves the group, and ends all reading. */
   close(options: CloseOptions = {}): Promise<void> {
     this.closing ??= this.shutDown(options);
-    return this.closing;
+    return this.handlers.outside(this.closing);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -410,84 +446,13 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return { value: undefined, done: true };
   }
 
-  /** Whether records may be handed out without looking at anything else first. Called for every record. */
-  private mayGoOn(signal: AbortSignal | undefined): boolean {
-    const member = this.group?.member;
-    member?.polled();
-    return (
-      this.failure === undefined &&
-      this.closing === undefined &&
-      !this.reading &&
-      this.turning === undefined &&
-      member?.needsTurn !== true &&
-      signal?.aborted !== true &&
-      ++this.recordsInTurn < RECORDS_PER_TURN
-    );
-  }
-
   private async readNext<T>(
     take: () => T | undefined,
     options: { readonly signal?: AbortSignal },
   ): Promise<IteratorResult<T, undefined>> {
     if (this.closing !== undefined) return { value: undefined, done: true };
-    const value = await this.read(take, options);
+    const value = await this.reader.read(take, options);
     return value === undefined ? { value: undefined, done: true } : { value, done: false };
-  }
-
-  /** What `take` gives, once it gives something; undefined when the time is up or the consumer closed. */
-  private async read<T>(take: () => T | undefined, options: ReadOptions): Promise<T | undefined> {
-    this.checkOpen();
-    if (this.reading) {
-      throw new KafkaError('INVALID_STATE', 'records are waited for already: one reader at a time');
-    }
-    if (this.subscription.kind === 'none') {
-      throw new KafkaError('INVALID_STATE', 'nothing is read: call subscribe or assign first');
-    }
-    const endMs = this.env.clock.monotonicMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY);
-    this.reading = true;
-    if (this.group !== undefined) {
-      this.group.isWaiting = true;
-      this.group.isStreamed = options.keep === true;
-    }
-    try {
-      if (this.recordsInTurn >= RECORDS_PER_TURN) await this.breathe();
-      if (options.keep === true) this.source.goBack();
-      else this.source.consume();
-      for (;;) {
-        options.signal?.throwIfAborted();
-        if (this.closing !== undefined) return undefined;
-        this.throwFailure();
-        const taken = this.takeTurn() ? undefined : take();
-        if (taken !== undefined) return taken;
-        if (this.env.clock.monotonicMs() >= endMs) return undefined;
-        this.drive();
-        await this.sleepers.sleep(endMs, options.signal);
-      }
-    } finally {
-      this.reading = false;
-      if (this.group !== undefined) this.group.isWaiting = false;
-    }
-  }
-
-  /** Lets the membership do what it needs a turn for. Returns whether it is at that. */
-  private takeTurn(): boolean {
-    const member = this.group?.member;
-    member?.polled();
-    if (this.turning === undefined && member?.needsTurn === true) {
-      this.turning = member
-        .turn()
-        .catch((error: unknown) => this.fail(error))
-        .finally(() => {
-          this.turning = undefined;
-          this.sleepers.wake();
-        });
-    }
-    return this.turning !== undefined;
-  }
-
-  private breathe(): Promise<void> {
-    this.recordsInTurn = 0;
-    return new Promise((resolve) => this.env.timers.soon(resolve));
   }
 
   private drive(): void {
@@ -495,7 +460,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private lookForWork(): void {
-    if (isRefusal(this.failure?.error)) return;
+    if (isRefusal(this.reader.error)) return;
     this.metadata.refreshIfMissing();
     this.found.advance();
     this.pauses.advance();
@@ -512,21 +477,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  private fail(error: unknown): void {
-    this.failure ??= { error };
-    this.sleepers.wake();
-  }
-
-  /** Once for each failure. */
-  private throwFailure(): void {
-    const { failure } = this;
-    this.failure = undefined;
-    if (failure !== undefined) throw failure.error;
-  }
-
   private resetAll(partitions: readonly TopicPartition[], to: 'earliest' | 'latest'): void {
     this.checkOpen();
-    for (const one of partitions) this.subscription.get(one).reset(to);
+    for (const one of partitions) this.subscription.sought(one).reset(to);
     this.moved();
   }
 
@@ -557,6 +510,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   private async shutDown(options: CloseOptions): Promise<void> {
     if (options.commit === false) this.group?.stopAutoCommits();
+    this.reader.close();
+    void this.handlers.stop();
     // Readers see that it is closing, in a turn after this one.
     await Promise.resolve();
     this.driver.stop();
@@ -571,6 +526,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     } finally {
       timer?.cancel();
       this.isGone = true;
+      this.handlers.abandon();
       this.group?.stopAutoCommits();
       this.metadata.close();
       this.cluster.close();
@@ -578,7 +534,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private async sayGoodbye({ leaveGroup }: CloseOptions): Promise<void> {
-    await this.turning;
+    if (this.handlers.isActive) await this.handlers.stop();
+    await this.reader.turning;
     const goodbye = leaveGroup === undefined ? 'if-dynamic' : leaveGroup ? 'always' : 'never';
     try {
       await this.group?.leave('the consumer is closed', goodbye);

@@ -1,9 +1,11 @@
+import { bytesSerde } from '../serde.ts';
 import type { AssignedPartition, FetchedChunk } from './assigned-partition.ts';
 import type { ConsumerContext } from './consumer-ports.ts';
 import type { ReceivedBatch, ReceivedRecord } from './consumer-record.ts';
 import { AsyncDecoder } from './fetch/async-decoder.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import { isPrompt, type PromptRules, type RecordRules, recordMaker } from './fetch/make-record.ts';
+import { keepBytes } from './fetch/original-bytes.ts';
 import { type MakeRecord, RecordDecoder } from './fetch/record-decoder.ts';
 
 /** The chunk that is being handed out. */
@@ -26,11 +28,22 @@ export class RecordSource<K, V> {
   private lastTouched: AssignedPartition | undefined;
   private isUnfinished = false;
   private hasTold = false;
+  private keepsBytes = false;
+  /** By what is left of their chunks: a partition is held often, and in the middle of batches. */
+  private readonly parked = new WeakMap<FetchedChunk, OpenChunk<K, V>>();
 
   constructor(context: ConsumerContext, fetcher: Fetcher, rules: RecordRules<K, V>) {
     this.context = context;
     this.fetcher = fetcher;
     this.rules = rules;
+  }
+
+  /** Says of which parts `originalBytes` is to know, for the records that {@link next} gives from now on. */
+  keepBytesOf(parts: 'nothing' | 'keys' | 'all'): void {
+    const { keyDeserializer, valueDeserializer } = this.rules as RecordRules<unknown, unknown>;
+    this.keepsBytes =
+      (parts !== 'nothing' && keyDeserializer !== bytesSerde) ||
+      (parts === 'all' && valueDeserializer !== bytesSerde);
   }
 
   /** What was handed out has been dealt with: others are asked for. */
@@ -67,6 +80,7 @@ export class RecordSource<K, V> {
       const record = this.read(open);
       if (record !== undefined) {
         this.context.metrics.records++;
+        if (this.keepsBytes) keepBytes(record, open.decoder.lastRaw);
         return record;
       }
       if (isWaiting(open)) return undefined;
@@ -144,6 +158,8 @@ export class RecordSource<K, V> {
       const partition = this.fetcher.ready();
       const chunk = partition === undefined ? undefined : this.fetcher.take(partition);
       if (partition === undefined || chunk === undefined) return undefined;
+      this.current = this.parked.get(chunk);
+      if (this.current !== undefined) return this.current;
       const { topic, jumps } = partition;
       const { checkCrcs } = this.context.settings;
       const source = { ...chunk, topic, partition: partition.partition, checkCrcs };
@@ -166,13 +182,16 @@ export class RecordSource<K, V> {
   }
 
   /** Whether the chunk is not to be handed out, at least not now. */
-  private isOutdated({ partition, chunk, decoder, jumps }: OpenChunk<K, V>): boolean {
+  private isOutdated(open: OpenChunk<K, V>): boolean {
+    const { partition, chunk, decoder, jumps } = open;
     const isGone = partition.gone || partition.jumps !== jumps;
-    if (!isGone && !partition.paused) return false;
+    if (!isGone && !partition.paused && !partition.isHeld) return false;
     this.current = undefined;
-    if (decoder instanceof AsyncDecoder) decoder.stop();
+    const rest = { ...chunk, fromOffset: decoder.nextOffset };
+    if (!isGone && !partition.paused) this.parked.set(rest, open);
+    else if (decoder instanceof AsyncDecoder) decoder.stop();
     // The rest waits for the partition to be resumed.
-    if (!isGone) partition.chunks.unshift({ ...chunk, fromOffset: decoder.nextOffset });
+    if (!isGone) partition.chunks.unshift(rest);
     return true;
   }
 

@@ -5,6 +5,8 @@ const LONGEST_SLEEP_MS = 0x7fff_ffff;
 
 /** Those who wait for something to change, on the way of every record: cheaper than a `Bell`. */
 export class Sleepers {
+  /** Hears of every {@link wake}. */
+  onWake: (() => void) | undefined;
   private readonly env: Env;
   private readonly all = new Set<() => void>();
 
@@ -39,6 +41,7 @@ export class Sleepers {
   }
 
   wake(): void {
+    this.onWake?.();
     for (const sleeper of [...this.all]) sleeper();
   }
 }

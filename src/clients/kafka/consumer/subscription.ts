@@ -54,6 +54,13 @@ export class Subscription {
     );
   }
 
+  /** As {@link get}, for the user to move its position. */
+  sought(wanted: TopicPartition): AssignedPartition {
+    const partition = this.get(wanted);
+    partition.seeks++;
+    return partition;
+  }
+
   /** Nothing is read any more. */
   clear(): void {
     this.setAssigned([]);

@@ -10,6 +10,9 @@ import {
 import { BATCH_OVERHEAD } from '../../../wire/kafka/records/batch.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { PartitionInfo } from '../cluster/cluster-metadata.ts';
+import type { TransformHandler, TransformOptions, TransformSource } from '../handlers/handler-types.ts';
+import { Handlers } from '../handlers/handlers.ts';
+import { Transform } from '../handlers/transform.ts';
 import { isRetriable, KafkaError, throwIfError } from '../kafka-error.ts';
 import { Accumulator } from './accumulator.ts';
 import { Admission } from './admission.ts';
@@ -291,6 +294,21 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     } finally {
       this.isInTransaction = false;
     }
+  }
+
+  /**
+   * Writes what `handler` makes of each record of `consumer`, exactly once: in transactions with the offsets, and from the
+   * same records again after an abort. Ends as `consumer.run` does; rejects with PRODUCER_FENCED when it is shut out.
+   */
+  async transform<A, B>(
+    consumer: TransformSource<A, B>,
+    handler: TransformHandler<A, B, K, V>,
+    options: TransformOptions = {},
+  ): Promise<void> {
+    this.throwIfClosed();
+    const { transactionTimeoutMs } = this.settings;
+    const output = { producer: this, state: this.transactional().state, transactionTimeoutMs };
+    await Handlers.of(consumer).start((feed) => new Transform<A, B, K, V>(feed, output, handler, options));
   }
 
   metrics(): ProducerMetricsSnapshot {

@@ -13,6 +13,13 @@ import type { ProducerRecord } from './producer-record.ts';
 
 type Part = Uint8Array | string | null;
 
+/** Bytes that were serialized once and are written as they are, whatever serializers a producer has. */
+export class Verbatim extends Uint8Array<ArrayBufferLike> {
+  static viewOf({ buffer, byteOffset, length }: Uint8Array): Verbatim {
+    return new Verbatim(buffer, byteOffset, length);
+  }
+}
+
 /** What serializers make of a record. */
 export interface RecordContent {
   readonly key: Uint8Array | null;
@@ -66,6 +73,7 @@ export function serialized<T>(
   context: SerdeContext,
 ): Part {
   if (value === undefined || value === null) return null;
+  if (serializer !== undefined && value instanceof Verbatim) return value;
   if (serializer === undefined || (serializer as unknown) === stringSerde) {
     // Text is written into the batch directly, without a buffer of its own.
     if (typeof value === 'string' || (value instanceof Uint8Array && serializer === undefined)) return value;
@@ -88,6 +96,7 @@ function serializedLater<T>(
 ): Part | Promise<Part> {
   if (!isAsync(serializer)) return serialized(value, serializer, context);
   if (value === undefined || value === null) return null;
+  if (value instanceof Verbatim) return value;
   const fail = (cause: unknown): never => {
     throw refusal(context, cause, mayPass(cause));
   };

@@ -52,6 +52,11 @@ export class AsyncDecoder<K, V> {
     }
   }
 
+  /** Of the record that was given last. */
+  get lastRaw(): RawRecord {
+    return this.ahead[this.at - 1]?.raw ?? this.decoder.lastRaw;
+  }
+
   /** The rest is not wanted. */
   stop(): void {
     this.parsing?.stop();

@@ -48,13 +48,15 @@ const ASK_AGAIN: ReadonlySet<number> = new Set([
  * Asks brokers for the records of assigned partitions, one fetch under way per broker, ahead of what is handed out.
  * What waits is bounded: a broker is not asked while one of its partitions has `maxPartitionFetchBytes` waiting, and
  * nobody is while `fetchMaxBytes` wait altogether, what is paused left aside. (Fetches without that partition would hold it up when it is wanted
- * again: they wait at the broker for others.)
+ * again: they wait at the broker for others.) One that slow handlers hold does not keep the others from being asked for.
  */
 export class Fetcher {
   private readonly context: ConsumerContext;
   private readonly sessions = new Map<number, FetchSession>();
   private readonly busy = new Set<number>();
   private readonly notBeforeMs = new Map<number, number>();
+  /** By broker, while it is asked without a partition that is held: how long that fetch may wait. */
+  private readonly shortWaitsMs = new Map<number, number>();
   /** The row of those that have something to hand out. */
   private readonly line: AssignedPartition[] = [];
 
@@ -73,7 +75,7 @@ export class Fetcher {
     for (;;) {
       const partition = this.line[0];
       if (partition === undefined) return undefined;
-      if (!partition.gone && !partition.paused && partition.chunks.length > 0) return partition;
+      if (hasToGive(partition)) return partition;
       this.line.shift();
       partition.inLine = false;
     }
@@ -81,7 +83,7 @@ export class Fetcher {
 
   /** Puts a partition at the end of the row if it has something to hand out. */
   lineUp(partition: AssignedPartition): void {
-    if (partition.inLine || partition.gone || partition.paused || partition.chunks.length === 0) return;
+    if (partition.inLine || !hasToGive(partition)) return;
     partition.inLine = true;
     this.line.push(partition);
   }
@@ -100,6 +102,7 @@ export class Fetcher {
   /** A chunk has been handed out, or fallen away. */
   release(partition: AssignedPartition, chunk: FetchedChunk): void {
     partition.bufferedBytes -= chunk.bytes.length;
+    partition.handedBytes += chunk.bytes.length;
   }
 
   /** Tells the brokers that there will be no more fetches. */
@@ -121,7 +124,10 @@ export class Fetcher {
     const full = new Set<number>();
     let waitingBytes = 0;
     let pausedBytes = 0;
+    this.shortWaitsMs.clear();
     for (const partition of subscription.partitions) {
+      if (partition.paused || partition.bufferedBytes > 0) partition.wantedSinceMs = undefined;
+      else partition.wantedSinceMs ??= nowMs;
       if (partition.paused) {
         pausedBytes += partition.bufferedBytes;
         continue;
@@ -135,13 +141,21 @@ export class Fetcher {
         this.context.drive(notBeforeMs - nowMs);
         continue;
       }
-      if (partition.bufferedBytes >= settings.maxPartitionFetchBytes) full.add(nodeId);
-      else getOrPut(byNode, nodeId, () => []).push(partition);
+      if (partition.bufferedBytes < settings.maxPartitionFetchBytes)
+        getOrPut(byNode, nodeId, () => []).push(partition);
+      else if (partition.isHeld) this.shortenWait(nodeId, nowMs - partition.fetchedAtMs);
+      else full.add(nodeId);
     }
     for (const nodeId of full) byNode.delete(nodeId);
     if (waitingBytes >= settings.fetchMaxBytes) byNode.clear();
     if (byNode.size > 0 && pausedBytes >= settings.fetchMaxBytes) this.forgetPaused();
     return byNode;
+  }
+
+  /** The longer the data of a partition has lasted, the later it will want more. */
+  private shortenWait(nodeId: number, lastedMs: number): void {
+    const beforeMs = this.shortWaitsMs.get(nodeId) ?? this.context.settings.fetchMaxWaitMs;
+    this.shortWaitsMs.set(nodeId, Math.min(beforeMs, 1 + Math.floor(lastedMs / 2)));
   }
 
   /** Nobody may take it for long, and others need the memory: it is fetched again once it is wanted. */
@@ -213,7 +227,7 @@ export class Fetcher {
       nodeId,
       API,
       {
-        maxWaitMs: settings.fetchMaxWaitMs,
+        maxWaitMs: this.shortWaitsMs.get(nodeId) ?? settings.fetchMaxWaitMs,
         minBytes: settings.fetchMinBytes,
         maxBytes: settings.fetchMaxBytes,
         isolationLevel: settings.isolationLevel === 'read_committed' ? 1 : 0,
@@ -264,6 +278,8 @@ export class Fetcher {
   private takeIn(response: FetchAnswer, version: number, asked: ReadonlyMap<string, Asked>): void {
     const { metadata } = this.context.cluster;
     this.learnLeaders(response, version);
+    // Within a session, those of which there is nothing new are left out.
+    const heard = new Set(asked.values());
     for (const { topic, topicId, partitions } of response.responses) {
       const name = version > LAST_BY_NAME ? metadata.topicName(topicId) : topic;
       for (const answer of partitions) {
@@ -271,9 +287,13 @@ export class Fetcher {
         // What has jumped meanwhile, or is no longer assigned, is of no use.
         if (one === undefined || one.partition.gone || one.partition.jumps !== one.jumps) continue;
         if (answer.errorCode === ErrorCode.NONE) this.takeRecords(one, answer);
-        else this.partitionFailed(one, answer);
+        else {
+          heard.delete(one);
+          this.partitionFailed(one, answer);
+        }
       }
     }
+    for (const { partition } of heard) partition.wantedSinceMs = undefined;
   }
 
   /** Of partitions that have moved, newer brokers say where to (KIP-951). */
@@ -321,6 +341,7 @@ export class Fetcher {
     }
     metrics.bytes += bytes.length;
     partition.bufferedBytes += bytes.length;
+    partition.fetchedAtMs = cluster.env.clock.monotonicMs();
     partition.fetchOffset = chunk.endOffset;
     partition.fetchEpoch = chunk.leaderEpoch;
     partition.chunks.push(chunk);
@@ -356,6 +377,10 @@ export class Fetcher {
     const { cluster } = this.context;
     partition.notBeforeMs = cluster.env.clock.monotonicMs() + cluster.settings.retryBackoffMs;
   }
+}
+
+function hasToGive({ gone, paused, isHeld, chunks }: AssignedPartition): boolean {
+  return !gone && !paused && !isHeld && chunks.length > 0;
 }
 
 function chunkOf(

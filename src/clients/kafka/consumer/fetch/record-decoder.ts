@@ -97,6 +97,11 @@ export class RecordDecoder<R> {
     return this.raw.leaderEpoch;
   }
 
+  /** Of the record that was given last. */
+  get lastRaw(): RawRecord {
+    return this.raw;
+  }
+
   /** Bytes of batches not yet opened. */
   get bytesLeft(): number {
     return this.source.bytes.length - this.at;

@@ -12,6 +12,7 @@ import { ClassicRequests, type Joined } from './classic-requests.ts';
 import { decodeAssignment, encodeSubscription } from './consumer-protocol.ts';
 import { GroupLeader } from './group-leader.ts';
 import type { Goodbye, GroupMembership, MembershipHost } from './group-membership.ts';
+import { Tenure } from './tenure.ts';
 
 export interface ClassicOptions {
   readonly groupId: string;
@@ -44,6 +45,7 @@ const NO_GENERATION = -1;
  * and join once more then.
  */
 export class ClassicMembership implements GroupMembership {
+  readonly tenure: Tenure;
   private readonly cluster: Cluster;
   private readonly options: ClassicOptions;
   private readonly host: MembershipHost;
@@ -73,6 +75,7 @@ export class ClassicMembership implements GroupMembership {
     this.cluster = cluster;
     this.options = options;
     this.host = host;
+    this.tenure = new Tenure(options.maxPollIntervalMs);
     this.requests = new ClassicRequests(cluster, options.groupId);
     this.leader = new GroupLeader(cluster, options, host.subscription);
     this.cooperative = protocolOf(options.assignors) === 'cooperative';
@@ -234,7 +237,10 @@ export class ClassicMembership implements GroupMembership {
     this.startHeartbeats();
     const isLeader = answer.leader === answer.memberId;
     const assignments = isLeader ? await this.leader.assign(answer) : this.leader.follow();
+    const askedMs = this.cluster.env.clock.monotonicMs();
     const bytes = await this.requests.sync(this.identity, answer.protocolName, assignments);
+    const { sessionTimeoutMs, heartbeatIntervalMs } = this.options;
+    if (attempt === this.attempt) this.tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
     return readAssignment(bytes, this.options.groupId);
   }
 
@@ -287,6 +293,7 @@ export class ClassicMembership implements GroupMembership {
   }
 
   private stopHeartbeats(): void {
+    this.tenure.end();
     this.heartbeats?.cancel();
     this.heartbeats = undefined;
   }
@@ -303,13 +310,19 @@ export class ClassicMembership implements GroupMembership {
   }
 
   private async heartbeat(): Promise<void> {
-    const { identity } = this;
+    const { identity, tenure } = this;
+    const { sessionTimeoutMs, heartbeatIntervalMs } = this.options;
+    const askedMs = this.cluster.env.clock.monotonicMs();
+    const isStale = (): boolean =>
+      identity.memberId !== this.memberId || identity.generationId !== this.generationId;
     this.heartbeatUnderWay = true;
     try {
-      await this.requests.heartbeat(identity, this.options.sessionTimeoutMs);
+      await this.requests.heartbeat(identity, sessionTimeoutMs);
+      if (!isStale()) tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
     } catch (error) {
-      const stale = identity.memberId !== this.memberId || identity.generationId !== this.generationId;
-      if (stale || this.state === 'joining') return;
+      if (isStale()) return;
+      if (isRebalance(error)) tenure.prolong(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
+      if (this.state === 'joining') return;
       if (error instanceof BrokerError) this.refused(error.errorCode, 'a heartbeat');
       else if (!isRetriable(error)) this.fail(error);
     } finally {

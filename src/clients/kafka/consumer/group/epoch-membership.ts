@@ -13,6 +13,7 @@ import { BrokerError, isKafkaError, isRetriable, KafkaError, throwIfError } from
 import type { GroupMetadata } from '../consumer-offsets.ts';
 import { type EpochAnswer, type EpochHeartbeat, EpochMember, type Wanted } from './epoch-member.ts';
 import type { Goodbye, GroupMembership, MembershipHost } from './group-membership.ts';
+import { Tenure } from './tenure.ts';
 
 export interface EpochOptions {
   readonly groupId: string;
@@ -27,12 +28,16 @@ const VERSIONS = ConsumerGroupHeartbeatRequest.versions;
 /** Patterns of the broker's came with Kafka 4.0. */
 const FIRST_WITH_PATTERNS = 1;
 const SETTLE_MS = 0x7fff_ffff;
+/** Members are not told how long their session is: by the brokers' defaults at least 45 s, which are nine heartbeats. */
+const LEAST_SESSION_MS = 45_000;
+const HEARTBEATS_IN_A_SESSION = 9;
 
 /**
  * Being a member of a group of the new protocol (KIP-848): {@link EpochMember} with its heartbeats, its reconciliations
  * done in turns. Topics are assigned by their ids; what has no name here yet is taken once metadata tells it.
  */
 export class EpochMembership implements GroupMembership {
+  readonly tenure: Tenure;
   private readonly cluster: Cluster;
   private readonly options: EpochOptions;
   private readonly host: MembershipHost;
@@ -51,6 +56,7 @@ export class EpochMembership implements GroupMembership {
     this.cluster = cluster;
     this.options = options;
     this.host = host;
+    this.tenure = new Tenure(options.maxPollIntervalMs);
     this.bell = new Bell(cluster.env.timers);
     this.memberId = newMemberId(cluster.env.random);
     const { groupId, groupInstanceId, groupRemoteAssignor, maxPollIntervalMs, clientRack } = options;
@@ -71,7 +77,7 @@ export class EpochMembership implements GroupMembership {
       groupId,
       maxPollIntervalMs,
       member: this.member,
-      ask: (body) => this.ask(body),
+      ask: (body) => this.beat(body),
       isWaiting: () => host.isWaiting,
       onChange: () => this.changed(),
     });
@@ -169,6 +175,7 @@ export class EpochMembership implements GroupMembership {
   }
 
   private changed(): void {
+    if (!this.member.isJoined) this.tenure.end();
     this.bell.ring();
     if (this.member.toReconcile !== undefined) this.isWaitingForNames = false;
     if (this.needsTurn) this.host.wake();
@@ -245,6 +252,19 @@ export class EpochMembership implements GroupMembership {
       this.isWaitingForNames = false;
       if (this.needsTurn) this.host.wake();
     }
+  }
+
+  private async beat(body: EpochHeartbeat): Promise<EpochAnswer> {
+    const askedMs = this.cluster.env.clock.monotonicMs();
+    // It says goodbye, for want of polls.
+    if (!this.member.isMember) this.changed();
+    const answer = await this.ask(body);
+    if (answer.errorCode === ErrorCode.NONE && this.member.isMember) {
+      const { heartbeatIntervalMs } = answer;
+      const sessionMs = Math.min(LEAST_SESSION_MS, HEARTBEATS_IN_A_SESSION * heartbeatIntervalMs);
+      this.tenure.confirm(askedMs, Math.max(sessionMs, 2 * heartbeatIntervalMs), heartbeatIntervalMs);
+    }
+    return answer;
   }
 
   /** Rejects with UNSUPPORTED and the remedy where the brokers do not serve it, or have it switched off. */

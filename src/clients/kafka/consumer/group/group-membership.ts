@@ -1,6 +1,7 @@
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import type { GroupMetadata } from '../consumer-offsets.ts';
 import type { Subscription } from '../subscription.ts';
+import type { Tenure } from './tenure.ts';
 
 /**
  * Being a member of a group, whatever its protocol: the seam at which the consumer meets `ClassicMembership` and those of
@@ -25,6 +26,7 @@ export interface GroupMembership {
   subscriptionChanged(): void;
   /** Joins anew with the next turn, so that partitions are divided again. */
   enforceRebalance(reason: string): void;
+  readonly tenure: Tenure;
   /** Who commits offsets. */
   readonly identity: GroupMetadata;
   /**

@@ -16,6 +16,14 @@ import type { Goodbye, GroupMembership, MembershipHost } from './group-membershi
  */
 const COMMIT_AGAIN_MS = 60_000;
 
+/** Handlers, which have records at hand while more are read. */
+export interface AtHand {
+  /** Sets `consumed` of all partitions to their oldest records that are not finished. */
+  account(): void;
+  /** Resolves when nothing of these is at hand any more, and nothing more will be. */
+  finish(partitions: readonly AssignedPartition[]): Promise<void>;
+}
+
 /** A consumer's side towards its group: membership, the assignment that comes from it, committed offsets. */
 export class GroupSide implements MembershipHost {
   readonly offsets: CommittedOffsets;
@@ -23,6 +31,7 @@ export class GroupSide implements MembershipHost {
   isWaiting = false;
   /** Whether records were last read by a stream; set by the consumer. */
   isStreamed = false;
+  atHand: AtHand | undefined;
   private hasWarnedOfStream = false;
   private readonly context: ConsumerContext;
   private readonly groupId: string;
@@ -105,6 +114,8 @@ export class GroupSide implements MembershipHost {
 
   /** Commits the positions, or these offsets. */
   async commit(offsets?: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
+    const { atHand } = this;
+    atHand?.account();
     const wanted = offsets ?? [...this.subscription.partitions].filter(({ hasPosition }) => hasPosition);
     await this.commitAll(
       wanted.map((one) =>
@@ -112,8 +123,8 @@ export class GroupSide implements MembershipHost {
           ? {
               topic: one.topic,
               partition: one.partition,
-              offset: one.position,
-              leaderEpoch: one.positionEpoch,
+              offset: atHand === undefined ? one.position : one.consumed,
+              leaderEpoch: atHand === undefined ? one.positionEpoch : one.consumedEpoch,
             }
           : one,
       ),
@@ -127,6 +138,7 @@ export class GroupSide implements MembershipHost {
   ): Promise<void> {
     const { cluster } = this.context;
     if (this.autoCommits === undefined) return;
+    this.atHand?.account();
     const due = [...partitions].filter(
       ({ hasPosition, consumed, committed }) =>
         hasPosition && consumed >= 0 && (isAgain || consumed !== committed),
@@ -162,6 +174,7 @@ export class GroupSide implements MembershipHost {
   async revoke(partitions: readonly TopicPartition[]): Promise<void> {
     const known = this.known(partitions);
     if (known.length === 0) return;
+    if (this.atHand !== undefined) await this.atHand.finish(known);
     await this.autoCommit(known);
     const told = known.map(plain);
     this.context.traces.rebalanced('revoked', told);
@@ -177,6 +190,7 @@ export class GroupSide implements MembershipHost {
     if (known.length === 0) return;
     const { rebalanceListener: listener } = this.context.settings;
     this.drop(known);
+    this.context.wake();
     const told = known.map(plain);
     this.context.traces.rebalanced('lost', told);
     await (listener.onLost === undefined ? listener.onRevoked?.(told) : listener.onLost(told));

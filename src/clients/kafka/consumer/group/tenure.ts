@@ -1,0 +1,32 @@
+/**
+ * How long a member can be sure of its partitions. A coordinator that hears nothing gives them to others and cannot say
+ * so: the member has to tell by its own clock. Times are those at which it asked, which is before it was heard.
+ */
+export class Tenure {
+  /** Of the last heartbeat that found the member in its place and the group at rest. */
+  confirmedMs = Number.NEGATIVE_INFINITY;
+  /** On the monotonic clock. */
+  untilMs = Number.NEGATIVE_INFINITY;
+  private readonly rebalanceTimeoutMs: number;
+
+  /** A rebalance that the member does not hear of goes on without it after `rebalanceTimeoutMs`. */
+  constructor(rebalanceTimeoutMs: number) {
+    this.rebalanceTimeoutMs = rebalanceTimeoutMs;
+  }
+
+  confirm(askedMs: number, sessionMs: number, heartbeatMs: number): void {
+    this.confirmedMs = Math.max(this.confirmedMs, askedMs);
+    this.prolong(askedMs, sessionMs, heartbeatMs);
+  }
+
+  /** The session goes on, but the group is rebalancing. */
+  prolong(askedMs: number, sessionMs: number, heartbeatMs: number): void {
+    // A shorter time would be over before each heartbeat.
+    const rebalanceMs = Math.max(this.rebalanceTimeoutMs, 2 * heartbeatMs);
+    this.untilMs = Math.max(this.untilMs, Math.min(askedMs + sessionMs, this.confirmedMs + rebalanceMs));
+  }
+
+  end(): void {
+    this.untilMs = Number.NEGATIVE_INFINITY;
+  }
+}

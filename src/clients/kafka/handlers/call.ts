@@ -1,0 +1,70 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { inspect } from 'node:util';
+import { shortened } from '../../../base/shortened.ts';
+import { watchfulSignal } from '../../../base/watchful-signal.ts';
+import type { HandlerContext } from './handler-types.ts';
+
+export const LOST = 'the partition may belong to another member by now';
+
+/** Who makes calls. */
+export interface Caller {
+  /** Aborts its calls if their partitions may be gone by the clock. */
+  checkTenure(): void;
+}
+
+/** Nothing else tells a `stop()` that may wait for handlers from one that would wait for itself. */
+const current = new AsyncLocalStorage<Call>();
+
+/** A handler's turn at a record or batch. */
+export class Call implements HandlerContext {
+  readonly attempt: number;
+  readonly #caller: Caller;
+  /** Made when it is asked for: that costs more than all the rest of a call. */
+  #abort: AbortController | undefined;
+  #reason: DOMException | undefined;
+  #isOver = false;
+
+  constructor(caller: Caller, attempt: number) {
+    this.#caller = caller;
+    this.attempt = attempt;
+  }
+
+  /** Whether the code that asks was called by a handler of `caller` that has not returned. */
+  static isWithin(caller: Caller): boolean {
+    const call = current.getStore();
+    return call !== undefined && call.#caller === caller && !call.#isOver;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#abort === undefined) {
+      this.#abort = new AbortController();
+      watchfulSignal(this.#abort, () => this.#caller.checkTenure());
+      if (this.#reason !== undefined) this.#abort.abort(this.#reason);
+    }
+    return this.#abort.signal;
+  }
+
+  get isAborted(): boolean {
+    return this.#reason !== undefined;
+  }
+
+  make<T>(handle: () => T): T {
+    return current.run(this, handle);
+  }
+
+  abort(why: string): void {
+    if (this.#reason !== undefined) return;
+    this.#reason = new DOMException(why, 'AbortError');
+    this.#abort?.abort(this.#reason);
+  }
+
+  end(): void {
+    this.#isOver = true;
+  }
+}
+
+/** Of whatever a handler has thrown. */
+export function reasonOf(error: unknown): string {
+  if (error instanceof Error) return shortened(`${error.name}: ${error.message}`, 1000);
+  return shortened(typeof error === 'string' ? error : inspect(error, { breakLength: Infinity }), 1000);
+}

@@ -1,0 +1,48 @@
+import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import type { AssignedPartition } from '../consumer/assigned-partition.ts';
+import type { ConsumerContext } from '../consumer/consumer-ports.ts';
+import type { Fetcher } from '../consumer/fetch/fetcher.ts';
+import type { GroupSide } from '../consumer/group/group-side.ts';
+import type { Reader } from '../consumer/reader.ts';
+import type { RecordSource } from '../consumer/record-source.ts';
+import type { Sleepers } from '../consumer/rhythm.ts';
+
+/** The insides of a consumer, for what calls handlers with its records. */
+export interface Feed<K, V> {
+  readonly context: ConsumerContext;
+  readonly options: ClusterOptions;
+  readonly source: RecordSource<K, V>;
+  readonly fetcher: Fetcher;
+  readonly group: GroupSide | undefined;
+  readonly sleepers: Sleepers;
+  readonly reader: Reader;
+}
+
+/** The oldest record of a partition that is not finished. */
+export interface Unfinished {
+  readonly offset: number;
+  /** When it was first given to the handler; undefined while it waits for that. */
+  readonly sinceMs: number | undefined;
+  readonly failures: number;
+  readonly lastError: unknown;
+}
+
+/** What calls handlers: a consumer has one at a time. */
+export interface Run {
+  /** Settles when it has ended. */
+  run(): Promise<void>;
+  /** Has it finish what is at hand, and end. */
+  stop(): void;
+  /** There is no more time for that: the consumer is gone. */
+  abandon(): void;
+  unfinished(partition: AssignedPartition): Unfinished | undefined;
+  /** Whether the code that asks runs within one of its handlers. */
+  readonly isCalling: boolean;
+  readonly isStopping: boolean;
+  readonly running: number;
+}
+
+/** Until when no other member can have been given this consumer's partitions, on the monotonic clock. */
+export function sureUntilMs({ group }: Pick<Feed<unknown, unknown>, 'group'>): number {
+  return group?.member?.tenure.untilMs ?? Number.POSITIVE_INFINITY;
+}

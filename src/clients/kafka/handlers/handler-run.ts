@@ -1,0 +1,319 @@
+import { Bell } from '../cluster/bell.ts';
+import type { AssignedPartition } from '../consumer/assigned-partition.ts';
+import type { AtHand } from '../consumer/group/group-side.ts';
+import { Driver } from '../consumer/rhythm.ts';
+import { Attempts, type Handle } from './attempts.ts';
+import { Backlog } from './backlog.ts';
+import { Call, type Caller, LOST } from './call.ts';
+import { type Feed, type Run, sureUntilMs, type Unfinished } from './feed.ts';
+import type { Job } from './job.ts';
+import type { RunSettings } from './settings.ts';
+
+/** Handlers that never wait would keep heartbeats from being sent: after so long, sockets and timers get their turn. */
+const TURN_MS = 10;
+/** So often a member that is not sure of its partitions looks whether it is again. */
+const DOUBT_MS = 50;
+const LONGEST_TIMER_MS = 0x7fff_ffff;
+
+/**
+ * Calls a handler with the records of a consumer, several at a time. It waits for records all the while, as far as the
+ * membership can tell, so no handler is too slow for the group; in return it is asked before a partition goes.
+ */
+export class HandlerRun<K, V> implements Run, AtHand, Caller {
+  running = 0;
+  isStopping = false;
+  private readonly feed: Feed<K, V>;
+  private readonly settings: RunSettings;
+  private readonly handle: Handle<K, V>;
+  private readonly attempts: Attempts<K, V>;
+  private readonly driver: Driver;
+  /** Rings for those who wait for the end of calls. */
+  private readonly bell: Bell;
+  /** Of partitions that are gone, too, while they have calls. */
+  private readonly backlogs = new Map<AssignedPartition, Backlog<K, V>>();
+  /** Those that may have a job to begin, the one that has waited longest first. */
+  private readonly line = new Set<Backlog<K, V>>();
+  private readonly reading = new AbortController();
+  private stopped: Promise<void> | undefined;
+  private failure: { readonly error: unknown } | undefined;
+  private finishing = 0;
+  private isAbandoned = false;
+  private turnEndMs: number | undefined;
+
+  constructor(feed: Feed<K, V>, handle: Handle<K, V>, settings: RunSettings) {
+    const { env } = feed.context.cluster;
+    this.feed = feed;
+    this.settings = settings;
+    this.handle = handle;
+    this.attempts = new Attempts(feed, settings, handle);
+    this.driver = new Driver(env, () => this.look());
+    this.bell = new Bell(env.timers);
+  }
+
+  get isCalling(): boolean {
+    return Call.isWithin(this);
+  }
+
+  async run(): Promise<void> {
+    const { feed, reading } = this;
+    const { signal, deadLetters, order } = this.settings;
+    if (signal?.aborted === true) return;
+    const stop = (): void => this.stop();
+    signal?.addEventListener('abort', stop);
+    feed.source.consume();
+    feed.source.keepBytesOf(deadLetters !== undefined ? 'all' : order === 'key' ? 'keys' : 'nothing');
+    feed.sleepers.onWake = () => this.driver.drive();
+    if (feed.group !== undefined) feed.group.atHand = this;
+    this.driver.drive();
+    try {
+      await feed.reader.read(() => undefined, { signal: reading.signal });
+    } catch (error) {
+      if (error !== reading.signal.reason) this.failure ??= { error };
+    }
+    await this.windDown('begun');
+    signal?.removeEventListener('abort', stop);
+    await this.end();
+    if (this.failure !== undefined) throw this.failure.error;
+  }
+
+  stop(): void {
+    void this.windDown('begun');
+  }
+
+  abandon(): void {
+    this.isAbandoned = true;
+    for (const backlog of this.backlogs.values()) backlog.giveUp('the consumer is closed');
+    this.bell.ring();
+  }
+
+  unfinished(partition: AssignedPartition): Unfinished | undefined {
+    return this.backlogs.get(partition)?.oldest;
+  }
+
+  account(): void {
+    for (const partition of this.feed.context.subscription.partitions) {
+      const oldest = this.backlogs.get(partition)?.oldest;
+      partition.consume();
+      if (oldest === undefined) continue;
+      partition.consumed = oldest.offset;
+      partition.consumedEpoch = oldest.records[0].leaderEpoch;
+    }
+  }
+
+  finish(partitions: readonly AssignedPartition[]): Promise<void> {
+    return this.finishAll(
+      partitions.map((partition) => this.backlogOf(partition)),
+      'begun',
+    );
+  }
+
+  checkTenure(): void {
+    if (this.isSure(this.nowMs)) return;
+    for (const { calls } of this.backlogs.values()) for (const call of calls) call.abort(LOST);
+  }
+
+  private get nowMs(): number {
+    return this.feed.context.cluster.env.clock.monotonicMs();
+  }
+
+  private isSure(nowMs: number): boolean {
+    return nowMs < sureUntilMs(this.feed);
+  }
+
+  /** Anything may have changed: records, the assignment, positions, pauses, the time. */
+  private look(): void {
+    for (const backlog of this.backlogs.values()) {
+      if (!backlog.partition.gone) {
+        if (backlog.next !== undefined) this.line.add(backlog);
+        this.regulate(backlog);
+        continue;
+      }
+      backlog.giveUp(LOST);
+      if (backlog.calls.size === 0) this.backlogs.delete(backlog.partition);
+    }
+    this.checkTenure();
+    this.fill();
+    this.beginCalls();
+    if (this.running > 0 || this.line.size > 0) {
+      const leftMs = sureUntilMs(this.feed) - this.nowMs;
+      this.driver.driveIn(leftMs > 0 ? Math.min(leftMs, LONGEST_TIMER_MS) : DOUBT_MS);
+    }
+    if (this.finishing > 0) this.bell.ring();
+  }
+
+  /** Takes what there is room for. */
+  private fill(): void {
+    const { feed } = this;
+    // Listeners may seek before the first record; partitions that stay need not wait while others are finished.
+    if (this.isStopping || (feed.reader.turning !== undefined && this.finishing === 0)) return;
+    const mostBytes = this.mostBytes;
+    let backlog: Backlog<K, V> | undefined;
+    try {
+      for (let record = feed.source.next(); record !== undefined; record = feed.source.next()) {
+        if (backlog?.partition.partition !== record.partition || backlog.partition.topic !== record.topic) {
+          backlog = this.backlogOf(feed.context.subscription.get(record));
+          this.line.add(backlog);
+        }
+        backlog.add(record);
+        if (backlog.isFull(mostBytes)) backlog.partition.isHeld = true;
+      }
+    } catch (error) {
+      this.failure ??= { error };
+      // Or the next run would meet it before it has handled anything, too.
+      void this.windDown('read');
+    }
+  }
+
+  private get mostBytes(): number {
+    const { settings, subscription } = this.feed.context;
+    return Math.max(2 * settings.maxPartitionFetchBytes, settings.fetchMaxBytes / subscription.size);
+  }
+
+  /** Reads on where there is room again. */
+  private regulate(backlog: Backlog<K, V>): void {
+    const { partition } = backlog;
+    if (!partition.isHeld || backlog.isFull(this.mostBytes)) return;
+    this.release(partition);
+    this.driver.drive();
+  }
+
+  private release(partition: AssignedPartition): void {
+    partition.isHeld = false;
+    this.feed.fetcher.lineUp(partition);
+    this.feed.context.drive();
+  }
+
+  private backlogOf(partition: AssignedPartition): Backlog<K, V> {
+    const known = this.backlogs.get(partition);
+    if (known !== undefined) return known;
+    const former = [...this.backlogs.values()].filter(
+      (one) => one.partition.gone && String(one.partition) === String(partition),
+    );
+    const { timers } = this.feed.context.cluster.env;
+    const ports = { settings: this.settings, timers, wake: () => this.driver.drive() };
+    const backlog = new Backlog(partition, ports, former);
+    this.backlogs.set(partition, backlog);
+    return backlog;
+  }
+
+  private beginCalls(): void {
+    while (this.running < this.settings.concurrency) {
+      const backlog = this.whoseTurn();
+      const job = backlog?.next;
+      if (backlog === undefined || job === undefined) return;
+      const { nowMs } = this;
+      if (!this.isSure(nowMs)) {
+        this.driver.driveIn(DOUBT_MS);
+        return;
+      }
+      this.turnEndMs ??= this.beginTurn(nowMs);
+      if (nowMs > this.turnEndMs) return;
+      const call = new Call(this, job.failures + 1);
+      backlog.begin(job, call, nowMs);
+      if (this.line.size > 1 && this.line.delete(backlog)) this.line.add(backlog);
+      this.running++;
+      void this.work(backlog, job, call);
+    }
+  }
+
+  private beginTurn(nowMs: number): number {
+    this.feed.context.cluster.env.timers.soon(() => {
+      this.turnEndMs = undefined;
+      this.driver.drive();
+    });
+    return nowMs + TURN_MS;
+  }
+
+  /** The partition with the fewest calls, so that a slow one does not come to have them all. */
+  private whoseTurn(): Backlog<K, V> | undefined {
+    let best: Backlog<K, V> | undefined;
+    for (const backlog of this.line) {
+      if (backlog.next === undefined) this.line.delete(backlog);
+      else if (backlog.calls.size === 0) return backlog;
+      else if (best === undefined || backlog.calls.size < best.calls.size) best = backlog;
+    }
+    return best;
+  }
+
+  /** Never rejects. */
+  private async work(backlog: Backlog<K, V>, job: Job<K, V>, call: Call): Promise<void> {
+    let restMs: number | undefined;
+    let failure: { readonly error: unknown } | undefined;
+    try {
+      await this.handle(job.records, backlog.partition, call);
+    } catch (error) {
+      // Not within the loop that begins calls, also when the handler throws at once.
+      await undefined;
+      this.checkTenure();
+      try {
+        if (!call.isAborted) restMs = await this.attempts.failed(job, backlog.partition, call, error);
+      } catch (fatal) {
+        failure = { error: fatal };
+      }
+    }
+    call.end();
+    backlog.calls.delete(call);
+    this.running--;
+    // A handler that is told to end may return with its work half done.
+    if (call.isAborted) backlog.putBack(job);
+    else if (failure !== undefined) {
+      this.failure ??= failure;
+      backlog.stopAt(job);
+      this.stop();
+    } else if (restMs !== undefined) backlog.rest(job, restMs);
+    else backlog.finished(job);
+    this.line.add(backlog);
+    this.regulate(backlog);
+    // A batch takes what has room now before it begins.
+    if (call.isAborted || this.finishing > 0 || this.settings.size > 1) this.driver.drive();
+    else this.beginCalls();
+  }
+
+  /** The membership has its turns until it is done. */
+  private windDown(upTo: 'begun' | 'read'): Promise<void> {
+    this.isStopping = true;
+    this.stopped ??= this.finishAll([...this.backlogs.values()], upTo).then(() => this.reading.abort());
+    return this.stopped;
+  }
+
+  private async finishAll(backlogs: readonly Backlog<K, V>[], upTo: 'begun' | 'read'): Promise<void> {
+    const { cluster, settings } = this.feed.context;
+    const { finishWithinMs } = this.settings;
+    const startMs = this.nowMs;
+    const isBusy = (backlog: Backlog<K, V>): boolean =>
+      backlog.calls.size > 0 || (backlog.next !== undefined && this.isSure(this.nowMs));
+    const waitUntil = async (afterMs: number): Promise<void> => {
+      while (!this.isAbandoned && backlogs.some(isBusy) && this.nowMs < startMs + afterMs) {
+        await this.bell.wait(Math.min(LONGEST_TIMER_MS, Math.ceil(startMs + afterMs - this.nowMs)));
+      }
+    };
+    for (const backlog of backlogs) backlog.windDown(upTo);
+    this.finishing++;
+    this.driver.drive();
+    await waitUntil(finishWithinMs);
+    for (const backlog of backlogs) backlog.giveUp(`not finished within finishWithin (${finishWithinMs} ms)`);
+    // As long as the group waits: a key's next record is not to overtake a handler that takes no notice of its signal.
+    await waitUntil(settings.maxPollIntervalMs);
+    this.finishing--;
+    const left = backlogs.filter(isBusy).map(({ partition }) => String(partition));
+    if (left.length > 0)
+      cluster.env.log.warn(`handlers have not returned, and are left behind: ${left.join()}`);
+  }
+
+  /** Leaves the consumer at the oldest records that are not finished, for whoever reads next. */
+  private async end(): Promise<void> {
+    const { feed } = this;
+    this.driver.stop();
+    feed.sleepers.onWake = undefined;
+    this.account();
+    for (const { partition, oldest } of this.backlogs.values()) {
+      if (partition.gone) continue;
+      if (oldest !== undefined) partition.jump(partition.consumed, partition.consumedEpoch);
+      this.release(partition);
+    }
+    this.backlogs.clear();
+    feed.source.keepBytesOf('nothing');
+    if (feed.group !== undefined) feed.group.atHand = undefined;
+    await Promise.all([feed.group?.autoCommit(), this.attempts.close()]);
+  }
+}

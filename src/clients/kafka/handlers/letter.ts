@@ -1,0 +1,38 @@
+import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import { originalBytes } from '../consumer/fetch/original-bytes.ts';
+import type { ProducerRecord } from '../producer/producer-record.ts';
+import { Verbatim } from '../producer/serialized.ts';
+import { reasonOf } from './call.ts';
+import type { DeadLetters } from './handler-types.ts';
+
+export interface Failure {
+  readonly error: unknown;
+  readonly attempts: number;
+}
+
+/** A record as it was in its topic, with where it was and why it has failed. Its time is now, for retention's sake. */
+export function letterOf(
+  record: ConsumerRecord<unknown, unknown>,
+  { error, attempts }: Failure,
+  deadLetters: DeadLetters,
+  groupId: string | undefined,
+): ProducerRecord<Uint8Array, Uint8Array> {
+  const { key, value } = originalBytes(record);
+  return {
+    topic: deadLetters.topicOf(record),
+    key: key === null ? null : Verbatim.viewOf(key),
+    value: value === null ? null : Verbatim.viewOf(value),
+    headers: [
+      ...record.headers,
+      { key: 'dead-letter-from', value: placeOf(record) },
+      { key: 'dead-letter-timestamp', value: `${record.exactTimestamp ?? record.timestamp}` },
+      { key: 'dead-letter-group', value: groupId ?? null },
+      { key: 'dead-letter-attempts', value: `${attempts}` },
+      { key: 'dead-letter-reason', value: reasonOf(error) },
+    ],
+  };
+}
+
+export function placeOf({ topic, partition, offset }: ConsumerRecord<unknown, unknown>): string {
+  return `${topic}-${partition}@${offset}`;
+}

@@ -1,0 +1,157 @@
+import { closestWord } from '../../../base/closest-word.ts';
+import { type Duration, millisecondsOf } from '../../../base/duration.ts';
+import type { OptionNames } from '../../../base/unknown-options.ts';
+import type { ConsumerSettings } from '../consumer/consumer-options.ts';
+import { KafkaError } from '../kafka-error.ts';
+import type {
+  BatchOptions,
+  DeadLetters,
+  HandlingOptions,
+  RetryOptions,
+  RunOptions,
+  StatusOptions,
+  TransformOptions,
+} from './handler-types.ts';
+
+const HANDLING = ['retry', 'then', 'signal', 'finishWithin'] satisfies (keyof HandlingOptions)[];
+const RUN = [...HANDLING, 'concurrency', 'order', 'readAhead'] satisfies (keyof RunOptions)[];
+const BATCHES = [...RUN, 'size', 'wait'] satisfies (keyof BatchOptions)[];
+const TRANSFORM = [...HANDLING, 'size'] satisfies (keyof TransformOptions)[];
+const RETRY: OptionNames<RetryOptions> = { attempts: true, backoff: true, maxBackoff: true, when: true };
+
+/** With a fifth of jitter on top a timer still takes it. */
+const LONGEST_MS = 20 * 24 * 3_600_000;
+/** Leaves time to commit within the 30 s that `close()` and Kubernetes allow. */
+const FINISH_WITHIN_MS = 20_000;
+const READ_AHEAD = 1000;
+
+type OfConsumer = Pick<ConsumerSettings<unknown, unknown>, 'maxPollIntervalMs' | 'maxPollRecords'>;
+
+export interface RetrySettings {
+  readonly attempts: number;
+  readonly backoffMs: number;
+  readonly maxBackoffMs: number;
+  readonly when: (error: unknown) => boolean;
+}
+
+export interface HandlingSettings {
+  readonly retry: RetrySettings;
+  readonly deadLetters: DeadLetters | undefined;
+  readonly signal: AbortSignal | undefined;
+  readonly finishWithinMs: number;
+  /** Of a call of the handler, or of a transaction. */
+  readonly size: number;
+}
+
+export interface RunSettings extends HandlingSettings {
+  readonly concurrency: number;
+  readonly order: 'partition' | 'key' | 'none';
+  readonly readAhead: number;
+  readonly waitMs: number;
+}
+
+/** These throw a {@link KafkaError} of code INVALID_ARGUMENT. */
+export function runSettings(options: RunOptions, consumer: OfConsumer): RunSettings {
+  checkNames('run', options, RUN);
+  return parallel(options, handling(options, consumer, 1), 0, ['partition', 'key', 'none']);
+}
+
+export function batchSettings(options: BatchOptions, consumer: OfConsumer): RunSettings {
+  checkNames('runBatches', options, BATCHES);
+  const common = handling(options, consumer, options.size ?? consumer.maxPollRecords);
+  return parallel(options, common, timeOf('wait', options.wait ?? 0), ['partition', 'none']);
+}
+
+export function transformSettings(options: TransformOptions, consumer: OfConsumer): HandlingSettings {
+  checkNames('transform', options, TRANSFORM);
+  return handling(options, consumer, options.size ?? consumer.maxPollRecords);
+}
+
+export function stalledAfterMs(options: StatusOptions): number {
+  checkNames('status', options, ['stalledAfter']);
+  return timeOf('stalledAfter', options.stalledAfter ?? 60_000);
+}
+
+export function checkHandler(handler: unknown): void {
+  if (typeof handler !== 'function') throw invalid('the handler is no function: give it before the options');
+}
+
+function parallel(
+  options: RunOptions,
+  common: HandlingSettings,
+  waitMs: number,
+  orders: readonly string[],
+): RunSettings {
+  const { order = 'partition' } = options;
+  if (!orders.includes(order)) throw invalid(`order is ${order}: give one of ${orders.join(', ')}`);
+  const concurrency = countOf('concurrency', 1, options.concurrency ?? 1);
+  const inCalls = common.size * (order === 'partition' ? 1 : concurrency);
+  // Reading goes on when half of it is finished, and a batch has to fit into the other half.
+  const least = common.size === 1 ? 1 : 2 * common.size;
+  const readAhead = countOf('readAhead', least, options.readAhead ?? Math.max(READ_AHEAD, 2 * inCalls));
+  return { ...common, concurrency, order, readAhead, waitMs };
+}
+
+function handling(options: HandlingOptions, consumer: OfConsumer, size: number): HandlingSettings {
+  const { then: deadLetters, signal, retry = 1 } = options;
+  if (deadLetters !== undefined && typeof deadLetters?.topicOf !== 'function') {
+    throw invalid('then takes what deadLetters() gives; for anything else catch the error in the handler');
+  }
+  const { maxPollIntervalMs } = consumer;
+  const usualMs = Math.min(FINISH_WITHIN_MS, maxPollIntervalMs / 2);
+  const finishWithinMs = timeOf('finishWithin', options.finishWithin ?? usualMs);
+  if (finishWithinMs >= maxPollIntervalMs) {
+    throw invalid(
+      `finishWithin must be below maxPollIntervalMs (${maxPollIntervalMs}): no group waits longer`,
+    );
+  }
+  return {
+    retry: retrySettings(typeof retry === 'object' && retry !== null ? retry : { attempts: retry }),
+    deadLetters,
+    signal,
+    finishWithinMs,
+    size: countOf('size', 1, size),
+  };
+}
+
+function retrySettings(options: RetryOptions): RetrySettings {
+  checkNames('retry', options, Object.keys(RETRY));
+  const { attempts = 5, backoff = 100, when = () => true } = options;
+  if (typeof when !== 'function') throw invalid('retry.when is no function');
+  const backoffMs = timeOf('retry.backoff', backoff);
+  return {
+    attempts: attempts === Number.POSITIVE_INFINITY ? attempts : countOf('retry.attempts', 1, attempts),
+    // Doubled without end, 0 would become no number.
+    backoffMs: Math.max(1, backoffMs),
+    maxBackoffMs: timeOf('retry.maxBackoff', options.maxBackoff ?? Math.max(30_000, backoffMs)),
+    when,
+  };
+}
+
+function checkNames(who: string, options: object, known: readonly string[]): void {
+  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  const meant = closestWord(unknown, known);
+  const hint = meant === undefined ? `it has ${known.join(', ')}` : `did you mean ${meant}?`;
+  throw invalid(`${who} has no option ${unknown}: ${hint}`);
+}
+
+function countOf(name: string, least: number, value: number): number {
+  if (Number.isSafeInteger(value) && value >= least) return value;
+  throw invalid(`${name} is ${value}: give a whole number from ${least} on`);
+}
+
+function timeOf(name: string, duration: Duration): number {
+  let ms: number;
+  try {
+    ms = millisecondsOf(duration, name);
+  } catch (error) {
+    throw error instanceof RangeError ? invalid(error.message) : error;
+  }
+  if (ms > LONGEST_MS) throw invalid(`${name} is ${duration}: give at most 20 days`);
+  return ms;
+}
+
+function invalid(message: string): KafkaError {
+  return new KafkaError('INVALID_ARGUMENT', message);
+}

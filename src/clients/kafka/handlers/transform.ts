@@ -1,0 +1,387 @@
+import { backoffMs } from '../cluster/backoff.ts';
+import type { AssignedPartition } from '../consumer/assigned-partition.ts';
+import type { ReceivedRecord } from '../consumer/consumer-record.ts';
+import type { GroupSide } from '../consumer/group/group-side.ts';
+import { isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
+import type { ProducerRecord } from '../producer/producer-record.ts';
+import type { GroupMembership, TransactionOffset } from '../producer/transaction-offsets.ts';
+import type { TransactionState } from '../producer/transaction-state.ts';
+import { Call, type Caller, LOST, reasonOf } from './call.ts';
+import { type Feed, type Run, sureUntilMs, type Unfinished } from './feed.ts';
+import type { TransformHandler, TransformOptions } from './handler-types.ts';
+import { letterOf, placeOf } from './letter.ts';
+import { checkHandler, type HandlingSettings, transformSettings } from './settings.ts';
+
+/** What is needed of a producer. */
+interface Writer<K, V> {
+  initTransactions(): Promise<void>;
+  transaction(work: () => Promise<void>): Promise<void>;
+  commitTransaction(): Promise<void>;
+  sendMany(records: readonly ProducerRecord<K, V>[]): Promise<unknown>;
+  sendOffsetsToTransaction(offsets: Iterable<TransactionOffset>, group: GroupMembership): Promise<void>;
+  readonly hasRoom: boolean;
+  room(): Promise<void>;
+}
+
+interface Output<K, V> {
+  readonly producer: Writer<K, V>;
+  readonly state: TransactionState;
+  readonly transactionTimeoutMs: number;
+}
+
+/** A record whose handler has failed. */
+interface Trouble {
+  readonly partition: AssignedPartition;
+  readonly error: unknown;
+  readonly attempts: number;
+  readonly isHopeless: boolean;
+}
+
+/** A transaction under way. */
+interface Round<A, B> {
+  readonly records: ReceivedRecord<A, B>[];
+  readonly partitions: Set<AssignedPartition>;
+  /** Whose handler, or whose results, have made it fail. */
+  culprit?: ReceivedRecord<A, B>;
+}
+
+/** No more records are taken into a transaction that is so old: readers of its results wait for it. */
+const LONGEST_ROUND_MS = 1000;
+
+/** What says nothing of the records: the next transaction may succeed. */
+const PASSING: ReadonlySet<string> = new Set<KafkaError['code']>([
+  'TRANSACTION_ABORTABLE',
+  'TRANSACTION_ABORTED',
+  'INVALID_PRODUCER_EPOCH',
+  'INVALID_TXN_STATE',
+  'UNKNOWN_PRODUCER_ID',
+  'OUT_OF_ORDER_SEQUENCE_NUMBER',
+  'OPERATION_NOT_ATTEMPTED',
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'STALE_MEMBER_EPOCH',
+  'REBALANCE_IN_PROGRESS',
+]);
+
+/**
+ * Reads, calls a handler, and writes its results with the offsets in transactions. The membership has its turns between
+ * these only, so a partition that goes in good order has no transaction open.
+ */
+export class Transform<A, B, K, V> implements Run, Caller {
+  private readonly feed: Feed<A, B>;
+  private readonly group: GroupSide;
+  private readonly output: Output<K, V>;
+  private readonly handler: TransformHandler<A, B, K, V>;
+  private readonly settings: HandlingSettings;
+  private readonly stopping = new AbortController();
+  /** By place, until the record is committed. */
+  private readonly troubles = new Map<string, Trouble>();
+  /** Since when each partition has had records that are not committed. */
+  private readonly begun = new WeakMap<AssignedPartition, { offset: number; sinceMs: number }>();
+  private call: Call | undefined;
+  private lateTimer: { cancel(): void } | undefined;
+  /** Transactions that have failed in a row, and why the last has. */
+  private aborts = 0;
+  private lastError: unknown;
+  /** So many records have their results written one by one: one that fails takes all along that wait, with its error. */
+  private careful = 0;
+
+  constructor(
+    feed: Feed<A, B>,
+    output: Output<K, V>,
+    handler: TransformHandler<A, B, K, V>,
+    options: TransformOptions,
+  ) {
+    const { settings } = feed.context;
+    checkHandler(handler);
+    if (feed.group === undefined || settings.isolationLevel !== 'read_committed') {
+      const needed = "a groupId and isolationLevel: 'read_committed'";
+      throw new KafkaError('INVALID_ARGUMENT', `transform needs a consumer with ${needed}`);
+    }
+    this.feed = feed;
+    this.group = feed.group;
+    this.output = output;
+    this.handler = handler;
+    this.settings = transformSettings(options, settings);
+  }
+
+  get isCalling(): boolean {
+    return Call.isWithin(this);
+  }
+
+  get isStopping(): boolean {
+    return this.stopping.signal.aborted;
+  }
+
+  get running(): number {
+    return this.call === undefined ? 0 : 1;
+  }
+
+  async run(): Promise<void> {
+    const { feed, stopping } = this;
+    const { signal, deadLetters } = this.settings;
+    if (signal?.aborted === true) return;
+    const stop = (): void => this.stop();
+    signal?.addEventListener('abort', stop);
+    this.group.stopAutoCommits();
+    feed.source.consume();
+    feed.source.keepBytesOf(deadLetters === undefined ? 'nothing' : 'all');
+    feed.sleepers.onWake = () => this.checkTenure();
+    try {
+      await this.initialize();
+      while (!this.isStopping) {
+        const first = await feed.reader.read(() => feed.source.next(), { signal: stopping.signal });
+        if (first === undefined) break;
+        await this.transact(first);
+      }
+    } catch (error) {
+      if (!this.isStopping || error !== stopping.signal.reason) throw error;
+    } finally {
+      stopping.abort();
+      this.lateTimer?.cancel();
+      signal?.removeEventListener('abort', stop);
+      feed.sleepers.onWake = undefined;
+      feed.source.keepBytesOf('nothing');
+    }
+  }
+
+  stop(): void {
+    if (this.isStopping) return;
+    const { finishWithinMs } = this.settings;
+    this.stopping.abort();
+    this.lateTimer = this.feed.context.cluster.env.timers.after(finishWithinMs, () =>
+      this.call?.abort(`not finished within finishWithin (${finishWithinMs} ms)`),
+    );
+  }
+
+  abandon(): void {
+    this.call?.abort('the consumer is closed');
+  }
+
+  unfinished(partition: AssignedPartition): Unfinished | undefined {
+    const begun = this.begun.get(partition);
+    // What was committed, or sought past, is not.
+    if (begun === undefined || begun.offset < partition.consumed) return undefined;
+    return { ...begun, failures: this.aborts, lastError: this.lastError };
+  }
+
+  checkTenure(): void {
+    if (this.nowMs >= sureUntilMs(this.feed)) this.call?.abort(LOST);
+  }
+
+  private get nowMs(): number {
+    return this.feed.context.cluster.env.clock.monotonicMs();
+  }
+
+  private async initialize(): Promise<void> {
+    const { producer, state } = this.output;
+    while (!this.isStopping && (state.phase === 'uninitialized' || state.phase === 'initializing')) {
+      try {
+        await producer.initTransactions();
+      } catch (error) {
+        if (!isRetriable(error)) throw error;
+        await this.backOff(error);
+      }
+    }
+  }
+
+  /** One transaction, and what follows from its failure. Rejects with what ends the run. */
+  private async transact(first: ReceivedRecord<A, B>): Promise<void> {
+    const round: Round<A, B> = { records: [], partitions: new Set() };
+    this.take(round, first);
+    try {
+      await this.commit(round, first);
+    } catch (error) {
+      for (const partition of this.feed.context.subscription.partitions) {
+        if (partition.hasPosition && partition.position > partition.consumed)
+          partition.jump(partition.consumed, partition.consumedEpoch);
+      }
+      await this.failed(round, error);
+      return;
+    }
+    this.feed.source.consume();
+    this.feed.context.metrics.commits++;
+    this.aborts = 0;
+    this.careful = Math.max(0, this.careful - round.records.length);
+    for (const partition of round.partitions) this.begun.delete(partition);
+    for (const record of this.troubles.size === 0 ? [] : round.records) this.troubles.delete(placeOf(record));
+  }
+
+  private take(round: Round<A, B>, record: ReceivedRecord<A, B>): void {
+    const partition = this.feed.context.subscription.get(record);
+    round.records.push(record);
+    round.partitions.add(partition);
+    if (this.unfinished(partition) === undefined)
+      this.begun.set(partition, { offset: record.offset, sinceMs: this.nowMs });
+  }
+
+  /** Rejects only when the transaction is not committed, or the run is to end without knowing. */
+  private async commit(round: Round<A, B>, first: ReceivedRecord<A, B>): Promise<void> {
+    const { producer } = this.output;
+    let isWritten = false;
+    try {
+      await producer.transaction(async () => {
+        await this.write(round, first);
+        isWritten = true;
+      });
+    } catch (error) {
+      const isInDoubt = isWritten && isKafkaError(error, 'TIMED_OUT') && !error.retriable;
+      if (!isInDoubt) throw error;
+      for (;;) {
+        if (this.isStopping) throw error;
+        this.group.member?.polled();
+        try {
+          return await producer.commitTransaction();
+        } catch (outcome) {
+          if (!isKafkaError(outcome, 'TIMED_OUT')) throw outcome;
+        }
+      }
+    }
+  }
+
+  private async write(round: Round<A, B>, first: ReceivedRecord<A, B>): Promise<void> {
+    const { producer, transactionTimeoutMs } = this.output;
+    const endMs = this.nowMs + Math.min(LONGEST_ROUND_MS, transactionTimeoutMs / 4);
+    const sends: Promise<unknown>[] = [];
+    for (
+      let record: typeof first | undefined = first;
+      record !== undefined;
+      record = this.more(round, endMs)
+    ) {
+      const sent = producer.sendMany(await this.resultsOf(round, record));
+      // It is waited for below, unless something else fails before.
+      sent.catch(() => undefined);
+      sends.push(sent);
+      if (this.careful > 0) await this.blaming(round, record, sent);
+      else if (!producer.hasRoom) await producer.room();
+    }
+    await Promise.all(sends);
+    const offsets = [...round.partitions].map(({ topic, partition, position, positionEpoch }) => ({
+      topic,
+      partition,
+      offset: position,
+      leaderEpoch: positionEpoch,
+    }));
+    await producer.sendOffsetsToTransaction(offsets, this.group.forTransaction());
+  }
+
+  /** The next record, if the transaction is to have one more. */
+  private more(round: Round<A, B>, endMs: number): ReceivedRecord<A, B> | undefined {
+    const { member } = this.group;
+    member?.polled();
+    if (this.isStopping || member?.needsTurn === true) return undefined;
+    if (round.records.length >= this.settings.size || this.nowMs >= endMs) return undefined;
+    let record: ReceivedRecord<A, B> | undefined;
+    try {
+      record = this.feed.source.next();
+    } catch {
+      // What stands before it goes first; the next read meets it again.
+      return undefined;
+    }
+    if (record !== undefined) this.take(round, record);
+    return record;
+  }
+
+  private async resultsOf(
+    round: Round<A, B>,
+    record: ReceivedRecord<A, B>,
+  ): Promise<readonly ProducerRecord<K, V>[]> {
+    const { traces, settings } = this.feed.context;
+    const { deadLetters } = this.settings;
+    const trouble = this.troubles.size === 0 ? undefined : this.troubles.get(placeOf(record));
+    if (trouble?.isHopeless === true && deadLetters !== undefined) {
+      // Its bytes pass by the serializers.
+      return [letterOf(record, trouble, deadLetters, settings.groupId) as ProducerRecord<K, V>];
+    }
+    const call = new Call(this, (trouble?.attempts ?? 0) + 1);
+    this.call = call;
+    try {
+      const handle = async () =>
+        traces.processed({ record }, () => call.make(() => this.handler(record, call)));
+      const results = await this.blaming(round, record, handle());
+      if (!call.isAborted) return results === undefined || results === null ? [] : [results].flat();
+    } catch (error) {
+      if (!call.isAborted) throw error;
+    } finally {
+      call.end();
+      this.call = undefined;
+    }
+    delete round.culprit;
+    throw new KafkaError('TRANSACTION_ABORTED', reasonOf(call.signal.reason));
+  }
+
+  private async blaming<T>(round: Round<A, B>, record: ReceivedRecord<A, B>, work: Promise<T>): Promise<T> {
+    try {
+      return await work;
+    } catch (error) {
+      if (!(error instanceof KafkaError) || (this.careful > 0 && !passes(error))) round.culprit = record;
+      throw error;
+    }
+  }
+
+  private async failed(round: Round<A, B>, error: unknown): Promise<void> {
+    const { state } = this.output;
+    if (state.phase === 'fatal') throw state.error;
+    if (isKafkaError(error, 'CLOSED')) throw error;
+    if (round.culprit !== undefined) return this.blame(round.culprit, error);
+    if (!passes(error)) {
+      // Nobody is to blame even one by one: the offsets are refused, or the commit is in doubt.
+      if (this.careful > 0 || isKafkaError(error, 'TIMED_OUT')) throw firstCause(error);
+      this.careful = round.records.length;
+    }
+    await this.backOff(error);
+  }
+
+  private async blame(record: ReceivedRecord<A, B>, error: unknown): Promise<void> {
+    const { retry, deadLetters } = this.settings;
+    const { subscription, cluster } = this.feed.context;
+    for (const [place, { partition }] of this.troubles) if (partition.gone) this.troubles.delete(place);
+    const before = this.troubles.get(placeOf(record));
+    const attempts = (before?.attempts ?? 0) + 1;
+    const isHopeless = attempts >= retry.attempts || !retry.when(error);
+    // The dead letter itself has failed, or there is none.
+    if (before?.isHopeless === true || (isHopeless && deadLetters === undefined)) throw error;
+    const partition = subscription.find(record);
+    if (partition !== undefined)
+      this.troubles.set(placeOf(record), { partition, error, attempts, isHopeless });
+    this.aborts++;
+    this.lastError = error;
+    if (isHopeless) cluster.env.log.warn(`to be put aside: ${placeOf(record)} (${reasonOf(error)})`);
+    else await this.rest(backoffMs(cluster.env.random, retry.backoffMs, retry.maxBackoffMs, attempts));
+  }
+
+  private async backOff(error: unknown): Promise<void> {
+    const { env, settings } = this.feed.context.cluster;
+    this.lastError = error;
+    env.log.warn(`a transaction is tried again: ${reasonOf(error)}`);
+    const firstMs = Math.max(1, settings.retryBackoffMs);
+    await this.rest(backoffMs(env.random, firstMs, settings.retryBackoffMaxMs, ++this.aborts));
+  }
+
+  /** The membership has its turns meanwhile. */
+  private async rest(delayMs: number): Promise<void> {
+    let isOver = false;
+    const timer = this.feed.context.cluster.env.timers.after(Math.ceil(delayMs), () => {
+      isOver = true;
+      this.feed.context.wake();
+    });
+    try {
+      if (!this.isStopping)
+        await this.feed.reader.read(() => isOver || undefined, { signal: this.stopping.signal });
+    } finally {
+      timer.cancel();
+    }
+  }
+}
+
+/** A transaction that has failed says so at every later call. */
+function firstCause(error: unknown): unknown {
+  return isKafkaError(error, 'TRANSACTION_ABORTABLE') && error.cause !== undefined
+    ? firstCause(error.cause)
+    : error;
+}
+
+function passes(error: unknown): boolean {
+  const cause = firstCause(error);
+  return cause instanceof KafkaError && (cause.retriable || PASSING.has(cause.code));
+}

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { pause } from '../../../../src/clients/kafka/cluster/pause.ts';
+import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
+import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
+import { deadLetters } from '../../../../src/clients/kafka/handlers/dead-letters.ts';
+import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
+import type { ProducerOptions } from '../../../../src/clients/kafka/producer/producer-options.ts';
+import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
+import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
+
+const bootstrapServers = 'broker-1:9092';
+
+// biome-ignore lint/suspicious/noThenProperty: it is no function
+export const PUT_ASIDE = { then: deadLetters() };
+
+/** A broker with the topics `in` (two partitions), `in.dead` and `out`, and members of one group. */
+export class HandlerWorld {
+  readonly servers = new ClusterSimulation(5, {
+    'offsets.topic.replication.factor': '1',
+    'offsets.topic.num.partitions': '1',
+    'transaction.state.log.replication.factor': '1',
+    'transaction.state.log.min.isr': '1',
+    'transaction.state.log.num.partitions': '1',
+    'group.initial.rebalance.delay.ms': '0',
+  });
+  readonly sim = this.servers.sim;
+
+  static async tell(story: (world: HandlerWorld) => Promise<void>): Promise<void> {
+    const world = new HandlerWorld();
+    await world.sim.run(async () => {
+      await world.servers.start(1);
+      await world.servers.createTopic('in', [[1], [1]]);
+      for (const name of ['in.dead', 'out']) await world.servers.createTopic(name, [[1]]);
+      await story(world);
+      world.servers.end();
+    });
+  }
+
+  member<V = string>(name = 'a', options: Partial<ConsumerOptions<string, V>> = {}): Consumer<string, V> {
+    const consumer = new Consumer(this.sim.host(name).env, {
+      bootstrapServers,
+      groupId: 'group',
+      autoOffsetReset: 'earliest',
+      autoCommitIntervalMs: 200,
+      isolationLevel: 'read_committed',
+      keyDeserializer: stringSerde,
+      valueDeserializer: stringSerde as never,
+      ...options,
+    });
+    consumer.subscribe('in');
+    return consumer;
+  }
+
+  producer<V = string>(options: Partial<ProducerOptions<string, V>> = {}): Producer<string, V> {
+    return new Producer(this.sim.host('producer').env, { bootstrapServers, ...options });
+  }
+
+  /** The key of each is its first letter. */
+  async send(values: readonly string[], partition = 0): Promise<void> {
+    await using producer = this.producer();
+    const headers = { origin: 'test' };
+    await producer.sendMany(
+      values.map((value) => ({ topic: 'in', partition, key: value[0], value, headers })),
+    );
+  }
+
+  sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
+    return pause(this.sim.host('handler').env.timers, delayMs, signal);
+  }
+
+  until(condition: () => boolean): Promise<void> {
+    return this.servers.until(`${condition}`, async () => condition());
+  }
+
+  async committed(partition = 0): Promise<number> {
+    await using watcher = new Consumer(this.sim.host('watcher').env, { bootstrapServers, groupId: 'group' });
+    return (await watcher.committed([{ topic: 'in', partition }]))[0]?.offset ?? 0;
+  }
+
+  /** What is committed in a topic. */
+  async read(topic: string) {
+    await using reader = new Consumer(this.sim.host('watcher').env, {
+      bootstrapServers,
+      autoOffsetReset: 'earliest',
+      isolationLevel: 'read_committed',
+    });
+    reader.assign([{ topic, partition: 0 }]);
+    const records = await reader.poll({ timeoutMs: 1000 });
+    assert.deepEqual(await reader.poll({ timeoutMs: 100 }), []);
+    return records;
+  }
+
+  async values(topic: string): Promise<string[]> {
+    return (await this.read(topic)).map(({ value }) => String(value));
+  }
+}
+
+export function numbered(key: string, count: number): string[] {
+  return Array.from({ length: count }, (_, index) => `${key}${index}`);
+}
