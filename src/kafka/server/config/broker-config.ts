@@ -108,6 +108,9 @@ export function withDynamicConfig(
   dynamicBroker: ReadonlyMap<string, string>,
 ): LoadedBrokerConfig {
   const warnings: string[] = [];
+  const before = [config.layers.dynamicDefault, config.layers.dynamicBroker];
+  // As at most starts.
+  if ([...before, dynamicDefault, dynamicBroker].every(({ size }) => size === 0)) return { config, warnings };
   const usable = (stored: ReadonlyMap<string, string>, isDefault: boolean): Map<string, string> => {
     const layer = inClear(config.passwordEncoderSecret, stored);
     for (const key of stored.keys()) {
