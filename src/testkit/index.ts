@@ -11,6 +11,13 @@ export type { Content, ExpectedRecord, NewRecord, TestRecord } from './records.t
 export type { RequestFilter, SeenRequest } from './requests/request-filter.ts';
 export { clusterFixture, type RunnerHooks, type UseClusterOptions, useCluster } from './runners.ts';
 export type { KillOptions, TestBroker, TestZooKeeper } from './servers.ts';
+export type { FaultKind } from './simulate/faults.ts';
+export type { SimulateOptions } from './simulate/options.ts';
+export { noDuplicates, nothingLost, orderPerKey, type Rule } from './simulate/rules.ts';
+export { type SimulationReport, simulate } from './simulate/simulate.ts';
+export type { SimulatedProcess } from './simulate/simulated-process.ts';
+export { SimulationFailure } from './simulate/simulation-failure.ts';
+export type { FedRecord, WatchedRecord, World } from './simulate/world.ts';
 export type { ReadOptions, TestTopic } from './topic.ts';
 export type { Exchange, TrafficRecord } from './traffic/exchange.ts';
 export type { ReplayReport } from './traffic/replay.ts';

@@ -42,6 +42,7 @@ import { ourSecuredClientsScenario } from './scenarios/our-secured-clients.ts';
 import { ourSecuredZooKeeperClientScenario } from './scenarios/our-secured-zookeeper-client.ts';
 import { ourShellScenario } from './scenarios/our-shell.ts';
 import { ourToolsScenario } from './scenarios/our-tools.ts';
+import { plantedBugsScenario } from './scenarios/planted-bugs.ts';
 import { programScenarios } from './scenarios/programs.ts';
 import { prometheusScenario } from './scenarios/prometheus.ts';
 import { schemaRegistryScenario } from './scenarios/schema-registry.ts';
@@ -124,6 +125,7 @@ export const allScenarios: readonly Scenario[] = [
   ...consoleFrameScenarios,
   ...consoleRecordsScenarios,
   sevenDaysScenario,
+  plantedBugsScenario,
   mainJobScenario,
   ...documentationScenarios,
 ];

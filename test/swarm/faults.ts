@@ -1,7 +1,7 @@
 import type { SimHost } from '../../src/env/sim/sim-host.ts';
 import type { SimRandom } from '../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../src/env/sim/simulation.ts';
-import type { SupervisedServer } from './supervised-server.ts';
+import type { SupervisedServer } from '../../src/env/sim/supervised-server.ts';
 
 /** Something that goes wrong for a while. */
 export interface Fault {

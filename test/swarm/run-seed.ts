@@ -1,8 +1,8 @@
+import { drawSystems } from '../../src/env/sim/operating-systems.ts';
 import { Simulation } from '../../src/env/sim/simulation.ts';
+import { isDeath } from '../../src/env/sim/supervised-server.ts';
 import { InvariantViolation } from './invariant.ts';
 import { Nemesis } from './nemesis.ts';
-import { drawSystems } from './operating-systems.ts';
-import { isDeath } from './supervised-server.ts';
 import type { SimulatedSystem } from './system.ts';
 
 /** No run is meant to last so long. */

@@ -87,7 +87,7 @@ export class SimDisk {
   tree = new FileTree<SimFile>();
   readonly locks = new Map<string, LockHolder>();
   powerLosses = 0;
-  private readonly durableTree = new FileTree<SimFile>();
+  private durableTree = new FileTree<SimFile>();
   private journal: NameChange[] = [];
   private readonly random: SimRandom;
   private fall: Fall | undefined;
@@ -220,6 +220,13 @@ export class SimDisk {
       }
       for (const change of this.journal.splice(0)) applyTo(this.durableTree, change);
     };
+  }
+
+  /** Has what another disk shows in the place of its own files, all of it durable. Before a process has used it. */
+  copyFrom(other: SimDisk): void {
+    this.tree = other.tree.clone((file) => file.syncedCopy());
+    this.durableTree = this.tree.clone();
+    this.journal = [];
   }
 
   syncDelayMs(): number {

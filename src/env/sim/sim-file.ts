@@ -13,7 +13,7 @@ const LOSSES = ['all', 'tail', 'scattered', 'none'] as const;
 export class SimFile {
   modifiedMs: number;
   private cached = new PagedBytes();
-  private readonly device = new PagedBytes();
+  private device = new PagedBytes();
   /** Changes that the device may not have, oldest first. */
   private unsynced: Change[] = [];
   /** Changes that were dropped from `unsynced` because the device has them. */
@@ -59,6 +59,13 @@ export class SimFile {
     const count = Math.max(0, changeCount - this.syncedCount);
     for (const change of this.unsynced.splice(0, count)) this.apply(change);
     this.syncedCount += count;
+  }
+
+  syncedCopy(): SimFile {
+    const copy = new SimFile(this.modifiedMs);
+    copy.cached = this.cached.clone();
+    copy.device = this.cached.clone();
+    return copy;
   }
 
   /** The machine lost its power: the cache is gone, the device has some of what was not synced. */

@@ -21,7 +21,11 @@ export class SimRandom implements Random {
 
   /** 32 random bits. */
   private next(): number {
-    const [a = 0, b = 0, c = 0, d = 0] = this.state;
+    // One by one: taking the array apart would make an iterator for each draw.
+    const a = this.state[0] ?? 0;
+    const b = this.state[1] ?? 0;
+    const c = this.state[2] ?? 0;
+    const d = this.state[3] ?? 0;
     const scrambled = Math.imul(rotate(Math.imul(b, 5), 7), 9) >>> 0;
     const third = c ^ a;
     const fourth = d ^ b;

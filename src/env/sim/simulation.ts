@@ -13,6 +13,9 @@ const EVENTS_PER_ROUND = 1000;
 /** More events than this at one instant are a loop that time cannot end. */
 const MOST_EVENTS_AT_ONCE = 1_000_000;
 
+/** As they were when this was loaded: a test may fake them later. */
+const runtime = { immediate: setImmediate, tick: process.nextTick };
+
 export interface SimulationOptions {
   /** All that happens follows from it. */
   seed: number;
@@ -20,6 +23,8 @@ export interface SimulationOptions {
   epochMs?: number;
   /** Keeps the text of every event in {@link Simulation.trace}. */
   keepTrace?: boolean;
+  /** Gives the runtime's own loop its turn, and calls `goOn` then. Until the next call nothing runs but the simulation. */
+  nextRound?: (goOn: () => void) => void;
 }
 
 export interface RunOptions {
@@ -69,6 +74,7 @@ export class Simulation implements HostWorld {
   /** One line an event, when `keepTrace` is set. */
   readonly trace: string[] = [];
   private readonly keepTrace: boolean;
+  private readonly nextRound: (goOn: () => void) => void;
   private readonly queue = new EventQueue();
   private readonly waiters: Waiter[] = [];
   /** Whose process the last event was for; undefined when it was for none, or for nobody knows whom. */
@@ -86,6 +92,7 @@ export class Simulation implements HostWorld {
     this.seed = options.seed;
     this.epochMs = options.epochMs ?? Date.UTC(2024, 0, 1);
     this.keepTrace = options.keepTrace ?? false;
+    this.nextRound = options.nextRound ?? ((goOn) => runtime.immediate(goOn));
     this.random = new SimRandom(options.seed);
     this.wakeUps = this.random.branch('wake-ups');
     this.turns = this.random.branch('turns');
@@ -197,9 +204,9 @@ export class Simulation implements HostWorld {
     // A tick comes when promise reactions of the last event have all run. Now and then the runtime gets its turn, also at
     // the beginning: a tick that is asked for outside of a reaction comes before those that wait.
     for (let hops = 0; this.waiters.length > 0; hops++) {
-      await new Promise((resolve) => {
-        if (hops % EVENTS_PER_ROUND === 0) setImmediate(resolve);
-        else process.nextTick(resolve);
+      await new Promise<void>((resolve) => {
+        if (hops % EVENTS_PER_ROUND === 0) this.nextRound(resolve);
+        else runtime.tick(resolve);
       });
       this.endTurn();
       // Whoever waited goes on before the next event.

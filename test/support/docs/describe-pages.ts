@@ -14,6 +14,7 @@ const WITH_SERVERS_OF_THEIR_OWN = [
   'docs/kafka-delegation-tokens.md',
   'docs/quick-start.md',
   'docs/security.md',
+  'docs/testkit-simulate.md',
   'docs/tutorial-cluster.md',
   'docs/tutorial-members.md',
   'docs/tutorial-zookeeper.md',

@@ -1,5 +1,6 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
+import { SupervisedServer } from '../../../src/env/sim/supervised-server.ts';
 import type { TopicPartition } from '../../../src/kafka/log/topic-partition.ts';
 import { type Broker, startBroker } from '../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
@@ -23,7 +24,6 @@ import {
   wantOfDescriptors,
 } from '../faults.ts';
 import { eventually } from '../liveness.ts';
-import { SupervisedServer } from '../supervised-server.ts';
 import type { SimulatedSystem, SystemRun } from '../system.ts';
 import { ClusterRoute } from './connection.ts';
 import { GroupMember } from './group-member.ts';

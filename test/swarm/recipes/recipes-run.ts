@@ -1,6 +1,7 @@
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/index.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
+import { SupervisedServer } from '../../../src/env/sim/supervised-server.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/index.ts';
 import {
   brokenConnections,
@@ -19,7 +20,6 @@ import {
 } from '../faults.ts';
 import { InvariantViolation } from '../invariant.ts';
 import { eventually } from '../liveness.ts';
-import { SupervisedServer } from '../supervised-server.ts';
 import type { SimulatedSystem, SystemRun } from '../system.ts';
 import { serves } from '../zookeeper/server-watch.ts';
 import {

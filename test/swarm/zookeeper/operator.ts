@@ -1,13 +1,13 @@
 import type { Net } from '../../../src/env/net.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
+import type { SupervisedServer } from '../../../src/env/sim/supervised-server.ts';
 import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { parseQuorumConfig } from '../../../src/zookeeper/election/quorum-config.ts';
 import type { QuorumVerifier } from '../../../src/zookeeper/election/quorum-verifier.ts';
 import type { RunningZooKeeperServer } from '../../../src/zookeeper/index.ts';
 import { RawZkClient } from '../../support/raw-zk-client.ts';
-import type { SupervisedServer } from '../supervised-server.ts';
 import { CLIENT_PORT, roleAtFirst, serverIds, serverLine, type Topology } from './topology.ts';
 
 export interface OperatorParts {

@@ -1,7 +1,7 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { type Simulation, SimulationError } from '../../../src/env/sim/simulation.ts';
+import type { SupervisedServer } from '../../../src/env/sim/supervised-server.ts';
 import type { RunningZooKeeperServer } from '../../../src/zookeeper/index.ts';
-import type { SupervisedServer } from '../supervised-server.ts';
 import { serves } from './server-watch.ts';
 
 export type Actor = SupervisedServer<RunningZooKeeperServer>;

@@ -1,5 +1,6 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
+import { SupervisedServer } from '../../../src/env/sim/supervised-server.ts';
 import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import {
   type RunningZooKeeperServer,
@@ -33,7 +34,6 @@ import {
 } from '../faults.ts';
 import { History, InvariantViolation } from '../invariant.ts';
 import { eventually } from '../liveness.ts';
-import { SupervisedServer } from '../supervised-server.ts';
 import type { SimulatedSystem, SystemRun } from '../system.ts';
 import { AppliedTxns } from './applied-txns.ts';
 import { SwarmClient } from './client.ts';

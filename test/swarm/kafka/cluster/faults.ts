@@ -1,8 +1,8 @@
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
+import { isDeath, type SupervisedServer } from '../../../../src/env/sim/supervised-server.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { RawZkClient } from '../../../support/raw-zk-client.ts';
 import type { Fault } from '../../faults.ts';
-import { isDeath, type SupervisedServer } from '../../supervised-server.ts';
 import { type RunningBroker, ZK_PORT } from './servers.ts';
 
 type BrokerServer = SupervisedServer<RunningBroker>;

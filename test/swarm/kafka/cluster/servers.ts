@@ -1,4 +1,5 @@
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
+import { SupervisedServer } from '../../../../src/env/sim/supervised-server.ts';
 import type { CoordinatorGuards } from '../../../../src/kafka/coordinator/guards.ts';
 import type { ReplicationGuards } from '../../../../src/kafka/replica/guards.ts';
 import { type Broker, startBroker } from '../../../../src/kafka/server/broker.ts';
@@ -9,7 +10,6 @@ import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import type { LeaderAndIsrRequest } from '../../../../src/wire/kafka/messages/04-leader-and-isr.ts';
 import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../../src/zookeeper/index.ts';
-import { SupervisedServer } from '../../supervised-server.ts';
 import { AppliedTxns } from '../../zookeeper/applied-txns.ts';
 import { ServerWatch } from '../../zookeeper/server-watch.ts';
 import { ensembleConfig, STANDALONE } from '../../zookeeper/topology.ts';

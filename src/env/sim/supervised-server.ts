@@ -1,7 +1,7 @@
-import type { Env } from '../../src/env/env.ts';
-import type { SimHost } from '../../src/env/sim/sim-host.ts';
-import { ProcessGoneError } from '../../src/env/sim/sim-process.ts';
-import type { Simulation } from '../../src/env/sim/simulation.ts';
+import type { Env } from '../env.ts';
+import type { SimHost } from './sim-host.ts';
+import { ProcessGoneError } from './sim-process.ts';
+import type { Simulation } from './simulation.ts';
 
 const RESTART_AFTER_MS = 500;
 

@@ -1,4 +1,4 @@
-import type { Simulation } from '../../src/env/sim/simulation.ts';
+import type { Simulation } from './simulation.ts';
 
 /** Draws what the operating systems of a run's machines do about connections and turns, within what real ones do. */
 export function drawSystems(sim: Simulation): void {

@@ -1,0 +1,168 @@
+import { createHook } from 'node:async_hooks';
+import crypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
+import timers from 'node:timers';
+import { format } from 'node:util';
+import type { Clock } from '../clock.ts';
+
+export type Reach = 'timer' | 'clock' | 'randomness' | 'I/O';
+
+/**
+ * How closely code is watched. With `plain` errors have no stacks: servers make many in passing. `imports` also sees
+ * functions that were imported by name from `node:crypto`, at some milliseconds a run. `origins` knows where each timer and
+ * request comes from, and leaves promises slower in this process.
+ */
+export type Scrutiny = 'plain' | 'imports' | 'origins';
+
+export interface SealParts {
+  readonly scrutiny: Scrutiny;
+  /** What `Date` and `performance.now` tell. */
+  readonly clock: Clock;
+  /** What `Math.random` gives. */
+  random(): number;
+  /** Hears what is written to the console. */
+  print(text: string): void;
+  /** Code has reached outside. What is returned is thrown at it, where it can still be kept from doing so. */
+  breach(reach: Reach, what: string): Error;
+  unhandled(error: unknown): void;
+}
+
+/** As it was when this was loaded: a test may fake it later. */
+const { setImmediate } = timers;
+
+type Change = readonly [owner: object, key: string, value: unknown];
+
+/** By the names that `getActiveResourcesInfo` and hooks give them. */
+const RESOURCES: readonly (readonly [RegExp, Reach, string])[] = [
+  [/^Timeout$/, 'timer', 'a timer of Node'],
+  [/^(?:FSReq|FileHandle)/i, 'I/O', 'a file or a late import'],
+  [/^(?:TCP|UDP|Connect|PipeConnect|GetAddrInfo|QueryWrap)/i, 'I/O', 'the network'],
+  [/^(?:ProcessWrap|Worker)$/i, 'I/O', 'another process or thread'],
+];
+
+const resourceOf = (name: string) => RESOURCES.find(([pattern]) => pattern.test(name));
+
+/**
+ * Keeps code under simulation from the real clock, timers, randomness and I/O. A simulation runs in rounds, within each of
+ * which nothing else has a turn: the globals are replaced for exactly these, and other code of the process never sees that.
+ */
+export class Seal {
+  private readonly parts: SealParts;
+  private readonly changes: readonly Change[];
+
+  constructor(parts: SealParts) {
+    this.parts = parts;
+    const speed: Change[] = parts.scrutiny === 'plain' ? [[Error, 'stackTraceLimit', 0]] : [];
+    this.changes = [...this.substitutes(), ...this.refusals(), ...speed];
+  }
+
+  /** Node runs all reactions, and tells of rejections that nobody handled, between two immediates. */
+  nextRound(goOn: () => void): void {
+    let open = (): void => {};
+    setImmediate(() => {
+      open = this.close();
+      goOn();
+    });
+    setImmediate(() => open());
+  }
+
+  /** Resolves when the last round is over. */
+  opened(): Promise<void> {
+    return new Promise((resolve) => setImmediate(resolve));
+  }
+
+  private close(): () => void {
+    const { scrutiny } = this.parts;
+    const undos = [this.watchResources(), this.hearRejections(), ...this.changes.map(apply)];
+    if (scrutiny !== 'plain') syncBuiltinESMExports();
+    return () => {
+      for (const undo of undos.reverse()) undo();
+      if (scrutiny !== 'plain') syncBuiltinESMExports();
+    };
+  }
+
+  private watchResources(): () => void {
+    const { scrutiny, breach } = this.parts;
+    const see = (name: string): void => {
+      const [, reach, what] = resourceOf(name) ?? [];
+      if (reach !== undefined && what !== undefined) breach(reach, what);
+    };
+    if (scrutiny === 'origins') {
+      const hook = createHook({ init: (_, name) => (name === 'PROMISE' ? undefined : see(name)) }).enable();
+      return () => hook.disable();
+    }
+    // Nothing real can end within a round: what it has begun is still there at its end.
+    const before = process.getActiveResourcesInfo();
+    return () => {
+      for (const name of process.getActiveResourcesInfo()) {
+        const index = before.indexOf(name);
+        if (index < 0) see(name);
+        else before.splice(index, 1);
+      }
+    };
+  }
+
+  private hearRejections(): () => void {
+    const others = process.rawListeners('unhandledRejection') as NodeJS.UnhandledRejectionListener[];
+    const { unhandled } = this.parts;
+    process.removeAllListeners('unhandledRejection').on('unhandledRejection', unhandled);
+    return () => {
+      process.off('unhandledRejection', unhandled);
+      for (const other of others) process.on('unhandledRejection', other);
+    };
+  }
+
+  /** What belongs to no process can be the simulation's without more ado. */
+  private substitutes(): Change[] {
+    const { clock, random, print } = this.parts;
+    const date = new Proxy(Date, {
+      construct: (real, given, heir) =>
+        Reflect.construct(real, given.length === 0 ? [clock.nowMs()] : given, heir),
+      apply: (real) => new real(clock.nowMs()).toString(),
+    });
+    const log = (...what: unknown[]): void => print(format(...what));
+    return [
+      [Date, 'now', () => clock.nowMs()],
+      [globalThis, 'Date', date],
+      [performance, 'now', () => clock.monotonicMs()],
+      [Math, 'random', random],
+      ...['log', 'info', 'debug', 'warn', 'error'].map((level): Change => [console, level, log]),
+    ];
+  }
+
+  private refusals(): Change[] {
+    const refuse = (reach: Reach, what: string) => (): never => {
+      throw this.parts.breach(reach, what);
+    };
+    const all = (reach: Reach, owner: object, prefix: string, keys: readonly string[]): Change[] =>
+      keys.map((key) => [owner, key, refuse(reach, `${prefix}${key}`)]);
+    const hrtime = refuse('clock', 'process.hrtime');
+    const refuseWrite = refuse('I/O', 'a socket');
+    const { write } = Socket.prototype;
+    function writeIfStandard(this: Socket & { fd?: number }, ...given: Parameters<typeof write>): boolean {
+      return this.fd === 1 || this.fd === 2 ? write.apply(this, given) : refuseWrite();
+    }
+    return [
+      ...all('timer', globalThis, '', ['setTimeout', 'setInterval', 'setImmediate']),
+      ...all('timer', AbortSignal, 'AbortSignal.', ['timeout']),
+      ...all('randomness', crypto, 'crypto.', ['randomUUID', 'randomBytes', 'randomInt']),
+      ...all('randomness', globalThis.crypto, 'crypto.', ['randomUUID', 'getRandomValues']),
+      ...all('I/O', globalThis, '', ['fetch']),
+      [process, 'hrtime', Object.assign(hrtime, { bigint: hrtime })],
+      [Socket.prototype, 'connect', refuseWrite],
+      [Socket.prototype, 'write', writeIfStandard],
+    ];
+  }
+}
+
+/** Gives what undoes it. */
+function apply([owner, key, value]: Change): () => void {
+  const before = Object.getOwnPropertyDescriptor(owner, key);
+  const enumerable = before?.enumerable ?? false;
+  Object.defineProperty(owner, key, { value, enumerable, writable: true, configurable: true });
+  return () => {
+    if (before === undefined) Reflect.deleteProperty(owner, key);
+    else Object.defineProperty(owner, key, before);
+  };
+}

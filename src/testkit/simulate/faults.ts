@@ -1,0 +1,147 @@
+import type { SimHost } from '../../env/sim/sim-host.ts';
+import type { SimNetwork } from '../../env/sim/sim-network.ts';
+import { seconds } from './story.ts';
+
+export const FAULT_KINDS = [
+  'kill-process',
+  'stop-process',
+  'pause-process',
+  'cut-off-process',
+  'lose-answers',
+  'slow-network',
+  'kill-broker',
+  'pause-broker',
+  'cut-off-broker',
+  'kill-zookeeper',
+  'pause-zookeeper',
+  'cut-off-zookeeper',
+] as const;
+
+export type FaultKind = (typeof FAULT_KINDS)[number];
+
+/** A process or a server. */
+export interface Victim {
+  readonly name: string;
+  readonly host: SimHost;
+  readonly isUp: boolean;
+  kill(): void;
+  bringUp(): void;
+  askToStop?(gone: () => void): void;
+}
+
+export type Role = 'process' | 'broker' | 'zookeeper';
+
+export interface Blow {
+  readonly victim: Victim;
+  readonly paths: Paths;
+  readonly lastsMs: number;
+  tell(what: string): void;
+}
+
+export interface Fault {
+  readonly aimsAt: Role;
+  /** How often it is drawn beside others: users' own code is what is under test. */
+  readonly weight: number;
+  /** Resolves when it is over. `lasting` does when its time is up. */
+  strike(blow: Blow, lasting: () => Promise<void>): Promise<void>;
+}
+
+/** The paths between machines, of which each is open when no fault blocks it any more. */
+export class Paths {
+  private readonly network: SimNetwork;
+  private readonly blocks = new Map<string, number>();
+
+  constructor(network: SimNetwork) {
+    this.network = network;
+  }
+
+  /** Gives what opens them again. */
+  block(name: string, ways: 'inward' | 'both'): () => void {
+    const paths = this.of(name, ways);
+    const count = (by: number): void => {
+      for (const [from, to] of paths) {
+        const blocks = (this.blocks.get(`${from}>${to}`) ?? 0) + by;
+        this.blocks.set(`${from}>${to}`, blocks);
+        this.network.setLink(from, to, { blocked: blocks > 0 });
+      }
+    };
+    count(1);
+    return () => count(-1);
+  }
+
+  delay(name: string, maxDelayMs = this.network.conditions.maxDelayMs): void {
+    for (const [from, to] of this.of(name, 'both')) this.network.setLink(from, to, { maxDelayMs });
+  }
+
+  breakConnections(name: string): void {
+    this.network.breakConnections([name], [...this.network.hosts.keys()]);
+  }
+
+  private of(name: string, ways: 'inward' | 'both'): (readonly [string, string])[] {
+    const others = [...this.network.hosts.keys()].filter((other) => other !== name);
+    const inward = others.map((other) => [other, name] as const);
+    return ways === 'inward' ? inward : [...inward, ...others.map((other) => [name, other] as const)];
+  }
+}
+
+const LONGEST_DELAY_MS = 500;
+
+const kill: Fault['strike'] = async ({ victim, lastsMs, tell }, lasting) => {
+  tell(`${victim.name} is killed, and stays away for ${seconds(lastsMs)}`);
+  victim.kill();
+  await lasting();
+  victim.bringUp();
+};
+
+const stop: Fault['strike'] = ({ victim, tell }) => {
+  tell(`${victim.name} is asked to stop`);
+  return new Promise((resolve) => victim.askToStop?.(resolve));
+};
+
+const pause: Fault['strike'] = async ({ victim, lastsMs, tell }, lasting) => {
+  tell(`${victim.name} stands still for ${seconds(lastsMs)}`);
+  const resume = victim.host.suspend();
+  await lasting();
+  tell(`${victim.name} goes on`);
+  resume();
+};
+
+const cutOff: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting) => {
+  tell(`${victim.name} is cut off from the network for ${seconds(lastsMs)}`);
+  const open = paths.block(victim.name, 'both');
+  await lasting();
+  tell(`${victim.name} is reached again`);
+  open();
+};
+
+const loseAnswers: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting) => {
+  tell(`answers to ${victim.name} are lost for ${seconds(lastsMs)}, while its requests arrive`);
+  const open = paths.block(victim.name, 'inward');
+  await lasting();
+  tell(`the connections of ${victim.name} break`);
+  paths.breakConnections(victim.name);
+  open();
+};
+
+const slowNetwork: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting) => {
+  const delayMs = Math.min(LONGEST_DELAY_MS, lastsMs);
+  tell(`packets of ${victim.name} take up to ${seconds(delayMs)}, for ${seconds(lastsMs)}`);
+  paths.delay(victim.name, delayMs);
+  await lasting();
+  paths.delay(victim.name);
+};
+
+export const FAULTS: Readonly<Record<FaultKind, Fault>> = {
+  'kill-process': { aimsAt: 'process', weight: 4, strike: kill },
+  'stop-process': { aimsAt: 'process', weight: 2, strike: stop },
+  'pause-process': { aimsAt: 'process', weight: 4, strike: pause },
+  'cut-off-process': { aimsAt: 'process', weight: 3, strike: cutOff },
+  'lose-answers': { aimsAt: 'process', weight: 4, strike: loseAnswers },
+  'slow-network': { aimsAt: 'process', weight: 1, strike: slowNetwork },
+  'kill-broker': { aimsAt: 'broker', weight: 2, strike: kill },
+  'pause-broker': { aimsAt: 'broker', weight: 1, strike: pause },
+  'cut-off-broker': { aimsAt: 'broker', weight: 1, strike: cutOff },
+  'kill-zookeeper': { aimsAt: 'zookeeper', weight: 1, strike: kill },
+  'pause-zookeeper': { aimsAt: 'zookeeper', weight: 0.5, strike: pause },
+  'cut-off-zookeeper': { aimsAt: 'zookeeper', weight: 0.5, strike: cutOff },
+};

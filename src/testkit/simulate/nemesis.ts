@@ -1,0 +1,101 @@
+import type { SimMachine } from '../../env/sim/sim-machine.ts';
+import type { SimRandom } from '../../env/sim/sim-random.ts';
+import { FAULTS, type FaultKind, Paths, type Role, type Victim } from './faults.ts';
+import { pass, type Stage } from './stage.ts';
+
+/** A run has one fault for so much of its duration at the most. */
+const MS_PER_FAULT = 1500;
+const AMBUSH = { chance: 0.7, mostSteps: 12, patienceMs: 1500 } as const;
+const SHORTEST_MS = 10;
+const SHORT_OF_SESSIONS_MS = 3000;
+
+interface Ambush {
+  readonly host: SimMachine;
+  steps: number;
+  spring(): void;
+}
+
+/** Draws the faults of a run, and carries them out. */
+export class Nemesis {
+  readonly struck: FaultKind[] = [];
+  private readonly stage: Stage;
+  private readonly victims: Readonly<Record<Role, readonly Victim[]>>;
+  private readonly random: SimRandom;
+  private readonly paths: Paths;
+  /** Each has one fault at a time. */
+  private readonly taken = new Set<Victim>();
+  private readonly ambushes = new Set<Ambush>();
+
+  constructor(stage: Stage, victims: Readonly<Record<Role, readonly Victim[]>>) {
+    this.stage = stage;
+    this.victims = victims;
+    this.random = stage.sim.random.branch('faults');
+    this.paths = new Paths(stage.sim.network);
+  }
+
+  /** Resolves when all faults are over. */
+  async run(allowed: readonly FaultKind[]): Promise<void> {
+    const { random, stage } = this;
+    const possible = allowed.filter((kind) => this.victims[FAULTS[kind].aimsAt].length > 0);
+    // With few kinds a run has the same one several times, which many mistakes need.
+    const some = possible.filter(() => random.chance(0.5));
+    const kinds = some.length > 0 ? some : possible;
+    const length = kinds.length === 0 ? 0 : 1 + random.below(Math.ceil(stage.durationMs / MS_PER_FAULT));
+    const faults = Array.from({ length }, () => this.strike(this.choose(kinds), random.fork()));
+    await Promise.all([pass(stage.sim, stage.durationMs), ...faults]);
+  }
+
+  /** A machine has had a turn. */
+  sawStep(host: SimMachine): void {
+    for (const ambush of this.ambushes) if (ambush.host === host && --ambush.steps === 0) ambush.spring();
+  }
+
+  private choose(kinds: readonly FaultKind[]): FaultKind {
+    let rest = this.random.float() * kinds.reduce((sum, kind) => sum + FAULTS[kind].weight, 0);
+    return kinds.reduce((chosen, kind) => {
+      rest -= FAULTS[chosen].weight;
+      return rest < 0 ? chosen : kind;
+    });
+  }
+
+  private async strike(kind: FaultKind, random: SimRandom): Promise<void> {
+    const { stage, paths, taken } = this;
+    const { sim, story } = stage;
+    const fault = FAULTS[kind];
+    await pass(sim, random.between(0, stage.durationMs));
+    const free = this.victims[fault.aimsAt].filter((victim) => victim.isUp && !taken.has(victim));
+    const victim = free[Math.floor(random.float() * free.length)];
+    if (victim === undefined) return;
+    taken.add(victim);
+    if (random.chance(AMBUSH.chance)) await this.lieInWait(victim.host, 1 + random.below(AMBUSH.mostSteps));
+    if (victim.isUp) {
+      this.struck.push(kind);
+      const lastsMs = this.drawLength(random);
+      await fault.strike({ victim, paths, lastsMs, tell: (what) => story.tell(what) }, () =>
+        pass(sim, lastsMs),
+      );
+    }
+    taken.delete(victim);
+  }
+
+  /** At any time a process is most often idle. Right behind one of its steps it is in the middle of something. */
+  private async lieInWait(host: SimMachine, steps: number): Promise<void> {
+    const { sim } = this.stage;
+    await new Promise<void>((resolve) => {
+      const spring = (): void => {
+        if (this.ambushes.delete(ambush)) sim.schedule(0, 'ambush', resolve);
+      };
+      const ambush = { host, steps, spring };
+      this.ambushes.add(ambush);
+      sim.schedule(AMBUSH.patienceMs, 'end of an ambush', spring);
+    });
+  }
+
+  /** A blink as often as a second; or so long that others take the victim for dead. */
+  private drawLength(random: SimRandom): number {
+    if (random.chance(0.4)) {
+      return Math.max(SHORT_OF_SESSIONS_MS, this.stage.longestSessionMs) * random.between(1, 2);
+    }
+    return SHORTEST_MS * (SHORT_OF_SESSIONS_MS / SHORTEST_MS) ** random.float();
+  }
+}

@@ -1,0 +1,123 @@
+import { closestWord } from '../../base/closest-word.ts';
+import { type Duration, millisecondsOf } from '../../base/duration.ts';
+import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from '../layout.ts';
+import { FAULT_KINDS, type FaultKind } from './faults.ts';
+import type { Rule } from './rules.ts';
+import type { World } from './world.ts';
+
+/** `S` is the state that a run of the program makes, and that its rules look at. */
+export interface SimulateOptions<S> extends LayoutOptions {
+  /** Called for each seed: makes all state anew, spawns the processes, and gives what the rules need. */
+  readonly program: (world: World) => S | Promise<S>;
+  readonly rules?: (state: S) => Readonly<Record<string, Rule>>;
+  /** How many. Default 100. */
+  readonly seeds?: number;
+  /** Default 1. */
+  readonly firstSeed?: number;
+  /** This one alone, whatever `seeds` says. */
+  readonly seed?: number;
+  /** The kinds that may be drawn. Default: all. */
+  readonly faults?: readonly FaultKind[];
+  /** For so much simulated time faults begin and records are fed. Default 10 s. */
+  readonly duration?: Duration;
+  /** So long after the last fault every `eventually` has to hold. Default 5 min. */
+  readonly settleWithin?: Duration;
+  /** Prints the story of each seed as it happens. */
+  readonly verbose?: boolean;
+  /** Prints neither progress nor failure. */
+  readonly quiet?: boolean;
+}
+
+/** The options, checked and with their defaults. */
+export interface Plan<S> extends Required<Pick<SimulateOptions<S>, 'program' | 'rules' | 'faults'>> {
+  readonly layout: Layout;
+  readonly firstSeed: number;
+  readonly seeds: number;
+  readonly durationMs: number;
+  readonly settleWithinMs: number;
+  readonly isVerbose: boolean;
+  readonly isQuiet: boolean;
+}
+
+const OPTIONS = [
+  ...[
+    'program',
+    'rules',
+    'seeds',
+    'firstSeed',
+    'seed',
+    'faults',
+    'duration',
+    'settleWithin',
+    'verbose',
+    'quiet',
+  ],
+  ...LAYOUT_OPTIONS,
+];
+/** Sessions may be short, for each simulated second has its price. */
+const CONFIG = { 'group.min.session.timeout.ms': '1000', 'zookeeper.session.timeout.ms': '6000' };
+const ZOOKEEPER_CONFIG = {
+  tickTime: '1000',
+  minSessionTimeout: '1000',
+  maxSessionTimeout: '60000',
+  preAllocSize: '1',
+};
+const LAST_SEED = 0xffff_ffff;
+const LONGEST_MS = 24 * 60 * 60_000;
+
+export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
+  refuseUnknown('simulate', options, OPTIONS);
+  const { program, rules = () => ({}), faults = FAULT_KINDS, seed } = options;
+  if (typeof program !== 'function') throw new TypeError('simulate needs program: (world) => ...');
+  if (typeof rules !== 'function') throw new TypeError('rules is a function: (state) => ({ name: rule })');
+  checkFaults(faults);
+  return {
+    program,
+    rules,
+    faults: FAULT_KINDS.filter((kind) => faults.includes(kind)),
+    layout: simulatedLayout(options),
+    firstSeed: wholeNumber(
+      seed === undefined ? 'firstSeed' : 'seed',
+      seed ?? options.firstSeed ?? 1,
+      0,
+      LAST_SEED,
+    ),
+    seeds: seed === undefined ? wholeNumber('seeds', options.seeds ?? 100, 1, LAST_SEED) : 1,
+    durationMs: withinADay(options.duration ?? '10 s', 'duration'),
+    settleWithinMs: withinADay(options.settleWithin ?? '5 min', 'settleWithin'),
+    isVerbose: options.verbose === true,
+    isQuiet: options.quiet === true,
+  };
+}
+
+function checkFaults(faults: readonly FaultKind[]): void {
+  const all = FAULT_KINDS.join(', ');
+  if (!Array.isArray(faults)) throw new TypeError(`faults is a list of some of ${all}`);
+  for (const kind of faults) {
+    if (FAULT_KINDS.includes(kind)) continue;
+    const meant = closestWord(String(kind), FAULT_KINDS);
+    throw new TypeError(
+      `there is no fault ${kind}: ${meant ? `did you mean ${meant}?` : `there are ${all}`}`,
+    );
+  }
+}
+
+function simulatedLayout(options: LayoutOptions): Layout {
+  const isZooKeeperAlone = options.brokers === 0;
+  const layout = layoutOf(isZooKeeperAlone ? { ...options, brokers: 1 } : options);
+  if (isZooKeeperAlone && layout.topics.length > 0)
+    throw new TypeError('topics need brokers, and brokers is 0');
+  return {
+    ...layout,
+    brokerIds: isZooKeeperAlone ? [] : layout.brokerIds,
+    config: { ...CONFIG, ...layout.config },
+    zookeeperConfig: { ...ZOOKEEPER_CONFIG, ...layout.zookeeperConfig },
+  };
+}
+
+function withinADay(duration: Duration, what: string): number {
+  const ms = millisecondsOf(duration, what);
+  if (ms >= 1 && ms <= LONGEST_MS) return ms;
+  throw new RangeError(`${what} is ${duration}: give from 1 ms to a day`);
+}

@@ -1,0 +1,188 @@
+import { type Reach, type Scrutiny, Seal } from '../../env/node/seal.ts';
+import { drawSystems } from '../../env/sim/operating-systems.ts';
+import { Simulation } from '../../env/sim/simulation.ts';
+import { isDeath } from '../../env/sim/supervised-server.ts';
+import type { FaultKind } from './faults.ts';
+import { type Breakage, Judge } from './judge.ts';
+import { Nemesis } from './nemesis.ts';
+import type { Plan } from './options.ts';
+import { Servers, type Template } from './servers.ts';
+import { pass, type Stage, textOfError } from './stage.ts';
+import { Story, seconds } from './story.ts';
+import { RunWorld } from './world.ts';
+
+export const STAYS_INSIDE = 'the program stays in the simulation';
+
+const LOOK_EVERY_MS = 250;
+/** For so long all has to be well before a run ends: what is on its way may still break a rule. */
+const QUIET_MS = 2000;
+const YEAR_MS = 365 * 24 * 60 * 60_000;
+const REMEDIES: Readonly<Record<Reach, string>> = {
+  timer: 'Wait by sleep() of the process',
+  clock: 'Use now() of the process',
+  randomness: 'Use random() or uuid() of the process',
+  'I/O': 'Put an object in memory in its place, and import and read what is needed before simulate is called',
+};
+
+export interface Outcome {
+  readonly breakage: Breakage | undefined;
+  readonly story: readonly string[];
+  readonly faults: readonly FaultKind[];
+  readonly events: number;
+  readonly simulatedMs: number;
+  /** Equal for equal sequences of events. */
+  readonly digest: number;
+}
+
+export interface RunOptions {
+  readonly seed: number;
+  readonly scrutiny: Scrutiny;
+  readonly echo?: ((line: string) => void) | undefined;
+}
+
+/** One seed: the servers start, the program runs under faults, and then in peace until all has come true. */
+export class Run<S> {
+  private readonly plan: Plan<S>;
+  private readonly sim: Simulation;
+  private readonly seal: Seal;
+  private readonly servers: Servers;
+  private readonly stage: Stage;
+  private readonly world: RunWorld;
+  private readonly nemesis: Nemesis;
+  private judge: Judge | undefined;
+  private breakage: Breakage | undefined;
+  private ending: readonly string[] = [];
+  private isOver = false;
+  private beganAtMs = 0;
+  private eventsSeen = 0;
+
+  constructor(plan: Plan<S>, template: Template, { seed, scrutiny, echo }: RunOptions) {
+    const sim = new Simulation({ seed, nextRound: (goOn) => this.seal.nextRound(goOn) });
+    const story = new Story(() => sim.nowMs - this.beganAtMs, echo);
+    const draws = sim.random.branch('Math.random');
+    this.plan = plan;
+    this.sim = sim;
+    this.seal = new Seal({
+      scrutiny,
+      clock: { nowMs: () => Math.floor(sim.epochMs + sim.nowMs), monotonicMs: () => sim.nowMs },
+      random: () => draws.float(),
+      print: (text) => story.tell(`${sim.lastHost?.name ?? 'program'}: ${text}`, 'output'),
+      breach: (reach, what) => {
+        const cause = new Error(`${what} is real, and no seed can repeat it. ${REMEDIES[reach]}`);
+        this.fail({ rule: STAYS_INSIDE, detail: cause.message, cause });
+        return cause;
+      },
+      unhandled: (cause) => {
+        if (!isDeath(cause))
+          this.fail({ rule: 'every rejection is handled', detail: textOfError(cause), cause });
+      },
+    });
+    this.servers = new Servers(sim, template);
+    const { brokers, zookeepers } = this.servers;
+    const { bootstrapServers, zookeeperConnect } = template.blueprint;
+    this.stage = {
+      sim,
+      story,
+      bootstrapServers,
+      zookeeperConnect,
+      durationMs: plan.durationMs,
+      longestSessionMs: brokers.length > 1 ? Number(plan.layout.config['zookeeper.session.timeout.ms']) : 0,
+      fail: (breakage) => this.fail(breakage),
+    };
+    this.world = new RunWorld(this.stage, template.partitions);
+    this.nemesis = new Nemesis(this.stage, {
+      process: this.world.targets,
+      broker: brokers,
+      zookeeper: zookeepers,
+    });
+  }
+
+  async outcome(): Promise<Outcome> {
+    const { sim } = this;
+    const crash = (cause: unknown): void => {
+      this.fail({ rule: 'no mistake in the program', detail: textOfError(cause), cause });
+    };
+    // From an event, so that it begins behind the seal.
+    sim.schedule(0, 'begin', () => void this.play().catch(crash));
+    await sim.runUntil(() => this.look(), { withinMs: YEAR_MS }).catch(crash);
+    await this.seal.opened();
+    return {
+      breakage: this.breakage,
+      story: this.ending,
+      faults: this.nemesis.struck,
+      events: sim.events,
+      simulatedMs: sim.nowMs - this.beganAtMs,
+      digest: sim.traceDigest,
+    };
+  }
+
+  private fail(breakage: Breakage): void {
+    // Whatever else went wrong may have come of that.
+    const outweighs = breakage.rule === STAYS_INSIDE && this.breakage?.rule !== STAYS_INSIDE;
+    if (this.breakage !== undefined && !outweighs) return;
+    this.breakage = breakage;
+    this.ending = this.stage.story.ending();
+  }
+
+  /** Between events. True when the run is over. */
+  private look(): boolean {
+    const { events, lastHost } = this.sim;
+    if (this.breakage === undefined && events !== this.eventsSeen) {
+      this.eventsSeen = events;
+      if (lastHost !== undefined) this.nemesis.sawStep(lastHost);
+      const broken = this.servers.has(lastHost) ? undefined : this.judge?.broken();
+      if (broken !== undefined) this.fail(broken);
+    }
+    return this.isOver || this.breakage !== undefined;
+  }
+
+  private async play(): Promise<void> {
+    const { sim, plan, stage, world } = this;
+    await this.servers.start();
+    this.beganAtMs = sim.nowMs;
+    const patience = sim.schedule(plan.settleWithinMs, 'the program is late', () => {
+      const detail = 'program has not returned: it sets a run up, and leaves the waiting to what it spawns';
+      this.fail({ rule: 'no mistake in the program', detail });
+    });
+    const state = await plan.program(world);
+    patience.cancel();
+    if (world.processes.length === 0) throw new TypeError('program has spawned no process');
+    this.judge = new Judge(plan.rules(state));
+    drawSystems(sim);
+    await this.nemesis.run(plan.faults);
+    stage.story.tell('the faults are over');
+    await this.settle(this.judge);
+    this.isOver = true;
+  }
+
+  private async settle(judge: Judge): Promise<void> {
+    const { sim, plan } = this;
+    const untilMs = sim.nowMs + plan.settleWithinMs;
+    for (let wellSinceMs = sim.nowMs; sim.nowMs - wellSinceMs <= QUIET_MS; await pass(sim, LOOK_EVERY_MS)) {
+      const missing = this.unrest() ?? judge.outstanding();
+      if (missing === undefined) continue;
+      wellSinceMs = sim.nowMs;
+      if (sim.nowMs < untilMs) continue;
+      this.fail({
+        ...missing,
+        detail: `${missing.detail} (${seconds(plan.settleWithinMs)} after the last fault)`,
+      });
+      return;
+    }
+  }
+
+  private unrest(): Breakage | undefined {
+    const { sim, world } = this;
+    for (const { name, lastCrash } of world.processes) {
+      if (lastCrash === undefined || sim.nowMs - lastCrash.atMs > QUIET_MS / 2) continue;
+      const cause = lastCrash.error;
+      return {
+        rule: 'processes come to rest',
+        detail: `${name} still crashes: ${textOfError(cause)}`,
+        cause,
+      };
+    }
+    if (world.unwritten === 0) return undefined;
+    return { rule: 'what is fed is written', detail: `${world.unwritten} records are not acknowledged` };
+  }
+}

@@ -1,0 +1,167 @@
+import { Admin } from '../../clients/kafka/admin/admin.ts';
+import type { Env } from '../../env/env.ts';
+import type { Log } from '../../env/log.ts';
+import type { SimDisk } from '../../env/sim/sim-disk.ts';
+import type { SimHost } from '../../env/sim/sim-host.ts';
+import type { SimMachine } from '../../env/sim/sim-machine.ts';
+import { Simulation } from '../../env/sim/simulation.ts';
+import type { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
+import { Blueprint } from '../blueprint.ts';
+import { firstTopics } from '../first-topics.ts';
+import type { Layout } from '../layout.ts';
+import type { MachineName, Machines } from '../machines.ts';
+import { Nodes } from '../nodes.ts';
+import type { Victim } from './faults.ts';
+
+const PORTS = { broker: 9092, client: 2181, quorum: 2888, election: 3888 } as const;
+const RESTART_AFTER_MS = 500;
+/** The files of a run are from a minute before it. */
+const FIRST_START_EPOCH_MS = Date.UTC(2023, 11, 31, 23, 59);
+
+const ignore = (): void => {};
+/** What servers make of faults is no part of a program's story. */
+const UNHEARD: Log = {
+  trace: ignore,
+  debug: ignore,
+  info: ignore,
+  warn: ignore,
+  error: ignore,
+  child: () => UNHEARD,
+  isEnabled: () => false,
+};
+
+const hostNameOf = ({ role, id }: MachineName): string => `${role}-${id}`;
+
+const addressOf: Machines['addressOf'] = (machine, port) => ({
+  host: hostNameOf(machine),
+  port: PORTS[machine.role === 'broker' ? 'broker' : port],
+});
+
+/** A cluster that has been started, given its topics and stopped: every seed begins with its files. */
+export interface Template {
+  readonly blueprint: Blueprint;
+  /** By the names of their hosts. */
+  readonly disks: ReadonlyMap<string, SimDisk>;
+  /** How many each topic has. */
+  readonly partitions: ReadonlyMap<string, number>;
+}
+
+/** `log` hears what is amiss with the configuration. */
+export async function makeTemplate(layout: Layout, log: Log): Promise<Template> {
+  const blueprint = new Blueprint(layout, { addressOf });
+  const topics = layout.brokerIds.length === 0 ? [] : firstTopics(blueprint, { log });
+  const sim = new Simulation({ seed: 0, epochMs: FIRST_START_EPOCH_MS });
+  const servers = new Servers(sim, { blueprint, disks: new Map(), partitions: new Map() });
+  const partitions = new Map<string, number>();
+  await sim.run(async () => {
+    await servers.start();
+    if (topics.length > 0) {
+      await using admin = new Admin(sim.host('admin').env, { bootstrapServers: blueprint.bootstrapServers });
+      await admin.createTopics(topics);
+      await servers.agree((image) => topics.every(({ name }) => image.topic(name) !== undefined));
+    }
+    for (const { name } of topics)
+      partitions.set(name, servers.nodes.images()[0]?.topic(name)?.partitions.size ?? 0);
+    await servers.stop();
+  });
+  const disks = new Map([...sim.network.hosts].map(([name, { disk }]) => [name, disk]));
+  return { blueprint, disks, partitions };
+}
+
+/** The servers of a run. One that gives up is started again, as by an init system. */
+export class Servers {
+  readonly nodes: Nodes;
+  readonly brokers: readonly Victim[];
+  readonly zookeepers: readonly Victim[];
+  private readonly sim: Simulation;
+  private readonly hosts = new Set<SimMachine | undefined>();
+  /** Hosts that are meant to be down. */
+  private readonly downed = new Set<SimHost>();
+
+  constructor(sim: Simulation, { blueprint, disks }: Template) {
+    const { brokerIds, zookeeperIds } = blueprint.layout;
+    this.sim = sim;
+    this.nodes = new Nodes(blueprint, {
+      addressOf,
+      boot: (machine) => this.boot(machine),
+      kill: (machine) => this.end(machine),
+    });
+    this.zookeepers = zookeeperIds.map((id) => this.victimOf({ role: 'zookeeper', id }));
+    this.brokers = brokerIds.map((id) => this.victimOf({ role: 'broker', id }));
+    for (const { name, host } of [...this.zookeepers, ...this.brokers]) {
+      const disk = disks.get(name);
+      if (disk !== undefined) host.disk.copyFrom(disk);
+      this.hosts.add(host);
+    }
+  }
+
+  has(host: SimMachine | undefined): boolean {
+    return this.hosts.has(host);
+  }
+
+  /** Resolves when all serve, and all replicas are in sync. */
+  async start(): Promise<void> {
+    const { nodes, sim } = this;
+    await nodes.startAll('zookeeper');
+    await sim.runUntil(() => nodes.hasQuorum);
+    await nodes.startAll('broker');
+    await this.agree(
+      (image) =>
+        nodes.blueprint.layout.brokerIds.every((id) => image.broker(id) !== undefined) &&
+        [...image.topics()].every(({ partitions }) =>
+          [...partitions.values()].every(
+            ({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length,
+          ),
+        ),
+    );
+  }
+
+  /** Resolves when that is so in the eyes of all brokers. */
+  agree(isSo: (image: ClusterImage) => boolean): Promise<void> {
+    return this.sim.runUntil(() => this.nodes.images().every(isSo));
+  }
+
+  /** In good order. */
+  async stop(): Promise<void> {
+    const { brokerIds, zookeeperIds } = this.nodes.blueprint.layout;
+    for (const { host } of [...this.brokers, ...this.zookeepers]) this.downed.add(host);
+    for (const id of brokerIds) await this.nodes.stop({ role: 'broker', id });
+    await Promise.all(zookeeperIds.map((id) => this.nodes.stop({ role: 'zookeeper', id })));
+  }
+
+  private boot(machine: MachineName): Env {
+    const host = this.sim.host(hostNameOf(machine));
+    return { ...(host.isUp ? host.env : host.restart()), log: UNHEARD };
+  }
+
+  private end(machine: MachineName): void {
+    const host = this.sim.host(hostNameOf(machine));
+    host.kill();
+    if (this.downed.has(host)) return;
+    this.sim.schedule(RESTART_AFTER_MS, `start ${host.name}`, () => this.bringUp(machine));
+  }
+
+  private bringUp(machine: MachineName): void {
+    // A start that fails ends the process, which brings the next one.
+    this.nodes.start(machine).catch(ignore);
+  }
+
+  private victimOf(machine: MachineName): Victim {
+    const host = this.sim.host(hostNameOf(machine));
+    return {
+      name: host.name,
+      host,
+      get isUp() {
+        return host.isUp;
+      },
+      kill: () => {
+        this.downed.add(host);
+        this.nodes.kill(machine);
+      },
+      bringUp: () => {
+        this.downed.delete(host);
+        this.bringUp(machine);
+      },
+    };
+  }
+}

@@ -1,0 +1,78 @@
+import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { nodeConsole } from '../../env/node/node-console.ts';
+import { ProgressLine } from '../../env/node/progress-line.ts';
+import type { FaultKind } from './faults.ts';
+import type { Breakage } from './judge.ts';
+import { type Plan, planOf, type SimulateOptions } from './options.ts';
+import { type Outcome, Run, STAYS_INSIDE } from './run.ts';
+import { makeTemplate, type Template } from './servers.ts';
+import { SimulationFailure } from './simulation-failure.ts';
+
+/** Of all seeds together. */
+export interface SimulationReport {
+  readonly seeds: number;
+  /** How often each kind has struck. */
+  readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
+  readonly events: number;
+  readonly simulatedMs: number;
+  /** Equal where the same has happened in the same order. */
+  readonly digest: string;
+}
+
+const NOT_REPEATED: Breakage = {
+  rule: 'the same seed gives the same run',
+  detail:
+    'this one ran in two ways. Make all state within program, for what is kept outside goes from run to run, and take nothing from the real machine',
+};
+
+/**
+ * Runs a program with a cluster in simulated time, once for each seed, under faults that are drawn from it. Rejects with a
+ * {@link SimulationFailure} at the first seed that breaks a rule.
+ */
+export async function simulate<S>(options: SimulateOptions<S>): Promise<SimulationReport> {
+  const plan = planOf(options);
+  const template = await makeTemplate(plan.layout, createNodeEnv({ logLevel: 'warn' }).log);
+  const { firstSeed, seeds, isQuiet, isVerbose } = plan;
+  const progress = new ProgressLine();
+  const echo = isVerbose ? nodeConsole.error : undefined;
+  const faults: Partial<Record<FaultKind, number>> = {};
+  let [events, simulatedMs, digest] = [0, 0, 0];
+  for (let done = 0; done < seeds; done++) {
+    const seed = firstSeed + done;
+    if (!isQuiet && !isVerbose) progress.show(`simulate: seed ${seed}, ${done} of ${seeds} have passed`);
+    echo?.(`seed ${seed}`);
+    const outcome = await new Run(plan, template, { seed, scrutiny: 'plain', echo }).outcome();
+    const failure =
+      done === 0 || outcome.breakage !== undefined ? await verify(plan, template, seed, outcome) : undefined;
+    if (failure !== undefined) {
+      progress.erase();
+      if (!isQuiet) nodeConsole.error(failure.message);
+      throw failure;
+    }
+    for (const kind of outcome.faults) faults[kind] = (faults[kind] ?? 0) + 1;
+    events += outcome.events;
+    simulatedMs += outcome.simulatedMs;
+    digest = Math.imul(digest ^ outcome.digest, 0x0100_0193) >>> 0;
+  }
+  progress.erase();
+  return { seeds, faults, events, simulatedMs: Math.round(simulatedMs), digest: digest.toString(16) };
+}
+
+/** Runs a seed again under closer watch, and with stacks: a seed that is named has to be one that can be repeated. */
+async function verify<S>(
+  plan: Plan<S>,
+  template: Template,
+  seed: number,
+  first: Outcome,
+): Promise<SimulationFailure | undefined> {
+  const scrutiny = first.breakage?.rule === STAYS_INSIDE ? 'origins' : 'imports';
+  const again = await new Run(plan, template, { seed, scrutiny }).outcome();
+  for (const { breakage, story } of [again, first]) {
+    if (breakage?.rule === STAYS_INSIDE) return new SimulationFailure(seed, breakage, story);
+  }
+  const isSame = again.digest === first.digest && again.breakage?.rule === first.breakage?.rule;
+  if (isSame) return again.breakage && new SimulationFailure(seed, again.breakage, again.story);
+  const { breakage, story } = first.breakage === undefined ? again : first;
+  const besides = breakage === undefined ? '' : `. One of them broke '${breakage.rule}': ${breakage.detail}`;
+  return new SimulationFailure(seed, { ...NOT_REPEATED, detail: NOT_REPEATED.detail + besides }, story);
+}

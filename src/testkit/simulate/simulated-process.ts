@@ -1,0 +1,153 @@
+import { type Duration, millisecondsOf } from '../../base/duration.ts';
+import { Admin, type AdminOptions } from '../../clients/kafka/admin/admin.ts';
+import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
+import type { ConsumerOptions } from '../../clients/kafka/consumer/consumer-options.ts';
+import { Producer } from '../../clients/kafka/producer/producer.ts';
+import type { ProducerOptions, Sendable } from '../../clients/kafka/producer/producer-options.ts';
+import { ShareConsumer } from '../../clients/kafka/share/share-consumer.ts';
+import type { ShareConsumerOptions } from '../../clients/kafka/share/share-options.ts';
+import { CompatKafka } from '../../clients/kafkajs/kafka.ts';
+import type { KafkaConfig } from '../../clients/kafkajs/types/common.ts';
+import type { ConsumerConfig } from '../../clients/kafkajs/types/consumer.ts';
+import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
+import type { Env } from '../../env/env.ts';
+import type { Stage } from './stage.ts';
+
+/** Options of a client, whose address is the simulated cluster's whatever they say. */
+type Anywhere<O, Address extends keyof O> = Omit<O, Address> & Partial<Pick<O, Address>>;
+
+/** What clients have where nothing is said. */
+const SESSION_MS = { group: 45_000, kafkajs: 30_000 } as const;
+
+/** One life of a process: all that its code needs of the outside. What it waits for never comes once it is killed. */
+export interface SimulatedProcess {
+  /** The same in each life: `billing`, or `billing-1` where there are several. */
+  readonly name: string;
+  /** Counts the starts of the process from 1. */
+  readonly life: number;
+  /** Aborted when the process is asked to stop, as by SIGTERM. */
+  readonly signal: AbortSignal;
+  /** Resolves then. A process ends when its function does: one whose work goes on in the background waits for this. */
+  readonly stopping: Promise<void>;
+  /** For classes that take an environment, with the two addresses. */
+  readonly env: Env;
+  readonly bootstrapServers: string;
+  readonly zookeeperConnect: string;
+  producer<K = Sendable, V = Sendable>(
+    options?: Anywhere<ProducerOptions<K, V>, 'bootstrapServers'>,
+  ): Producer<K, V>;
+  consumer<K = Buffer, V = Buffer>(
+    options?: Anywhere<ConsumerOptions<K, V>, 'bootstrapServers'>,
+  ): Consumer<K, V>;
+  shareConsumer<K = Buffer, V = Buffer>(
+    options: Anywhere<ShareConsumerOptions<K, V>, 'bootstrapServers'>,
+  ): ShareConsumer<K, V>;
+  admin(options?: Anywhere<AdminOptions, 'bootstrapServers'>): Admin;
+  zookeeperClient(options?: Anywhere<ZooKeeperClientOptions, 'connectString'>): Promise<ZooKeeperClient>;
+  /** What `new Kafka(config)` of `streamkeeper/kafkajs` gives. */
+  kafkajs(config?: Anywhere<KafkaConfig, 'brokers'>): Pick<CompatKafka, keyof CompatKafka>;
+  /** Lets simulated time pass. It stands for whatever takes time, and is where faults like to strike. */
+  sleep(duration: Duration): Promise<void>;
+  /** Waits for a promise that another process settles, without going on when this one is paused or killed by then. */
+  wait<T>(promise: PromiseLike<T>): Promise<T>;
+  /** Milliseconds since the epoch. */
+  now(): number;
+  /** From 0 to below 1. */
+  random(): number;
+  uuid(): string;
+  /** A line for the story that is told when a rule is broken. */
+  log(text: string): void;
+}
+
+export interface Life {
+  readonly name: string;
+  readonly life: number;
+  readonly env: Env;
+  readonly signal: AbortSignal;
+  isAlive(): boolean;
+}
+
+export function simulatedProcess(stage: Stage, { name, life, env, signal, isAlive }: Life): SimulatedProcess {
+  const { bootstrapServers, zookeeperConnect, story } = stage;
+  const noteSession = (sessionMs: number): void => {
+    stage.longestSessionMs = Math.max(stage.longestSessionMs, sessionMs);
+  };
+  const located = <O extends object>(options: O | undefined) => {
+    if (bootstrapServers === '')
+      throw new TypeError('a client of Kafka needs brokers, and simulate has brokers: 0');
+    return { clientId: name, ...(options as O), bootstrapServers };
+  };
+  const log = (text: string): void => story.tell(`${name}: ${text}`, 'output');
+  const checkAlive = (): void => {
+    if (isAlive()) return;
+    stage.fail({
+      rule: 'processes keep to themselves',
+      detail: `a former life of ${name} is still used. Make clients anew in each life, and wait for promises of other processes by wait()`,
+    });
+  };
+
+  class Kafka extends CompatKafka {
+    override consumer(config: ConsumerConfig) {
+      noteSession(config?.sessionTimeout ?? SESSION_MS.kafkajs);
+      return super.consumer(config);
+    }
+  }
+
+  return {
+    name,
+    life,
+    env,
+    signal,
+    bootstrapServers,
+    zookeeperConnect,
+    stopping: new Promise((resolve) => signal.addEventListener('abort', () => resolve())),
+    producer: (options) => new Producer(env, located(options)),
+    consumer(options) {
+      if (options?.groupId !== undefined) noteSession(options.sessionTimeoutMs ?? SESSION_MS.group);
+      return new Consumer(env, located(options));
+    },
+    shareConsumer(options) {
+      noteSession(SESSION_MS.group);
+      return new ShareConsumer(env, located(options));
+    },
+    admin: (options) => new Admin(env, located(options)),
+    async zookeeperClient(options = {}) {
+      const [chroot = ''] = /\/.*/.exec(options.connectString ?? '') ?? [];
+      const client = await ZooKeeperClient.connect(env, {
+        ...options,
+        connectString: zookeeperConnect + chroot,
+      });
+      noteSession(client.sessionTimeoutMs);
+      return client;
+    },
+    kafkajs(config) {
+      const { bootstrapServers: brokers, ...rest } = located(config);
+      return new Kafka(
+        env,
+        { ...rest, brokers: brokers.split(',') },
+        () => (entry) => log(entry.log.message),
+      );
+    },
+    sleep(duration) {
+      checkAlive();
+      const ms = millisecondsOf(duration, 'sleep');
+      return new Promise((resolve) => void env.timers.after(ms, resolve));
+    },
+    wait: (promise) =>
+      new Promise((resolve, reject) => {
+        promise.then(
+          (value) => env.timers.soon(() => resolve(value)),
+          (error: unknown) => env.timers.soon(() => reject(error)),
+        );
+      }),
+    now: () => env.clock.nowMs(),
+    random: () => env.random.float(),
+    uuid: () =>
+      env.random
+        .bytes(15)
+        .toString('hex')
+        .replace(/(.{8})(.{4})(.{3})(.{3})/, '$1-$2-4$3-8$4-'),
+    log,
+  };
+}

@@ -1,0 +1,110 @@
+import type { Env } from '../../env/env.ts';
+import type { SimHost } from '../../env/sim/sim-host.ts';
+import { SupervisedServer } from '../../env/sim/supervised-server.ts';
+import { type SimulatedProcess, simulatedProcess } from './simulated-process.ts';
+import { type Stage, textOfError } from './stage.ts';
+
+export type ProcessMain = (self: SimulatedProcess) => unknown;
+
+/** From being asked to stop to being killed. */
+const GRACE_MS = 5000;
+const NAMES_OF_MISTAKES = /^(?:Type|Reference|Range|Syntax|Assertion|Config)Error$/;
+
+/** No fault explains it, and no new start mends it. */
+function isMistake(error: unknown): boolean {
+  const { name, code } = Object(error) as { name?: unknown; code?: unknown };
+  return NAMES_OF_MISTAKES.test(String(name)) || code === 'INVALID_ARGUMENT';
+}
+
+/**
+ * A process of the user's, on a machine of its own.
+ *
+ *     running --its function returns--> done
+ *     running --it throws; it ends or its time is up after it was asked to stop--> down, and running again soon
+ *     running --kill()--> down, until bringUp()
+ */
+export class SupervisedProcess {
+  readonly name: string;
+  readonly host: SimHost;
+  isDone = false;
+  lastCrash: { readonly atMs: number; readonly error: unknown } | undefined;
+  private readonly stage: Stage;
+  private readonly main: ProcessMain;
+  private readonly supervisor: SupervisedServer<void>;
+  private stop: AbortController | undefined;
+
+  constructor(stage: Stage, name: string, main: ProcessMain) {
+    const { sim } = stage;
+    this.name = name;
+    this.stage = stage;
+    this.main = main;
+    this.host = sim.host(name);
+    this.supervisor = new SupervisedServer<void>({
+      sim,
+      host: this.host,
+      start: (env, life) => this.live(env, life),
+      serving: () => {
+        this.isDone = true;
+        this.kill();
+        stage.story.tell(`${name} is done`);
+      },
+    });
+  }
+
+  get isUp(): boolean {
+    return this.supervisor.life > 0 && this.host.isUp;
+  }
+
+  bringUp(): void {
+    this.supervisor.bringUp();
+  }
+
+  kill(): void {
+    this.supervisor.kill();
+  }
+
+  /** As a deployment does. `gone` is called when this life is over. */
+  askToStop(gone: () => void): void {
+    const { host, stop, supervisor, stage } = this;
+    const { life } = supervisor;
+    host.env.timers.soon(() => stop?.abort());
+    stage.sim.schedule(GRACE_MS, `the time of ${this.name} is up`, () => {
+      if (supervisor.life === life && host.isUp) {
+        stage.story.tell(`${this.name} has not stopped in time, and is killed`);
+        this.kill();
+        this.bringUp();
+      }
+      gone();
+    });
+  }
+
+  /** Rejects to be started again. */
+  private async live(env: Env, life: number): Promise<void> {
+    const { name, stage, supervisor, host } = this;
+    const turn = (): Promise<void> => new Promise((resolve) => env.timers.soon(resolve));
+    this.stop = new AbortController();
+    const { signal } = this.stop;
+    const isAlive = (): boolean => supervisor.life === life && host.isUp;
+    await turn();
+    if (life > 1) stage.story.tell(`${name} starts again`);
+    try {
+      await this.main(simulatedProcess(stage, { name, life, env, signal, isAlive }));
+    } catch (error) {
+      if (isMistake(error)) {
+        stage.fail({
+          rule: 'no mistake in the program',
+          detail: `${name} threw ${textOfError(error)}`,
+          cause: error,
+        });
+      } else if (!signal.aborted) {
+        this.lastCrash = { atMs: stage.sim.nowMs, error };
+        stage.story.tell(`${name} crashes: ${textOfError(error)}`);
+      }
+      throw error;
+    } finally {
+      // Ended between two turns, none of its code is left that could run on.
+      await turn();
+    }
+    signal.throwIfAborted();
+  }
+}

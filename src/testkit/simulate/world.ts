@@ -1,0 +1,176 @@
+import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
+import { isRetriable } from '../../clients/kafka/kafka-error.ts';
+import { Producer } from '../../clients/kafka/producer/producer.ts';
+import { stringSerde } from '../../clients/kafka/serde.ts';
+import type { SimRandom } from '../../env/sim/sim-random.ts';
+import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { pass, type Stage, textOfError } from './stage.ts';
+import { type ProcessMain, SupervisedProcess } from './supervised-process.ts';
+
+export interface SpawnOptions {
+  /** So many processes run the function, named `NAME-1`, `NAME-2` and so on. */
+  readonly count?: number;
+  /** With `false` no fault aims at it: for what is not under test. */
+  readonly faults?: boolean;
+}
+
+export interface FedRecord {
+  readonly key?: string;
+  readonly value: string;
+  readonly partition?: number;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+export interface WatchedRecord {
+  readonly partition: number;
+  readonly offset: number;
+  readonly key: string | null;
+  readonly value: string | null;
+}
+
+/** What a program sets up its run with. */
+export interface World {
+  readonly seed: number;
+  /** A process that is started again when it throws or is killed, and is done when `main` returns. */
+  spawn(name: string, main: ProcessMain, options?: SpawnOptions): void;
+  /**
+   * Writes each of these records once and in order, at times that are drawn, while the faults go on. A number stands for so
+   * many, `TOPIC-1`, `TOPIC-2` and so on, with five keys. Gives the records.
+   */
+  feed(topic: string, records: number | readonly FedRecord[]): readonly FedRecord[];
+  /** A list that grows by what is committed in a topic. */
+  watch(topic: string): readonly WatchedRecord[];
+  /** From 0 to below 1. */
+  random(): number;
+}
+
+const WITHOUT_END = 0x7fff_ffff;
+const KEYS = 5;
+const MOST_PROCESSES = 100;
+const MOST_RECORDS = 1_000_000;
+const START_WITHIN_MS = 50;
+/** The machine of feeds and watches. No process can have this name. */
+const OUTSIDE = '(outside)';
+
+/** The world of one run. */
+export class RunWorld implements World {
+  readonly seed: number;
+  readonly processes: SupervisedProcess[] = [];
+  /** Those that faults aim at. */
+  readonly targets: SupervisedProcess[] = [];
+  /** Records that are fed and not acknowledged yet. */
+  unwritten = 0;
+  private readonly stage: Stage;
+  private readonly topics: ReadonlyMap<string, number>;
+  private readonly draws: SimRandom;
+  private feeder: Producer | undefined;
+
+  /** `topics` has the number of partitions of each. */
+  constructor(stage: Stage, topics: ReadonlyMap<string, number>) {
+    this.seed = stage.sim.seed;
+    this.stage = stage;
+    this.topics = topics;
+    this.draws = stage.sim.random.branch('world');
+  }
+
+  readonly random = (): number => this.draws.float();
+
+  readonly spawn = (name: string, main: ProcessMain, options: SpawnOptions = {}): void => {
+    const { sim } = this.stage;
+    if (typeof name !== 'string' || !/^\w[\w .-]*$/.test(name) || typeof main !== 'function') {
+      throw new TypeError('spawn takes a name of letters, digits, dots and dashes, and a function');
+    }
+    refuseUnknown('spawn', options, ['count', 'faults']);
+    const count = wholeNumber('count', options.count ?? 1, 1, MOST_PROCESSES);
+    for (let number = 1; number <= count; number++) {
+      const own = options.count === undefined ? name : `${name}-${number}`;
+      if (sim.network.hosts.has(own))
+        throw new TypeError(`there is a machine ${own} already: spawn needs another name`);
+      const spawned = new SupervisedProcess(this.stage, own, main);
+      this.processes.push(spawned);
+      if (options.faults !== false) this.targets.push(spawned);
+      sim.schedule(this.draws.between(0, START_WITHIN_MS), `start ${own}`, () => spawned.bringUp());
+    }
+  };
+
+  readonly feed = (topic: string, given: number | readonly FedRecord[]): readonly FedRecord[] => {
+    const { sim, bootstrapServers, durationMs } = this.stage;
+    this.partitionsOf('feed', topic);
+    const records = Array.isArray(given) ? [...given] : numbered(topic, given as number);
+    this.feeder ??= new Producer(sim.host(OUTSIDE).env, {
+      bootstrapServers,
+      deliveryTimeoutMs: WITHOUT_END,
+      maxBlockMs: WITHOUT_END,
+      requestTimeoutMs: 5000,
+    });
+    const { feeder } = this;
+    // Some come together, as under load.
+    let atMs = this.draws.between(0, durationMs);
+    const times = records.map(() => {
+      if (this.draws.chance(0.5)) atMs = this.draws.between(0, durationMs);
+      return atMs;
+    });
+    times.sort((a, b) => a - b);
+    this.unwritten += records.length;
+    this.inBackground(`feed of ${topic}`, async () => {
+      const sends: Promise<unknown>[] = [];
+      for (const [index, record] of records.entries()) {
+        const pauseMs = (times[index] ?? 0) - (times[index - 1] ?? 0);
+        if (pauseMs > 0) await pass(sim, pauseMs);
+        sends.push(
+          feeder.send({ topic, ...record }).then(() => this.unwritten--, this.failOf(`feed of ${topic}`)),
+        );
+      }
+      await Promise.all(sends);
+    });
+    return records;
+  };
+
+  readonly watch = (topic: string): readonly WatchedRecord[] => {
+    const { sim, bootstrapServers } = this.stage;
+    const length = this.partitionsOf('watch', topic);
+    const consumer = new Consumer(sim.host(OUTSIDE).env, {
+      bootstrapServers,
+      isolationLevel: 'read_committed',
+      autoOffsetReset: 'earliest',
+      keyDeserializer: stringSerde,
+      valueDeserializer: stringSerde,
+      fetchMaxWaitMs: 4000,
+      requestTimeoutMs: 5000,
+    });
+    consumer.assign(Array.from({ length }, (_, partition) => ({ topic, partition })));
+    const seen: WatchedRecord[] = [];
+    this.inBackground(`watch of ${topic}`, async () => {
+      for (;;) {
+        const records = await consumer.poll().catch((error: unknown) => {
+          if (isRetriable(error)) return [];
+          throw error;
+        });
+        for (const { partition, offset, key, value } of records) seen.push({ partition, offset, key, value });
+      }
+    });
+    return seen;
+  };
+
+  private partitionsOf(who: string, topic: string): number {
+    const count = this.topics.get(topic);
+    if (count !== undefined) return count;
+    throw new TypeError(`${who} needs the topic ${topic} among the topics of simulate`);
+  }
+
+  private inBackground(what: string, work: () => Promise<void>): void {
+    work().catch(this.failOf(what));
+  }
+
+  private failOf(what: string): (cause: unknown) => void {
+    return (cause) => this.stage.fail({ rule: `the ${what} goes on`, detail: textOfError(cause), cause });
+  }
+}
+
+function numbered(topic: string, count: number): FedRecord[] {
+  const length = wholeNumber('the number of records to feed', count, 0, MOST_RECORDS);
+  return Array.from({ length }, (_, index) => ({
+    key: `key-${index % KEYS}`,
+    value: `${topic}-${index + 1}`,
+  }));
+}

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type * as Testkit from '../../../src/testkit/index.ts';
+import { EXAMPLES, FOUND_WITHIN_SEEDS, PLANTED_BUGS } from '../../support/planted-bugs.ts';
+
+type Sample = Record<'mistaken' | 'mended', Testkit.SimulateOptions<unknown>>;
+
+// The bundle, as the examples have it.
+const { simulate }: typeof Testkit = await import(
+  new URL('../../../bundle/testkit.js', import.meta.url).href
+);
+
+/** Where the search begins, to keep it short. When changes shift what seeds do, it goes on from there. */
+const FIRST_SEEDS: Readonly<Record<string, number>> = {
+  'lost-rebalance': 42,
+  'transaction-without-rewind': 20,
+};
+
+describe('the examples of simulate', () => {
+  for (const [name, rule] of Object.entries(PLANTED_BUGS)) {
+    it(`${name} is found, and its mended form gets through the same seed`, async () => {
+      const { mistaken, mended }: Sample = await import(new URL(`${name}.mjs`, EXAMPLES).href);
+      let firstSeed = FIRST_SEEDS[name] ?? 1;
+      await assert.rejects(
+        simulate({ ...mistaken, firstSeed, seeds: FOUND_WITHIN_SEEDS, settleWithin: '30 s', quiet: true }),
+        (failure: Testkit.SimulationFailure) => {
+          assert.equal(failure.rule, rule, failure.message);
+          firstSeed = failure.seed;
+          return true;
+        },
+      );
+      await simulate({ ...mended, firstSeed, seeds: 2 });
+    });
+  }
+});

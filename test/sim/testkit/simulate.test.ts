@@ -1,0 +1,186 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { describe, it } from 'node:test';
+import timers from 'node:timers/promises';
+import {
+  nothingLost,
+  type SimulatedProcess,
+  type SimulateOptions,
+  SimulationFailure,
+  simulate,
+} from '../../../src/testkit/index.ts';
+
+const SMALL = { brokers: 0, seeds: 1, quiet: true } as const;
+
+/** One process and no broker. */
+const alone = (main: (self: SimulatedProcess) => unknown, more: Partial<SimulateOptions<void>> = {}) =>
+  simulate({ ...SMALL, faults: [], program: (world) => world.spawn('app', main), ...more });
+
+async function failureOf(running: Promise<unknown>): Promise<SimulationFailure> {
+  const error = await running.catch((error: unknown) => error);
+  assert.ok(error instanceof SimulationFailure, `no failure, but ${error}`);
+  return error;
+}
+
+describe('simulate', () => {
+  it('runs no catch and no finally of a process that is killed', async () => {
+    const touched: string[] = [];
+    let lives = 0;
+    const main = async (self: SimulatedProcess): Promise<void> => {
+      lives = Math.max(lives, self.life);
+      const client = await self.zookeeperClient();
+      try {
+        for (;;) await Promise.all([client.exists('/'), self.sleep(500)]);
+      } catch {
+        touched.push('catch');
+      } finally {
+        touched.push('finally');
+      }
+    };
+    const report = await alone(main, { faults: ['kill-process'], seeds: 3 });
+    assert.deepEqual(Object.keys(report.faults), ['kill-process']);
+    assert.ok(lives > 1);
+    assert.deepEqual(touched, []);
+  });
+
+  it('does not wake a killed process by a promise of another', async () => {
+    await simulate({
+      ...SMALL,
+      faults: ['kill-process'],
+      program(world) {
+        const lives = { latest: 0, woken: [] as number[] };
+        let open = (): void => {};
+        const gate = new Promise<void>((resolve) => {
+          open = resolve;
+        });
+        world.spawn('keeper', (self) => self.sleep('30 s').then(open), { faults: false });
+        world.spawn('waiter', async (self) => {
+          lives.latest = self.life;
+          await self.wait(gate);
+          lives.woken.push(self.life);
+        });
+        return lives;
+      },
+      rules: (lives) => ({
+        'a later life alone': {
+          eventually: () => lives.latest > 1 && lives.woken.join() === `${lives.latest}`,
+        },
+      }),
+    });
+  });
+
+  it('asks a process to stop, and starts it again', async () => {
+    const stopped = new Set<number>();
+    const main = (self: SimulatedProcess) => self.stopping.then(() => stopped.add(self.life));
+    const { faults } = await alone(main, { faults: ['stop-process'] });
+    assert.equal(stopped.size, faults['stop-process']);
+  });
+
+  it('names the seed, the rule and the story, and gives the same again for that seed alone', async () => {
+    const options: SimulateOptions<number[]> = {
+      ...SMALL,
+      seeds: 20,
+      program(world) {
+        const lives: number[] = [];
+        world.spawn('app', (self) => {
+          console.log('life %d', lives.push(self.life));
+          return self.stopping;
+        });
+        return lives;
+      },
+      rules: (lives) => ({ 'two lives': { always: () => lives.length < 3 || 'a third has begun' } }),
+    };
+    const { seed, message } = await failureOf(simulate(options));
+    assert.match(message, new RegExp(`^seed ${seed} breaks 'two lives': a third has begun\n`));
+    assert.match(message, / s {2}app starts again\n.* s {2}app: life 3\n.*\{ seed: \d+ \}/);
+    assert.equal((await failureOf(simulate({ ...options, seed }))).message, message);
+  });
+
+  it('gives Date and Math.random of the simulation, and leaves the real ones to other code', async () => {
+    const real = [Date, Date.now, Math.random, console.log, process.listeners('unhandledRejection')];
+    const seen: string[] = [];
+    const main = async (self: SimulatedProcess): Promise<void> => {
+      await self.sleep(5000);
+      assert.deepEqual([Date.now(), Date.parse(new Date().toISOString())], [self.now(), self.now()]);
+      assert.match(self.uuid(), /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-8[\da-f]{3}-[\da-f]{12}$/);
+      seen.push(`${new Date().getUTCFullYear()} ${Math.random()}`);
+    };
+    const [one, other] = await Promise.all([alone(main), alone(main)]);
+    assert.deepEqual(one, other);
+    assert.equal(new Set(seen).size, 1);
+    assert.match(seen[0] ?? '', /^2024 0\./);
+    assert.deepEqual(
+      [Date, Date.now, Math.random, console.log, process.listeners('unhandledRejection')],
+      real,
+    );
+  });
+
+  it('goes on where a test has faked the timers', async (context) => {
+    context.mock.method(globalThis, 'setImmediate', () => {});
+    const { simulatedMs } = await alone((self) => self.sleep('1 s'));
+    assert.ok(simulatedMs > 10_000);
+  });
+
+  let runs = 0;
+  const mistakes: [string, (self: SimulatedProcess) => unknown, RegExp][] = [
+    ['a global timer', () => globalThis.setTimeout(() => {}), /setTimeout is real.*sleep\(\)/],
+    ['an imported timer', () => timers.setTimeout(1), /a timer of Node is real/],
+    ['a file', () => readFile(new URL(import.meta.url)), /a file or a late import is real/],
+    ['random ids', () => randomUUID(), /crypto.randomUUID is real.*uuid\(\)/],
+    ['state of former runs', (self) => self.sleep(++runs), /the same seed gives the same run/],
+    [
+      'a floating rejection',
+      () => void Promise.reject(new Error('lost')),
+      /every rejection is handled.*lost/,
+    ],
+    ['an assertion', () => assert.fail('not so'), /no mistake in the program.*app threw.*not so/],
+    ['crashes without end', () => Promise.reject(new Error('again')), /come to rest.*again/],
+    ['a client without brokers', (self) => self.producer(), /brokers: 0/],
+  ];
+  for (const [what, main, expected] of mistakes) {
+    it(`tells of ${what}`, async () => {
+      assert.match((await failureOf(alone(main, { settleWithin: '3 s' }))).message, expected);
+    });
+  }
+
+  it('refuses what it cannot use', async () => {
+    const refused: [object, RegExp][] = [
+      [{ seads: 3 }, /seads.*seeds/],
+      [{ seeds: 0 }, /seeds is 0/],
+      [{ faults: ['kill-proces'] }, /kill-proces.*kill-process/],
+      [{ topics: { orders: 1 } }, /brokers/],
+      [{ program: () => {} }, /spawned no process/],
+      [{ rules: () => ({ odd: { allways: () => true } }) }, /'odd' is no rule/],
+      [{ rules: () => ({ late: { eventually: async () => true } }) }, /'late' gave a promise/],
+    ];
+    for (const [options, expected] of refused)
+      await assert.rejects(
+        alone(() => {}, options),
+        expected,
+      );
+  });
+
+  it('runs a program of kafkajs with three brokers', async () => {
+    const report = await simulate({
+      seeds: 1,
+      duration: '3 s',
+      brokers: 3,
+      topics: { orders: 2 },
+      program(world) {
+        const seen: unknown[] = [];
+        world.spawn('app', async (self) => {
+          const consumer = self.kafkajs().consumer({ groupId: 'g', sessionTimeout: 6000 });
+          await consumer.connect();
+          await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+          await consumer.run({ eachMessage: async ({ message }) => void seen.push(message) });
+          await self.stopping;
+          await consumer.disconnect();
+        });
+        return { orders: world.feed('orders', 5), seen };
+      },
+      rules: ({ orders, seen }) => ({ 'nothing lost': nothingLost(orders, seen) }),
+    });
+    assert.notDeepEqual(report.faults, {});
+  });
+});

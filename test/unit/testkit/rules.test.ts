@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { noDuplicates, nothingLost, orderPerKey } from '../../../src/testkit/simulate/rules.ts';
+
+describe('ready-made rules', () => {
+  const sent = ['a1', 'b1', 'a2'].map((value) => ({ key: value[0], value }));
+
+  it('nothingLost names what is missing, whatever form the items have', () => {
+    const seen: unknown[] = [{ value: Buffer.from('b1') }];
+    const { eventually } = nothingLost(sent, seen);
+    assert.equal(eventually?.(), '2 of 3 never came: a1, a2');
+    seen.push('a1', 'a2');
+    assert.equal(eventually?.(), true);
+  });
+
+  it('noDuplicates goes by the id', () => {
+    const seen = [{ id: 1, attempt: 1 }];
+    const { always } = noDuplicates(seen, { id: ({ id }) => id });
+    assert.equal(always?.(), true);
+    seen.push({ id: 1, attempt: 2 });
+    assert.equal(always?.(), '1 came twice');
+  });
+
+  it('orderPerKey allows repetitions and other keys in between', () => {
+    const verdictOf = (...seen: string[]) => orderPerKey(sent, seen).always?.();
+    assert.equal(verdictOf('a1', 'a2', 'b1', 'a1', 'a2'), true);
+    assert.equal(verdictOf('a2', 'a1'), 'a1 came after a2, which was sent later');
+    assert.equal(verdictOf('c1'), 'c1 came and is not among what was sent');
+  });
+});
