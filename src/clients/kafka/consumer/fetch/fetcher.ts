@@ -293,7 +293,15 @@ export class Fetcher {
         }
       }
     }
-    for (const { partition } of heard) partition.wantedSinceMs = undefined;
+    for (const { partition, fetchOffset, jumps } of heard) {
+      partition.wantedSinceMs = undefined;
+      // It has come back in a rebalance, and the session, which had it all the while, does not say its end again.
+      const isAtEnd =
+        partition.highWatermark < 0 && partition.jumps === jumps && response.throttleTimeMs === 0;
+      if (!isAtEnd) continue;
+      partition.highWatermark = fetchOffset;
+      partition.lastStableOffset = fetchOffset;
+    }
   }
 
   /** Of partitions that have moved, newer brokers say where to (KIP-951). */
