@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, describe, it } from 'node:test';
+import { createProducer } from '../../../src/clients/kafka/index.ts';
+import { KafkaContainer, startCluster, useCluster } from '../../../src/testkit/index.ts';
+
+const hooks = { before, beforeEach, after };
+const AT_ONCE = { within: 0 };
+
+describe('a cluster for tests', () => {
+  const cluster = useCluster(hooks, { topics: { orders: 2 }, logLevel: 'silent' });
+  const orders = cluster.topic('orders');
+
+  it('is reset whatever a test has left behind, at the same addresses', async () => {
+    const addresses = [cluster.bootstrapServers, cluster.zookeeperConnect];
+    await cluster.topic('extra').create();
+    await orders.produce('a');
+    await cluster.znode('/app/flag').write('on');
+    await (await cluster.zookeeperClient()).create('/mine', null, { mode: 'ephemeral' });
+    const producer = cluster.producer({ transactionalId: 'open' });
+    await producer.initTransactions();
+    producer.beginTransaction();
+    await producer.send({ topic: 'orders', value: 'never' });
+    const consumer = cluster.consumer({ groupId: 'g' });
+    consumer.subscribe('orders');
+    await consumer.poll({ timeoutMs: 10_000 });
+    await cluster.zookeeper().kill();
+    await cluster.broker(1).kill();
+
+    await cluster.reset();
+    assert.deepEqual([cluster.bootstrapServers, cluster.zookeeperConnect], addresses);
+    const admin = cluster.admin();
+    assert.deepEqual([...(await admin.listTopics()).keys()], ['orders']);
+    assert.deepEqual(await admin.listGroups(), []);
+    assert.deepEqual(await admin.listTransactions(), []);
+    assert.deepEqual(await orders.read({ isolationLevel: 'read_uncommitted' }), []);
+    await cluster.znode('/app').shouldBeGone(AT_ONCE);
+    await cluster.znode('/mine').shouldBeGone(AT_ONCE);
+    await assert.rejects(consumer.poll(), /closed/);
+  });
+
+  it('takes no record of a new producer for a duplicate of one that has outlived a reset', async () => {
+    await using old = createProducer({ bootstrapServers: cluster.bootstrapServers, retryBackoffMs: 1, reconnectBackoffMs: 1 });
+    await old.send({ topic: 'orders', partition: 1, value: 'before' });
+    await cluster.reset();
+    await orders.produce({ partition: 0, value: 'new' });
+    await old.send({ topic: 'orders', partition: 0, value: 'old' });
+    await orders.shouldHave(['new', 'old']);
+  });
+
+  it('restores a snapshot, and forks, without the one touching the other', async () => {
+    await orders.produce({ partition: 0, value: 'kept' });
+    await cluster.znode('/app').write({ version: 1 });
+    const saved = await cluster.snapshot();
+    await orders.produce({ partition: 0, value: 'later' });
+    await using twin = await cluster.fork();
+    await cluster.restore(saved);
+    await twin.topic('orders').produce({ partition: 0, value: 'twin' });
+    await orders.shouldHave(['kept']);
+    await cluster.znode('/app').shouldHave({ version: 1 });
+    await twin.topic('orders').shouldHave(['kept', 'later', 'twin']);
+  });
+
+  it('says what was there when an assertion fails', async () => {
+    await orders.produce({ partition: 1, key: 'k', value: { n: 1 }, headers: { h: 'x' } });
+    await orders.shouldContain({ value: { n: 1 }, headers: { h: /x/ } });
+    await assert.rejects(orders.shouldHave(['b'], AT_ONCE), {
+      name: 'AssertionError',
+      message:
+        "topic orders should have 1 record:\n  { value: 'b' }\nbut after 0 ms it has 1 record:\n" +
+        `  { partition: 1, offset: 0, key: 'k', value: '{"n":1}', headers: { h: 'x' } }`,
+    });
+    await assert.rejects(cluster.topic('order').shouldHave(0, AT_ONCE), /no topic order; the cluster has \[ 'orders' \]/);
+    await assert.rejects(cluster.group('g').shouldBeStable(AT_ONCE), /no such group/);
+    await assert.rejects(cluster.group('g').shouldHaveNoLag(AT_ONCE), /committed nothing/);
+    await assert.rejects(cluster.znode('/brokers/ids').shouldHaveChildren(2, AT_ONCE), /it has \[ '1' \]/);
+  });
+
+  it('counts no marker of a transaction as lag', async () => {
+    const producer = cluster.producer({ transactionalId: 't' });
+    await producer.initTransactions();
+    await producer.transaction(() => producer.send({ topic: 'orders', partition: 0, value: 'a' }));
+    await orders.shouldHave(1);
+    const group = cluster.group('g');
+    assert.deepEqual(await group.lag({ topics: ['orders'] }), { 'orders-0': 1, 'orders-1': 0 });
+    await cluster.admin().alterConsumerGroupOffsets('g', [{ topic: 'orders', partition: 0, offset: 1 }]);
+    await group.shouldHaveOffsets({ 'orders-0': 1 });
+    await group.shouldHaveNoLag();
+  });
+
+  it('knows share groups', async () => {
+    await orders.produce({ partition: 0, value: 'a' });
+    const changes = [{ name: 'share.auto.offset.reset', operation: 'SET', value: 'earliest' }] as const;
+    await cluster.admin().incrementalAlterConfigs([{ type: 'GROUP', name: 's', changes }]);
+    const consumer = cluster.shareConsumer({ groupId: 's' });
+    consumer.subscribe('orders');
+    assert.equal((await consumer.poll({ timeoutMs: 10_000 })).length, 1);
+    await cluster.group('s').shouldBeStable({ members: 1 });
+    assert.equal((await cluster.group('s').lag())['orders-0'], 1);
+    await consumer.commit();
+    await cluster.group('s').shouldHaveNoLag();
+  });
+
+  it('is not reset for a subtest, and goes on under fake timers', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate', 'Date'] });
+    await orders.produce('a');
+    await t.test('subtest', () => orders.shouldHave(1, AT_ONCE).then(() => undefined));
+    await cluster.reset();
+    await orders.produce('b');
+  });
+
+  it('is clean after that', async () => {
+    await orders.shouldHave([], AT_ONCE);
+  });
+});
+
+it('has brokers and servers of ZooKeeper that go and come back', async () => {
+  await using cluster = await startCluster({ brokers: 3, zookeeper: 3, topics: { orders: 1 }, logLevel: 'silent' });
+  const orders = cluster.topic('orders');
+  await orders.produce('a');
+  const moved = await orders.moveLeader(0);
+  const saved = await cluster.snapshot();
+  await cluster.broker(moved).kill();
+  assert.notEqual(orders.leaderOf(0) ?? moved, moved);
+  await assert.rejects(orders.moveLeader(0, moved), /cannot be moved/);
+  await orders.produce('b');
+  await cluster.broker(moved).start();
+  await orders.moveLeader(0, moved);
+  await orders.shouldHave(['a', 'b']);
+  await cluster.restore(saved);
+  assert.equal(orders.leaderOf(0), moved);
+  await orders.shouldHave(['a']);
+  await cluster.zookeepers.find(({ isLeader }) => isLeader)?.kill();
+  assert.equal(cluster.zookeepers.filter(({ isRunning }) => isRunning).length, 2);
+  await cluster.znode('/brokers/ids').shouldHaveChildren(['1', '2', '3']);
+});
+
+it('refuses wrong options, and holds nothing after a start that has failed', async () => {
+  const wrong: [object, RegExp][] = [
+    [{ broker: 3 }, /did you mean brokers/],
+    [{ brokers: 0 }, /brokers is 0/],
+    [{ topics: ['a'] }, /number of partitions/],
+    [{ topics: { a: { replicas: 2 } } }, /replicas of topic a is 2/],
+    [{ topics: { 'a b': 1 } }, /a b/],
+    [{ config: { listeners: 'x' } }, /sets itself/],
+    [{ config: { 'num.partitions': 'x' } }, /num\.partitions/],
+  ];
+  for (const [options, message] of wrong) await assert.rejects(startCluster({ logLevel: 'silent', ...options }), message);
+});
+
+it('stands in for a container', async () => {
+  assert.throws(() => new KafkaContainer().withKraft(), /cannot be served/);
+  assert.throws(() => new KafkaContainer().withEnvironment({ KAFKA_LISTENERS: 'x' }), /leave it out/);
+  await using container = await new KafkaContainer('confluentinc/cp-kafka:7.9.1')
+    .withExposedPorts(9093)
+    .withEnvironment({ KAFKA_NUM_PARTITIONS: '4', KAFKA_HEAP_OPTS: '-Xmx1g' })
+    .start();
+  await container.restart();
+  await using producer = createProducer({ bootstrapServers: `${container.getHost()}:${container.getMappedPort(9093)}`, retryBackoffMs: 1 });
+  assert.equal((await producer.partitionsFor('orders')).length, 4);
+});

@@ -1,0 +1,40 @@
+/** A file of tests as users write them, for the scenario that times it. `TESTS` says how many. */
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, test } from 'node:test';
+import kafkajs from 'kafkajs';
+
+const bundle = new URL('../../../bundle/testkit.js', import.meta.url).href;
+const { useCluster }: typeof import('../../../src/testkit/index.ts') = await import(bundle);
+const cluster = useCluster({ before, beforeEach, after }, { topics: { orders: 1 } });
+
+async function withOurs(value: string): Promise<string[]> {
+  await cluster.producer().send({ topic: 'orders', value });
+  await using consumer = cluster.consumer({ groupId: 'shop' });
+  consumer.subscribe('orders');
+  return (await consumer.poll({ timeoutMs: 10_000 })).map((record) => String(record.value));
+}
+
+async function withKafkajs(value: string): Promise<string[]> {
+  const kafka = new kafkajs.Kafka({ brokers: [cluster.bootstrapServers], logLevel: kafkajs.logLevel.NOTHING });
+  const producer = kafka.producer();
+  await producer.connect();
+  await producer.send({ topic: 'orders', messages: [{ value }] });
+  await producer.disconnect();
+  // Its `disconnect` waits for the fetch that is under way.
+  const consumer = kafka.consumer({ groupId: 'shop', maxWaitTimeInMs: 5 });
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+  const values = await new Promise<string[]>((resolve, reject) => {
+    consumer.run({ eachBatch: async ({ batch }) => resolve(batch.messages.map((each) => String(each.value))) }).catch(reject);
+  });
+  await consumer.disconnect();
+  return values;
+}
+
+for (let number = 0; number < Number(process.env['TESTS']); number++) {
+  test(`order ${number}`, async () => {
+    const value = `order ${number}`;
+    // Topic and group have the same names each time: anything left of the test before would show.
+    assert.deepEqual(await (number % 5 === 0 ? withKafkajs : withOurs)(value), [value]);
+    assert.deepEqual(await cluster.group('shop').offsets(), { 'orders-0': 1 });
+  });
+}
