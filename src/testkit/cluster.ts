@@ -305,9 +305,9 @@ export class TestCluster implements AsyncDisposable {
   async #renew(snapshot: Snapshot | undefined): Promise<void> {
     const machines = this.#machines;
     const blueprint = this.#started();
-    await this.#endEra();
     machines.ports.detain();
     try {
+      await this.#endEra();
       machines.time.leadMs = snapshot?.content.leadMs ?? 0;
       machines.replaceDisks(snapshot?.content.disks ?? new Map());
       this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.era ?? -1) + 1;

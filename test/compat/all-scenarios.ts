@@ -51,6 +51,7 @@ import { shareConsoleScenarios } from './scenarios/share-console.ts';
 import { shareFailoverScenario } from './scenarios/share-failover.ts';
 import { shareGroupsToolScenario } from './scenarios/share-groups-tool.ts';
 import { sevenDaysScenario } from './scenarios/testkit-seven-days.ts';
+import { testkitSuiteScenario } from './scenarios/testkit-suite.ts';
 import { tokensMixedScenario } from './scenarios/tokens-mixed.ts';
 import { zookeeperEnsembleScenarios } from './scenarios/zookeeper-ensemble.ts';
 import { zookeeperFailoverScenarios } from './scenarios/zookeeper-failover.ts';
@@ -126,6 +127,7 @@ export const allScenarios: readonly Scenario[] = [
   ...consoleRecordsScenarios,
   sevenDaysScenario,
   plantedBugsScenario,
+  testkitSuiteScenario,
   mainJobScenario,
   ...documentationScenarios,
 ];

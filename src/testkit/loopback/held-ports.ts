@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import type { Connection, ConnectOptions, Listener, Net } from '../../env/net.ts';
+import type { Connection, Listener, Net } from '../../env/net.ts';
 
 export const LOOPBACK = '127.0.0.1';
 
@@ -7,7 +7,7 @@ type Accept = (connection: Connection) => void;
 
 /**
  * The real ports of a cluster, held from its start to its end: one that was let go while its server is down might be given to
- * another test. Where no server listens, connections are broken as they come, or kept waiting while the cluster is renewed.
+ * another test. Where no server listens, connections are broken as they come.
  */
 export class HeldPorts {
   /** The real network, on which `listen` takes one of these ports. */
@@ -22,7 +22,7 @@ export class HeldPorts {
     this.net = {
       listen: async ({ port, ...rest }, accept) =>
         this.holds(port) ? this.lend(port, accept) : real.listen({ port, ...rest }, accept),
-      connect: (options) => this.connect(options),
+      connect: (options) => real.connect(options),
       resolve: async (host) => (host === LOOPBACK ? [host] : real.resolve(host)),
       hostname: () => real.hostname(),
     };
@@ -37,7 +37,7 @@ export class HeldPorts {
     return listener.port;
   }
 
-  /** Until {@link admit}, who connects waits. */
+  /** Until {@link admit}, who connects waits: a client would find a cluster without its topics, and make them. */
   detain(): void {
     this.waiting ??= [];
   }
@@ -58,19 +58,10 @@ export class HeldPorts {
     return this.listeners.some((held) => held.port === port);
   }
 
-  /** A follower that was let in where its leader does not listen yet would wait instead of trying again. */
-  private async connect(options: ConnectOptions): Promise<Connection> {
-    const { host, port } = options;
-    if (host !== LOOPBACK || !this.holds(port) || this.servers.has(port)) return this.real.connect(options);
-    throw Object.assign(new Error(`ECONNREFUSED: cannot connect to ${host}:${port}`), {
-      code: 'ECONNREFUSED',
-    });
-  }
-
   private arrive(port: number, connection: Connection): void {
     const accept = this.servers.get(port);
-    if (accept !== undefined) accept(connection);
-    else if (this.waiting !== undefined) this.waiting.push({ port, connection });
+    if (this.waiting !== undefined) this.waiting.push({ port, connection });
+    else if (accept !== undefined) accept(connection);
     else connection.destroy();
   }
 

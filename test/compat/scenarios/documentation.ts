@@ -15,7 +15,7 @@ interface Runner {
   readonly file: string;
   readonly dependencies: Readonly<Record<string, string>>;
   readonly args: readonly string[];
-  /** What it prints when one test has passed and none has failed. */
+  /** What it prints when both tests have passed and none has failed. */
   readonly passed: RegExp;
 }
 
@@ -26,7 +26,7 @@ const RUNNERS: readonly Runner[] = [
     file: 'example.test.ts',
     dependencies: {},
     args: ['node_modules/vitest/vitest.mjs', 'run'],
-    passed: /Tests\s+1 passed \(1\)/,
+    passed: /Tests\s+2 passed \(2\)/,
   },
   {
     name: 'jest',
@@ -34,7 +34,7 @@ const RUNNERS: readonly Runner[] = [
     file: 'example.test.js',
     dependencies: { '@jest/globals': '30.5.2' },
     args: ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js'],
-    passed: /Tests:\s+1 passed, 1 total/,
+    passed: /Tests:\s+2 passed, 2 total/,
   },
 ];
 
@@ -44,7 +44,7 @@ const runnerScenario = (runner: Runner): Scenario => ({
   shows: 'the example of docs/testing.md, in a project with the package installed',
   plan: { minutes: 1 },
   async run({ toolbox }) {
-    const blocks = [...readPages().values()].flat();
+    const blocks = readPages().get('docs/testing.md') ?? [];
     const [example, ...others] = blocks.filter(
       (block) => find(block, 'needs')?.server === `npm ${runner.name}`,
     );
@@ -65,7 +65,7 @@ const runnerScenario = (runner: Runner): Scenario => ({
         env: { NO_COLOR: '1', CI: '1' },
       });
       assert.match(`${stdout}${stderr}`, runner.passed);
-      return 'one test passed';
+      return 'both tests passed';
     } finally {
       workspace.remove();
     }

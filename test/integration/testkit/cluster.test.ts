@@ -39,7 +39,11 @@ describe('a cluster for tests', () => {
   });
 
   it('takes no record of a new producer for a duplicate of one that has outlived a reset', async () => {
-    await using old = createProducer({ bootstrapServers: cluster.bootstrapServers, retryBackoffMs: 1, reconnectBackoffMs: 1 });
+    await using old = createProducer({
+      bootstrapServers: cluster.bootstrapServers,
+      retryBackoffMs: 1,
+      reconnectBackoffMs: 1,
+    });
     await old.send({ topic: 'orders', partition: 1, value: 'before' });
     await cluster.reset();
     await orders.produce({ partition: 0, value: 'new' });
@@ -69,7 +73,10 @@ describe('a cluster for tests', () => {
         "topic orders should have 1 record:\n  { value: 'b' }\nbut after 0 ms it has 1 record:\n" +
         `  { partition: 1, offset: 0, key: 'k', value: '{"n":1}', headers: { h: 'x' } }`,
     });
-    await assert.rejects(cluster.topic('order').shouldHave(0, AT_ONCE), /no topic order; the cluster has \[ 'orders' \]/);
+    await assert.rejects(
+      cluster.topic('order').shouldHave(0, AT_ONCE),
+      /no topic order; the cluster has \[ 'orders' \]/,
+    );
     await assert.rejects(cluster.group('g').shouldBeStable(AT_ONCE), /no such group/);
     await assert.rejects(cluster.group('g').shouldHaveNoLag(AT_ONCE), /committed nothing/);
     await assert.rejects(cluster.znode('/brokers/ids').shouldHaveChildren(2, AT_ONCE), /it has \[ '1' \]/);
@@ -114,7 +121,12 @@ describe('a cluster for tests', () => {
 });
 
 it('has brokers and servers of ZooKeeper that go and come back', async () => {
-  await using cluster = await startCluster({ brokers: 3, zookeeper: 3, topics: { orders: 1 }, logLevel: 'silent' });
+  await using cluster = await startCluster({
+    brokers: 3,
+    zookeeper: 3,
+    topics: { orders: 1 },
+    logLevel: 'silent',
+  });
   const orders = cluster.topic('orders');
   await orders.produce('a');
   const moved = await orders.moveLeader(0);
@@ -144,7 +156,8 @@ it('refuses wrong options, and holds nothing after a start that has failed', asy
     [{ config: { listeners: 'x' } }, /sets itself/],
     [{ config: { 'num.partitions': 'x' } }, /num\.partitions/],
   ];
-  for (const [options, message] of wrong) await assert.rejects(startCluster({ logLevel: 'silent', ...options }), message);
+  for (const [options, message] of wrong)
+    await assert.rejects(startCluster({ logLevel: 'silent', ...options }), message);
 });
 
 it('stands in for a container', async () => {
@@ -155,6 +168,9 @@ it('stands in for a container', async () => {
     .withEnvironment({ KAFKA_NUM_PARTITIONS: '4', KAFKA_HEAP_OPTS: '-Xmx1g' })
     .start();
   await container.restart();
-  await using producer = createProducer({ bootstrapServers: `${container.getHost()}:${container.getMappedPort(9093)}`, retryBackoffMs: 1 });
+  await using producer = createProducer({
+    bootstrapServers: `${container.getHost()}:${container.getMappedPort(9093)}`,
+    retryBackoffMs: 1,
+  });
   assert.equal((await producer.partitionsFor('orders')).length, 4);
 });

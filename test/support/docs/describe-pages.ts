@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { Workspace } from '../../../tools/workspace.ts';
+import type { Block } from './page.ts';
 import { readPages, runPage } from './run-page.ts';
 import { compileSnippets, installPackage } from './snippets.ts';
 
@@ -11,6 +12,7 @@ const NOT_FOR_USERS = ['docs/ARCHITECTURE.md', 'docs/HACKING.md', 'docs/kafka-wi
 /** Pages that start the servers which their programs talk to; for the others there is one of each. */
 const WITH_SERVERS_OF_THEIR_OWN = [
   'README.md',
+  'docs/howto/docker-compose.md',
   'docs/kafka-delegation-tokens.md',
   'docs/quick-start.md',
   'docs/security.md',
@@ -20,6 +22,12 @@ const WITH_SERVERS_OF_THEIR_OWN = [
   'docs/tutorial-zookeeper.md',
   'docs/zookeeper-security.md',
 ];
+
+/** A page of the test kit has its clusters on free ports, unless it names the usual ones too. */
+function needsServers(page: string, blocks: readonly Block[]): boolean {
+  const says = (pattern: RegExp) => blocks.some(({ text }) => pattern.test(text));
+  return !WITH_SERVERS_OF_THEIR_OWN.includes(page) && (!says(/streamkeeper\/testkit/) || says(/:(?:9092|2181)\b/));
+}
 
 export const userPages = new Map([...readPages()].filter(([page]) => !NOT_FOR_USERS.includes(page)));
 
@@ -44,7 +52,7 @@ export function describePages(what: string, isMeant: (page: string) => boolean):
     for (const [page, blocks] of pages) {
       it(page, async () => {
         assert.equal(complaints.get(page) ?? '', '', 'programs do not compile');
-        await runPage(workspace, blocks, !WITH_SERVERS_OF_THEIR_OWN.includes(page));
+        await runPage(workspace, blocks, needsServers(page, blocks));
       });
     }
   });

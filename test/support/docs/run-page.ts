@@ -17,8 +17,8 @@ export function hasPrograms(blocks: readonly Block[]): boolean {
 
 /** The pages below `docs` and the README, by their names, as far as they show something that could be run. */
 export function readPages(): Map<string, Block[]> {
-  const docs = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
-  const paths = ['README.md', ...docs.sort().map((name) => `docs/${name}`)];
+  const docs = ['docs', 'docs/howto'].flatMap((folder) => readdirSync(join(ROOT, folder)).map((name) => `${folder}/${name}`));
+  const paths = ['README.md', ...docs.filter((path) => path.endsWith('.md')).sort()];
   const pages = paths.map((path): [string, Block[]] => [
     path,
     readBlocks(path, readFileSync(join(ROOT, path), 'utf8')),

@@ -15,7 +15,10 @@ async function withOurs(value: string): Promise<string[]> {
 }
 
 async function withKafkajs(value: string): Promise<string[]> {
-  const kafka = new kafkajs.Kafka({ brokers: [cluster.bootstrapServers], logLevel: kafkajs.logLevel.NOTHING });
+  const kafka = new kafkajs.Kafka({
+    brokers: [cluster.bootstrapServers],
+    logLevel: kafkajs.logLevel.NOTHING,
+  });
   const producer = kafka.producer();
   await producer.connect();
   await producer.send({ topic: 'orders', messages: [{ value }] });
@@ -24,7 +27,9 @@ async function withKafkajs(value: string): Promise<string[]> {
   const consumer = kafka.consumer({ groupId: 'shop', maxWaitTimeInMs: 5 });
   await consumer.subscribe({ topic: 'orders', fromBeginning: true });
   const values = await new Promise<string[]>((resolve, reject) => {
-    consumer.run({ eachBatch: async ({ batch }) => resolve(batch.messages.map((each) => String(each.value))) }).catch(reject);
+    consumer
+      .run({ eachBatch: async ({ batch }) => resolve(batch.messages.map((each) => String(each.value))) })
+      .catch(reject);
   });
   await consumer.disconnect();
   return values;

@@ -8,7 +8,13 @@ import { areInOrder, isContent, testRecordOf } from '../../../src/testkit/record
 function topicOf(words: string) {
   return words.split(' ').flatMap((word, partition) =>
     [...word].map((letter, offset) => {
-      const raw: Partial<ConsumerRecord> = { partition, offset, key: null, value: Buffer.from(letter), headers: [] };
+      const raw: Partial<ConsumerRecord> = {
+        partition,
+        offset,
+        key: null,
+        value: Buffer.from(letter),
+        headers: [],
+      };
       return testRecordOf(raw as ConsumerRecord);
     }),
   );
@@ -43,5 +49,8 @@ it('keeps a disk and its copy apart, whichever is written or cut', () => {
   const [first, second] = [disk.copy(clock), disk.copy(clock)];
   file.write([Buffer.from('X')], 1);
   first.open('/f', 'write').truncate(2);
-  assert.deepEqual([disk, first, second].map((each) => String(each.readFile('/f'))), ['aXcd', 'ab', 'abcd']);
+  assert.deepEqual(
+    [disk, first, second].map((each) => String(each.readFile('/f'))),
+    ['aXcd', 'ab', 'abcd'],
+  );
 });
