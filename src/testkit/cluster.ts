@@ -91,6 +91,8 @@ export class TestCluster implements AsyncDisposable {
   #blueprint: Blueprint | undefined;
   #era: Era | undefined;
   #eraNumber = -1;
+  /** A lone broker starts quicker from this than from nothing. Several would have to catch up and elect leaders. */
+  #pristine: Snapshot | undefined;
   /** Starts, resets and the end take their turns. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
@@ -233,19 +235,14 @@ export class TestCluster implements AsyncDisposable {
 
   /** Makes it as it was at the start, at the same addresses, whatever has happened since. */
   reset(): Promise<void> {
-    return this.#inTurn(() => this.#renew(undefined));
+    return this.#inTurn(() => this.#renew(this.#pristine));
   }
 
   /** What all servers have stored, at this very moment. It takes no memory until they change it. */
   snapshot(): Promise<Snapshot> {
     return this.#inTurn(async () => {
       this.#now();
-      return new Snapshot({
-        disks: this.#machines.copyDisks(),
-        layout: this.#layout,
-        era: this.#eraNumber,
-        leadMs: this.#machines.time.leadMs,
-      });
+      return this.#snapshotNow();
     });
   }
 
@@ -319,9 +316,19 @@ export class TestCluster implements AsyncDisposable {
         hooks: this.#interference,
       });
       await this.#era.begin(this.#eraNumber, snapshot === undefined);
+      if (snapshot === undefined && this.#layout.brokerIds.length === 1) this.#pristine = this.#snapshotNow();
     } finally {
       machines.ports.admit();
     }
+  }
+
+  #snapshotNow(): Snapshot {
+    return new Snapshot({
+      disks: this.#machines.copyDisks(),
+      layout: this.#layout,
+      era: this.#eraNumber,
+      leadMs: this.#machines.time.leadMs,
+    });
   }
 
   async #endEra(): Promise<void> {

@@ -81,7 +81,8 @@ export class Era {
   /** Ends the session that a broker which is down has left, as its running out would do. */
   async endSessionOf(id: number): Promise<void> {
     const { blueprint, machines } = this.parts;
-    const left = new SessionFile(machines.diskOf({ role: 'broker', id }), LOG_DIRECTORY).read();
+    const file = new SessionFile(machines.diskOf({ role: 'broker', id }), LOG_DIRECTORY);
+    const left = file.read();
     if (left === null) return;
     const serving = blueprint.layout.zookeeperIds.filter((each) => this.nodes.modeOf(each) !== undefined);
     const connectString = serving.map((each) => blueprint.addressOf({ role: 'zookeeper', id: each })).join();
@@ -91,6 +92,7 @@ export class Era {
       { connectString, sessionTimeoutMs: within, connectTimeoutMs: within },
       left,
     );
+    file.remove(left.id);
   }
 
   async end(): Promise<void> {

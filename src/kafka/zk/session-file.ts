@@ -54,7 +54,7 @@ export class SessionFile {
   }
 
   /** The session has been closed in good order. What another process has written meanwhile is left alone. */
-  remove(): void {
-    if (this.#written !== undefined && this.read()?.id === this.#written) this.#disk.remove(this.#path);
+  remove(id = this.#written): void {
+    if (id !== undefined && this.read()?.id === id) this.#disk.remove(this.#path);
   }
 }

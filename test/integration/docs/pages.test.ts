@@ -28,8 +28,12 @@ it('each page of howto is in its index, and shows no more than 20 lines at a tim
   const index = readFileSync(new URL('../../../../docs/howto/README.md', import.meta.url), 'utf8');
   for (const [page, blocks] of userPages) {
     if (!page.startsWith('docs/howto/')) continue;
-    assert.ok(index.includes(`(${page.replace('docs/howto/', '')})`), `${page} is not in docs/howto/README.md`);
-    for (const { line, text } of blocks) assert.ok(text.trimEnd().split('\n').length <= 20, `${page}:${line} is too long`);
+    assert.ok(
+      index.includes(`(${page.replace('docs/howto/', '')})`),
+      `${page} is not in docs/howto/README.md`,
+    );
+    for (const { line, text } of blocks)
+      assert.ok(text.trimEnd().split('\n').length <= 20, `${page}:${line} is too long`);
   }
 });
 

@@ -26,7 +26,9 @@ const WITH_SERVERS_OF_THEIR_OWN = [
 /** A page of the test kit has its clusters on free ports, unless it names the usual ones too. */
 function needsServers(page: string, blocks: readonly Block[]): boolean {
   const says = (pattern: RegExp) => blocks.some(({ text }) => pattern.test(text));
-  return !WITH_SERVERS_OF_THEIR_OWN.includes(page) && (!says(/streamkeeper\/testkit/) || says(/:(?:9092|2181)\b/));
+  return (
+    !WITH_SERVERS_OF_THEIR_OWN.includes(page) && (!says(/streamkeeper\/testkit/) || says(/:(?:9092|2181)\b/))
+  );
 }
 
 export const userPages = new Map([...readPages()].filter(([page]) => !NOT_FOR_USERS.includes(page)));

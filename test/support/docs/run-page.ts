@@ -17,7 +17,9 @@ export function hasPrograms(blocks: readonly Block[]): boolean {
 
 /** The pages below `docs` and the README, by their names, as far as they show something that could be run. */
 export function readPages(): Map<string, Block[]> {
-  const docs = ['docs', 'docs/howto'].flatMap((folder) => readdirSync(join(ROOT, folder)).map((name) => `${folder}/${name}`));
+  const docs = ['docs', 'docs/howto'].flatMap((folder) =>
+    readdirSync(join(ROOT, folder)).map((name) => `${folder}/${name}`),
+  );
   const paths = ['README.md', ...docs.filter((path) => path.endsWith('.md')).sort()];
   const pages = paths.map((path): [string, Block[]] => [
     path,
