@@ -11,7 +11,9 @@ async function withOurs(value: string): Promise<string[]> {
   await cluster.producer().send({ topic: 'orders', value });
   await using consumer = cluster.consumer({ groupId: 'shop' });
   consumer.subscribe('orders');
-  return (await consumer.poll({ timeoutMs: 10_000 })).map((record) => String(record.value));
+  const records = await consumer.poll({ timeoutMs: 10_000 });
+  await consumer.commit();
+  return records.map((record) => String(record.value));
 }
 
 async function withKafkajs(value: string): Promise<string[]> {
