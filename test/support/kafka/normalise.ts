@@ -91,6 +91,8 @@ function byName(left: unknown, right: unknown): number {
 function contentOf(value: object): string {
   return JSON.stringify(value, (name, inner) => {
     if (typeof inner === 'bigint') return String(inner);
+    // Apache fills it from a set, whose order changes from run to run.
+    if (name === 'matchingAcls') return inner.toSorted(byName);
     return name.toLowerCase() === 'topicid' ? undefined : inner;
   });
 }
