@@ -50,6 +50,7 @@ export interface ConnectionHost {
   wallMs(): number;
   /** Calls `action` in a later turn, when others have had theirs. */
   soon(action: () => void): void;
+  after(delayMs: number, action: () => void): void;
   /** Runs `action` as one turn, at whose end everything queued on any connection is sent. */
   turn(action: () => void): void;
   /** Has the connection flushed at the end of the turn. */
@@ -80,6 +81,8 @@ const NO_PASSWORD = Buffer.alloc(16);
 const WORD_BYTES = 4;
 /** Of a client that is not let in yet: twice the longest message of DIGEST-MD5. */
 const MAX_LOGIN_FRAME_BYTES = 8192;
+/** Java's client over TLS reports a lost connection, not a refused login, when the end comes right behind the refusal. */
+const REFUSAL_LINGER_MS = 200;
 /** Length, xid and type. */
 const REQUEST_HEAD_BYTES = 12;
 /** Of the answer to a word, in one turn. */
@@ -112,6 +115,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   private readonly assembler: FrameAssembler;
   private state: 'new' | 'connecting' | 'open' | 'answering' | 'closing' | 'closed' = 'new';
   private knowsReadOnly = true;
+  private lingers = false;
   private isThrottled = false;
   private isSocketFull = false;
   /** So many things have to be on disk before anything more is sent. */
@@ -294,7 +298,9 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
       ? 'closing a connection: its authentication failed'
       : 'a client stays whose login failed';
     this.host.refused(this, text, failure);
-    if (closes) this.closeAfterReplies();
+    if (!closes) return;
+    this.lingers = this.connection.tls !== undefined;
+    this.closeAfterReplies();
   }
 
   private submit(cxid: number, type: number, body: Buffer): void {
@@ -449,7 +455,8 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
       }
     }
     if (this.state === 'closing') {
-      this.connection.end();
+      if (this.lingers) this.host.after(REFUSAL_LINGER_MS, () => this.connection.end());
+      else this.connection.end();
       this.leave();
     }
   }

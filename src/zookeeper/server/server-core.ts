@@ -252,6 +252,10 @@ export class ServerCore implements ConnectionHost {
     this.env.timers.soon(action);
   }
 
+  after(delayMs: number, action: () => void): void {
+    this.env.timers.after(delayMs, action, { inBackground: true });
+  }
+
   monotonicMs(): number {
     return this.env.clock.monotonicMs();
   }
