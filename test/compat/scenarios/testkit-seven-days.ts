@@ -19,15 +19,15 @@ export const sevenDaysScenario: Scenario = {
   shows: 'a test that spans 7 days takes less than 1 s, from the start of its cluster to the end',
   fullOnly: true,
   async run({ toolbox }) {
-    const bundle = pathToFileURL(join(toolbox.root, 'dist/bundle/testkit.js')).href;
-    const { startCluster }: typeof import('../../../src/testkit/index.ts') = await import(bundle);
+    const bundle = (name: string) => import(pathToFileURL(join(toolbox.root, `dist/bundle/${name}.js`)).href);
+    const [{ startCluster }, { Lease }] = [await bundle('testkit'), await bundle('zookeeper-client')];
     const lines: string[] = [];
     let slowestMs = 0;
     for (const size of SIZES) {
       const [tests, advances]: [number[], number[]] = [[], []];
       for (let round = 0; round < ROUNDS; round++) {
         const beganMs = performance.now();
-        advances.push(await passWeek(size, startCluster));
+        advances.push(await passWeek(size, { startCluster, Lease }));
         tests.push(performance.now() - beganMs);
       }
       const first = Math.round(tests[0] ?? 0);

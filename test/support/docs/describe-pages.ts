@@ -17,6 +17,7 @@ const WITH_SERVERS_OF_THEIR_OWN = [
   'docs/quick-start.md',
   'docs/security.md',
   'docs/testkit-simulate.md',
+  'docs/testkit-time.md',
   'docs/tutorial-cluster.md',
   'docs/tutorial-members.md',
   'docs/tutorial-zookeeper.md',

@@ -6,10 +6,10 @@ type Size = Required<Pick<TestClusterOptions, 'brokers' | 'zookeeper'>>;
 
 /**
  * A test that spans seven days: what is old or dead goes, what lives stays. Resolves to the milliseconds that its `advance` took.
- * `start` is that of the bundle where it is timed.
+ * `kit` comes from the bundles where it is timed.
  */
-export async function passWeek(size: Size, start = startCluster): Promise<number> {
-  const cluster = await start({ ...size, topics: { orders: 3 } });
+export async function passWeek(size: Size, kit = { startCluster, Lease }): Promise<number> {
+  const cluster = await kit.startCluster({ ...size, topics: { orders: 3 } });
   try {
     const admin = cluster.admin();
     const producer = cluster.producer();
@@ -22,7 +22,7 @@ export async function passWeek(size: Size, start = startCluster): Promise<number
     const [stays, goes] = [await cluster.zookeeperClient(), await cluster.zookeeperClient()];
     await stays.create('/stays', null, { mode: 'ephemeral' });
     await goes.create('/goes', null, { mode: 'ephemeral' });
-    const lease = await new Lease(stays, '/leases/one', { owner: 'me', durationMs: 10_000 }).acquire();
+    const lease = await new kit.Lease(stays, '/leases/one', { owner: 'me', durationMs: 10_000 }).acquire();
     const events: string[] = [];
     stays.addSessionListener((event) => events.push(event));
     const order = async () => ({
