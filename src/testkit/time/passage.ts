@@ -6,8 +6,9 @@ import type { Alarm, Timeline, TimerOwner } from './timeline.ts';
 /** Up to here every timer goes off at its own time. */
 const EXACT_UP_TO_MS = 60_000;
 const FIRST_STRIDE_MS = 1000;
-/** Strides double until they are this part of the whole, which is how late the consequence of a consequence can be. */
-const STRIDES = 16;
+/** Strides grow until they are this part of the whole, which is how late the consequence of a consequence can be. */
+const STRIDES = 12;
+const GROWTH = 3;
 /** Lived through behind a leap, for the short pauses of what it has set off. Less than a fetch waits, so mostly it costs nothing. */
 const AFTERMATH_MS = 250;
 /** A client's timer that is set again and again with one delay is routine after so many times, and is leapt over. */
@@ -64,7 +65,7 @@ export class Passage {
       }
       this.forgetStops();
       await this.leap(targetMs);
-      strideMs = Math.min(2 * strideMs, longestMs);
+      strideMs = Math.min(GROWTH * strideMs, longestMs);
     }
   }
 

@@ -62,7 +62,7 @@ test('a year takes a few dozen leaps, no clock goes back, and time flows on', as
   often.cancel();
   note();
   await new Promise<void>((resolve) => timers.after(1, resolve));
-  assert.ok(seen.length > 16 && seen.length < 60, String(seen.length));
+  assert.ok(seen.length > 12 && seen.length < 60, String(seen.length));
   for (const which of [0, 1] as const) {
     const times = seen.map((pair) => pair[which]);
     assert.deepEqual(
