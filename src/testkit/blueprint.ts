@@ -77,6 +77,8 @@ export class Blueprint {
       ...localBroker(replicas),
       ...quickGroupsBeside(config),
       'default.replication.factor': String(replicas),
+      // A follower that hears of a new partition before its leader does would hold the first record up for a second.
+      'replica.fetch.backoff.ms': '20',
       // After a leap of the clock, connections of clients in real time would look idle, and every fetch slow.
       'connections.max.idle.ms': '-1',
       'streamkeeper.slow.request.ms': '-1',
