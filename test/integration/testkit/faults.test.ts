@@ -4,7 +4,7 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import type { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { type Exchange, type Fault, startCluster } from '../../../src/testkit/index.ts';
-import { NOT_SERVED } from '../../../src/testkit/requests/shapes.ts';
+import { NOT_SERVED, shapeOf } from '../../../src/testkit/requests/shapes.ts';
 import { apis } from '../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { ProduceRequest, ProduceResponse } from '../../../src/wire/kafka/messages/00-produce.ts';
@@ -73,7 +73,7 @@ const kafkajs = (retries: number) =>
   });
 
 describe('errors', () => {
-  test('every version of every API that is served is answered with the error', async () => {
+  test('every API that is served is answered with the error', async () => {
     const topic = 'a';
     await admin.createTopics([{ name: topic, assignments: [[1], [1]] }]);
     await cluster.topic(topic).shouldHave([]);
@@ -87,9 +87,10 @@ describe('errors', () => {
     faults.on({ clientId: 'raw' }).error('POLICY_VIOLATION');
     for (const { apiKey, minVersion, maxVersion } of apiKeys) {
       const api = apis.get(apiKey);
-      // Its first version has no client id to choose it by.
-      if (api === undefined || api.name === 'ControlledShutdown') continue;
-      for (let version = minVersion; version <= maxVersion; version++) {
+      assert(api !== undefined);
+      // The unit test has all versions of those whose answers are not made from the broker's.
+      const first = shapeOf(api.name).lists ? minVersion : maxVersion;
+      for (let version = first; version <= maxVersion; version++) {
         const answer = await client.call(api, version, sampleRequest(api, version).request);
         const text = JSON.stringify(answer, (_, value) => (typeof value === 'bigint' ? 0 : value));
         assert.match(text, /[eE]rrorCode":44/, `${api.name} v${version}`);
