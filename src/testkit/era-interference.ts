@@ -26,6 +26,7 @@ export function interferenceOf({ real, layout, patienceMs, current, now }: Eras)
     brokerIds: layout.brokerIds,
     zookeeperIds: layout.zookeeperIds,
     files: real.disk,
+    failed: (error) => real.log.error(error.message),
     isRunning: (machine) => current()?.nodes.isRunning(machine) === true,
     killBroker: async (id) => new TestBroker(now, { role: 'broker', id }).kill(),
     moveLeader: async (topic, partition) => new TestTopic(() => now().inspector, topic).moveLeader(partition),

@@ -119,7 +119,7 @@ export function strikes<Seen>(
   try {
     if (rule.filter.where !== undefined && !rule.filter.where(seen)) return false;
   } catch (error) {
-    rule.fault.fail(error);
+    rule.fault.fail(error, true);
     return false;
   }
   return rule.draws() && rule.fault.strikes();

@@ -5,7 +5,7 @@ import type { MachineName } from '../machines.ts';
 /** What faults need of their cluster, be it one on real ports or a simulated one. */
 export interface FaultHost {
   /** Of the cluster's owner: it outlives every server. */
-  readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
+  readonly env: Pick<Env, 'clock' | 'timers'>;
   /** For how long hits are waited for, by timers that no leap of the cluster's clock moves. */
   readonly patience: { readonly timers: Timers; readonly ms: number };
   /** Of shares of traffic that name no seed. */
@@ -14,6 +14,9 @@ export interface FaultHost {
   /** Those that run and those that do not. */
   readonly brokerIds: readonly number[];
   readonly zookeeperIds: readonly number[];
+  struck?(description: string): void;
+  /** A fault could not do what it should, or, by the user's mistake, its `where` has thrown. */
+  failed(error: Error, isMistake: boolean): void;
   isRunning(machine: MachineName): boolean;
   killBroker(brokerId: number): Promise<unknown>;
   /** Resolves when another replica leads. */

@@ -119,6 +119,7 @@ export class LiveFault implements Fault {
       return false;
     }
     this.hits++;
+    this.#host.struck?.(this.#description);
     return true;
   }
 
@@ -128,10 +129,10 @@ export class LiveFault implements Fault {
   }
 
   /** A predicate has thrown, or the cluster cannot do what the fault wants. */
-  fail(cause: unknown): void {
+  fail(cause: unknown, isMistake = false): void {
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.#failure ??= new Error(`the fault ${this.#description} has failed: ${reason}`, { cause });
-    this.#host.env.log.error(this.#failure.message);
+    this.#host.failed(this.#failure, isMistake);
     this.lift();
     this.#tell();
   }

@@ -1,6 +1,7 @@
 import { closestWord } from '../../base/closest-word.ts';
 import { type Duration, millisecondsOf } from '../../base/duration.ts';
 import { refuseUnknown, wholeNumber } from '../checks.ts';
+import type { Faults } from '../faults/faults.ts';
 import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from '../layout.ts';
 import { FAULT_KINDS, type FaultKind } from './faults.ts';
 import type { Rule } from './rules.ts';
@@ -19,6 +20,8 @@ export interface SimulateOptions<S> extends LayoutOptions {
   readonly seed?: number;
   /** The kinds that may be drawn. Default: all. */
   readonly faults?: readonly FaultKind[];
+  /** Called after `program`: sets faults for chosen requests, as on a test cluster. They are lifted when the others are over. */
+  readonly inject?: (faults: Faults, state: S) => void;
   /** For so much simulated time faults begin and records are fed. Default 10 s. */
   readonly duration?: Duration;
   /** So long after the last fault every `eventually` has to hold. Default 5 min. */
@@ -31,6 +34,7 @@ export interface SimulateOptions<S> extends LayoutOptions {
 
 /** The options, checked and with their defaults. */
 export interface Plan<S> extends Required<Pick<SimulateOptions<S>, 'program' | 'rules' | 'faults'>> {
+  readonly inject: SimulateOptions<S>['inject'];
   readonly layout: Layout;
   readonly firstSeed: number;
   readonly seeds: number;
@@ -48,6 +52,7 @@ const OPTIONS = [
     'firstSeed',
     'seed',
     'faults',
+    'inject',
     'duration',
     'settleWithin',
     'verbose',
@@ -68,12 +73,15 @@ const LONGEST_MS = 24 * 60 * 60_000;
 
 export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
   refuseUnknown('simulate', options, OPTIONS);
-  const { program, rules = () => ({}), faults = FAULT_KINDS, seed } = options;
+  const { program, rules = () => ({}), faults = FAULT_KINDS, inject, seed } = options;
   if (typeof program !== 'function') throw new TypeError('simulate needs program: (world) => ...');
   if (typeof rules !== 'function') throw new TypeError('rules is a function: (state) => ({ name: rule })');
+  if (inject !== undefined && typeof inject !== 'function')
+    throw new TypeError('inject is a function: (faults) => ...');
   checkFaults(faults);
   return {
     program,
+    inject,
     rules,
     faults: FAULT_KINDS.filter((kind) => faults.includes(kind)),
     layout: simulatedLayout(options),

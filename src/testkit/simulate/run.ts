@@ -2,7 +2,10 @@ import { type Reach, type Scrutiny, Seal } from '../../env/node/seal.ts';
 import { drawSystems } from '../../env/sim/operating-systems.ts';
 import { Simulation } from '../../env/sim/simulation.ts';
 import { isDeath } from '../../env/sim/supervised-server.ts';
+import { KIT_CLIENT_ID } from '../inspector.ts';
+import type { Interference } from '../interference.ts';
 import type { FaultKind } from './faults.ts';
+import { injectionOf } from './injection.ts';
 import { type Breakage, Judge } from './judge.ts';
 import { Nemesis } from './nemesis.ts';
 import type { Plan } from './options.ts';
@@ -45,6 +48,7 @@ export class Run<S> {
   private readonly plan: Plan<S>;
   private readonly sim: Simulation;
   private readonly seal: Seal;
+  private readonly injection: Interference | undefined;
   private readonly servers: Servers;
   private readonly stage: Stage;
   private readonly world: RunWorld;
@@ -77,7 +81,18 @@ export class Run<S> {
           this.fail({ rule: 'every rejection is handled', detail: textOfError(cause), cause });
       },
     });
-    this.servers = new Servers(sim, template);
+    // Only who asks for it pays for it.
+    this.injection =
+      plan.inject &&
+      injectionOf({
+        sim,
+        story,
+        fail: (breakage) => this.fail(breakage),
+        layout: plan.layout,
+        patienceMs: plan.settleWithinMs,
+        nodes: () => this.servers.nodes,
+      });
+    this.servers = new Servers(sim, template, this.injection);
     const { brokers, zookeepers } = this.servers;
     const { bootstrapServers, zookeeperConnect } = template.blueprint;
     this.stage = {
@@ -85,6 +100,7 @@ export class Run<S> {
       story,
       bootstrapServers,
       zookeeperConnect,
+      outsideOptions: plan.inject === undefined ? {} : { clientId: KIT_CLIENT_ID },
       durationMs: plan.durationMs,
       longestSessionMs: brokers.length > 1 ? Number(plan.layout.config['zookeeper.session.timeout.ms']) : 0,
       fail: (breakage) => this.fail(breakage),
@@ -149,7 +165,9 @@ export class Run<S> {
     if (world.processes.length === 0) throw new TypeError('program has spawned no process');
     this.judge = new Judge(plan.rules(state));
     drawSystems(sim);
+    if (this.injection !== undefined) plan.inject?.(this.injection.faults, state);
     await this.nemesis.run(plan.faults);
+    this.injection?.faults.liftAll();
     stage.story.tell('the faults are over');
     await this.settle(this.judge);
     this.isOver = true;

@@ -10,7 +10,7 @@ import { Blueprint } from '../blueprint.ts';
 import { firstTopics } from '../first-topics.ts';
 import type { Layout } from '../layout.ts';
 import type { MachineName, Machines } from '../machines.ts';
-import { Nodes } from '../nodes.ts';
+import { type NodeHooks, Nodes } from '../nodes.ts';
 import type { Victim } from './faults.ts';
 
 const PORTS = { broker: 9092, client: 2181, quorum: 2888, election: 3888 } as const;
@@ -78,14 +78,18 @@ export class Servers {
   /** Hosts that are meant to be down. */
   private readonly downed = new Set<SimHost>();
 
-  constructor(sim: Simulation, { blueprint, disks }: Template) {
+  constructor(sim: Simulation, { blueprint, disks }: Template, hooks?: NodeHooks) {
     const { brokerIds, zookeeperIds } = blueprint.layout;
     this.sim = sim;
-    this.nodes = new Nodes(blueprint, {
-      addressOf,
-      boot: (machine) => this.boot(machine),
-      kill: (machine) => this.end(machine),
-    });
+    this.nodes = new Nodes(
+      blueprint,
+      {
+        addressOf,
+        boot: (machine) => this.boot(machine),
+        kill: (machine) => this.end(machine),
+      },
+      hooks,
+    );
     this.zookeepers = zookeeperIds.map((id) => this.victimOf({ role: 'zookeeper', id }));
     this.brokers = brokerIds.map((id) => this.victimOf({ role: 'broker', id }));
     for (const { name, host } of [...this.zookeepers, ...this.brokers]) {

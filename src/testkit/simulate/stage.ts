@@ -8,6 +8,8 @@ export interface Stage {
   readonly story: Story;
   readonly bootstrapServers: string;
   readonly zookeeperConnect: string;
+  /** Of the clients that feed and watch: injected faults spare them. */
+  readonly outsideOptions: { readonly clientId?: string };
   /** For how long faults begin and records are fed. */
   readonly durationMs: number;
   /** The longest session of a client so far: some faults have to outlast it. */

@@ -98,6 +98,7 @@ export class RunWorld implements World {
     this.partitionsOf('feed', topic);
     const records = Array.isArray(given) ? [...given] : numbered(topic, given as number);
     this.feeder ??= new Producer(sim.host(OUTSIDE).env, {
+      ...this.stage.outsideOptions,
       bootstrapServers,
       deliveryTimeoutMs: WITHOUT_END,
       maxBlockMs: WITHOUT_END,
@@ -130,6 +131,7 @@ export class RunWorld implements World {
     const { sim, bootstrapServers } = this.stage;
     const length = this.partitionsOf('watch', topic);
     const consumer = new Consumer(sim.host(OUTSIDE).env, {
+      ...this.stage.outsideOptions,
       bootstrapServers,
       isolationLevel: 'read_committed',
       autoOffsetReset: 'earliest',

@@ -1,0 +1,48 @@
+import type { Env } from '../../env/env.ts';
+import { Inspector } from '../inspector.ts';
+import { Interference } from '../interference.ts';
+import type { Layout } from '../layout.ts';
+import type { Nodes } from '../nodes.ts';
+import { TestTopic } from '../topic.ts';
+import { Waiting } from '../waiting.ts';
+import { type Stage, textOfError } from './stage.ts';
+
+/** No process can have this name. */
+const MACHINE = '(faults)';
+
+interface InjectionParts {
+  readonly sim: Stage['sim'];
+  readonly story: Stage['story'];
+  readonly fail: Stage['fail'];
+  readonly layout: Layout;
+  readonly patienceMs: number;
+  nodes(): Nodes;
+}
+
+/** The faults of `startCluster`, for one run. What they cannot do in the midst of other faults is part of its story, and no failure. */
+export function injectionOf({ sim, story, fail, layout, patienceMs, nodes }: InjectionParts): Interference {
+  const env: Env = sim.host(MACHINE).env;
+  let made: Inspector | undefined;
+  const inspector = (): Inspector => {
+    made ??= new Inspector(env, nodes(), new Waiting(env, patienceMs));
+    return made;
+  };
+  return new Interference({
+    env,
+    patience: { timers: env.timers, ms: patienceMs },
+    seed: sim.seed,
+    brokerIds: layout.brokerIds,
+    zookeeperIds: layout.zookeeperIds,
+    files: env.disk,
+    isRunning: (machine) => nodes().isRunning(machine),
+    // It is started again, as one that has given up.
+    killBroker: async (id) => nodes().kill({ role: 'broker', id }),
+    moveLeader: async (topic, partition) => new TestTopic(inspector, topic).moveLeader(partition),
+    asKit: (work) => work(env, inspector().clientOptions),
+    struck: (description) => story.tell(description),
+    failed: (error, isMistake) => {
+      if (isMistake) fail({ rule: 'no mistake in the program', detail: textOfError(error), cause: error });
+      else story.tell(error.message);
+    },
+  });
+}
