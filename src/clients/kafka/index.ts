@@ -263,6 +263,8 @@ export type { ShareCommitOptions, ShareConsumerMetrics, SharePollOptions } from 
 export { ShareConsumer } from './share/share-consumer.ts';
 export type { AcknowledgementResult, ShareConsumerOptions } from './share/share-options.ts';
 export type { AcknowledgeTrace, AcquireTrace, ShareTraceAttributes } from './share/share-traces.ts';
+export { type Tracing, traceWithOpenTelemetry } from './tracing/open-telemetry.ts';
+export type { OpenTelemetryApi } from './tracing/open-telemetry-api.ts';
 
 /** An admin client of this process. It connects with its first call. */
 export function createAdmin(options: AdminOptions): Admin {

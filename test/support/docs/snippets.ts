@@ -25,7 +25,13 @@ export function installPackage(workspace: Workspace): void {
     cpSync(join(ROOT, name), join(home, name), { recursive: true });
   }
   const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as Manifest;
-  const others = ['undici-types', 'kafkajs', ...Object.keys(manifest.dependencies)];
+  const others = [
+    'undici-types',
+    'kafkajs',
+    '@opentelemetry/api',
+    '@opentelemetry/sdk-trace-node',
+    ...Object.keys(manifest.dependencies),
+  ];
   for (const name of others) {
     mkdirSync(dirname(join(modules, name)), { recursive: true });
     symlinkSync(join(ROOT, 'node_modules', name), join(modules, name), 'junction');

@@ -30,6 +30,8 @@ export interface ProcessTrace {
   readonly attributes: ConsumerTraceAttributes;
   readonly record?: ConsumerRecord<unknown, unknown>;
   readonly batch?: ConsumerBatch<unknown, unknown>;
+  /** Added at `start`, each is to make the call: within a context of its own, say. */
+  readonly wrappers: (<T>(call: () => T | Promise<T>) => Promise<T>)[];
   error?: unknown;
 }
 
@@ -37,12 +39,29 @@ type Processed =
   | { readonly record: ConsumerRecord<unknown, unknown> }
   | { readonly batch: ConsumerBatch<unknown, unknown> };
 
-const handling = tracingChannel<unknown, ProcessTrace>('streamkeeper:kafka:consumer:process');
+export const PROCESS_CHANNEL = 'streamkeeper:kafka:consumer:process';
+
+const handling = tracingChannel<unknown, ProcessTrace>(PROCESS_CHANNEL);
 const PROCESS_EVENTS = [handling.start, handling.end, handling.asyncStart, handling.asyncEnd, handling.error];
 const receive = channel('streamkeeper:kafka:consumer:receive');
 const rebalance = channel('streamkeeper:kafka:consumer:rebalance');
 const commit = tracingChannel<unknown, CommitTrace>('streamkeeper:kafka:consumer:commit');
 const COMMIT_EVENTS = [commit.start, commit.end, commit.asyncStart, commit.asyncEnd, commit.error];
+
+export function processAttributes(
+  what: ConsumerRecord<unknown, unknown> | ConsumerBatch<unknown, unknown>,
+): ConsumerTraceAttributes {
+  return {
+    'messaging.system': 'kafka',
+    'messaging.operation.name': 'process',
+    'messaging.operation.type': 'process',
+    'messaging.destination.name': what.topic,
+    'messaging.destination.partition.id': `${what.partition}`,
+    ...('records' in what
+      ? { 'messaging.batch.message_count': what.records.length }
+      : { 'messaging.kafka.offset': what.offset }),
+  };
+}
 
 /** Publishes what a consumer does on `node:diagnostics_channel`; next to nothing is done while nobody listens. */
 export class ConsumerTraces {
@@ -83,27 +102,18 @@ export class ConsumerTraces {
 
   processed<T>(what: Processed, handle: () => T | Promise<T>): T | Promise<T> {
     if (!PROCESS_EVENTS.some(({ hasSubscribers }) => hasSubscribers)) return handle();
-    const { topic, partition } = 'record' in what ? what.record : what.batch;
-    const attributes: ConsumerTraceAttributes = {
-      ...this.common,
-      'messaging.operation.name': 'process',
-      'messaging.operation.type': 'process',
-      'messaging.destination.name': topic,
-      'messaging.destination.partition.id': `${partition}`,
-      ...('record' in what
-        ? { 'messaging.kafka.offset': what.record.offset }
-        : { 'messaging.batch.message_count': what.batch.records.length }),
-    };
+    const attributes = { ...this.common, ...processAttributes('record' in what ? what.record : what.batch) };
+    const wrappers: ProcessTrace['wrappers'] = [];
     const traced = async (): Promise<T> => {
       try {
-        return await handle();
+        return await wrappers.reduceRight((inner, wrap) => () => wrap(inner), handle)();
       } catch (error) {
         attributes['error.type'] =
           error instanceof KafkaError ? error.code : error instanceof Error ? error.name : 'Error';
         throw error;
       }
     };
-    return handling.tracePromise(traced, { attributes, ...what });
+    return handling.tracePromise(traced, { attributes, wrappers, ...what });
   }
 
   committed(offsets: CommitTrace['offsets'], doCommit: () => Promise<void>): Promise<void> {

@@ -1,0 +1,158 @@
+import { tracingChannel } from 'node:diagnostics_channel';
+import type { ConsumerBatch, ConsumerRecord } from '../consumer/consumer-record.ts';
+import { PROCESS_CHANNEL, type ProcessTrace, processAttributes } from '../consumer/consumer-traces.ts';
+import { KafkaError } from '../kafka-error.ts';
+import { SEND_CHANNEL, type SendTrace } from '../producer/send-trace.ts';
+import type { Context, OpenTelemetryApi, Span, SpanAttributes } from './open-telemetry-api.ts';
+
+type AnyRecord = ConsumerRecord<unknown, unknown>;
+type AnyBatch = ConsumerBatch<unknown, unknown>;
+
+/** Spans of all producers and consumers of this process, until it is stopped. */
+export interface Tracing extends Disposable {
+  /** Runs `work` in a span of a record or batch, as handlers are run: for those who read in loops of their own. */
+  process<T>(what: AnyRecord | AnyBatch, work: () => T | Promise<T>): Promise<T>;
+  /** Spans that have begun are still ended. */
+  stop(): void;
+}
+
+/**
+ * Makes a span of each record that is sent and of each call of a handler, by OpenTelemetry's conventions for messaging;
+ * the context goes from one to the other in headers, as the API's propagator writes it. Throws a {@link KafkaError} of
+ * code INVALID_ARGUMENT.
+ */
+export function traceWithOpenTelemetry(api: OpenTelemetryApi): Tracing {
+  if (typeof api?.trace?.getTracer !== 'function' || api.ROOT_CONTEXT === undefined) {
+    throw new KafkaError(
+      'INVALID_ARGUMENT',
+      "give all of the API: import * as api from '@opentelemetry/api'",
+    );
+  }
+  const spans = new Spans(api);
+  const sends = tracingChannel<unknown, SendTrace>(SEND_CHANNEL);
+  const calls = tracingChannel<unknown, ProcessTrace>(PROCESS_CHANNEL);
+  const open = new Map<SendTrace, Span[]>();
+  let isStopped = false;
+
+  const onSend = (message: unknown): void => {
+    const trace = message as SendTrace;
+    open.set(trace, spans.beginSends(trace));
+  };
+  const onSent = (message: unknown): void => {
+    const trace = message as SendTrace;
+    spans.endSends(trace, open.get(trace) ?? []);
+    open.delete(trace);
+    if (isStopped && open.size === 0) sends.asyncEnd.unsubscribe(onSent);
+  };
+  const onCall = (message: unknown): void => {
+    const { attributes, record, batch, wrappers } = message as ProcessTrace;
+    const what = record ?? batch;
+    // Not below whatever was active when the consumer began to run.
+    if (what !== undefined) wrappers.push((call) => spans.process(what, attributes, api.ROOT_CONTEXT, call));
+  };
+  sends.start.subscribe(onSend);
+  sends.asyncEnd.subscribe(onSent);
+  calls.start.subscribe(onCall);
+
+  const stop = (): void => {
+    isStopped = true;
+    sends.start.unsubscribe(onSend);
+    calls.start.unsubscribe(onCall);
+    if (open.size === 0) sends.asyncEnd.unsubscribe(onSent);
+  };
+  return {
+    process: async (what, work) =>
+      isStopped ? work() : spans.process(what, processAttributes(what), api.context.active(), work),
+    stop,
+    [Symbol.dispose]: stop,
+  };
+}
+
+class Spans {
+  private readonly api: OpenTelemetryApi;
+
+  constructor(api: OpenTelemetryApi) {
+    this.api = api;
+  }
+
+  beginSends({ attributes: ofCall, records, ownHeaders }: SendTrace): Span[] {
+    const { context, trace, propagation, SpanKind } = this.api;
+    const { 'messaging.batch.message_count': _count, ...common } = ofCall;
+    const parent = context.active();
+    return records.map(({ topic, key, value }, index) => {
+      const attributes = { ...common, 'messaging.destination.name': topic, ...contentAttributes(key, value) };
+      const span = this.begin(`send ${topic}`, { kind: SpanKind.PRODUCER, attributes }, parent);
+      const carrier: Record<string, string> = {};
+      propagation.inject(trace.setSpan(parent, span), carrier);
+      ownHeaders[index] = { ...ownHeaders[index], ...carrier };
+      return span;
+    });
+  }
+
+  endSends({ outcomes, error }: SendTrace, spans: readonly Span[]): void {
+    for (const [index, span] of spans.entries()) {
+      const outcome = outcomes[index];
+      if (outcome === undefined || outcome instanceof Error) this.failed(span, outcome ?? error);
+      else {
+        const offset = outcome.offset < 0 ? {} : { 'messaging.kafka.offset': outcome.offset };
+        span.setAttributes({ 'messaging.destination.partition.id': `${outcome.partition}`, ...offset });
+      }
+      span.end();
+    }
+  }
+
+  /** That of a record is a child of the span that sent it; that of a batch has a link to each. */
+  async process<T>(
+    what: AnyRecord | AnyBatch,
+    common: SpanAttributes,
+    base: Context,
+    work: () => T | Promise<T>,
+  ): Promise<T> {
+    const { context, trace, ROOT_CONTEXT, SpanKind } = this.api;
+    const isBatch = 'records' in what;
+    const parent = isBatch ? base : this.extracted(base, what);
+    const links = (isBatch ? what.records : [what])
+      .flatMap((record) => trace.getSpanContext(this.extracted(ROOT_CONTEXT, record)) ?? [])
+      .map((sender) => ({ context: sender }));
+    const attributes = isBatch
+      ? common
+      : { ...common, ...contentAttributes(what.key, what.unparsed?.value ?? what.value) };
+    const span = this.begin(`process ${what.topic}`, { kind: SpanKind.CONSUMER, attributes, links }, parent);
+    try {
+      return await context.with(trace.setSpan(parent, span), work);
+    } catch (error) {
+      this.failed(span, error);
+      throw error;
+    } finally {
+      span.end();
+    }
+  }
+
+  private begin(name: string, options: object, parent: Context): Span {
+    return this.api.trace.getTracer('streamkeeper').startSpan(name, options, parent);
+  }
+
+  private extracted(base: Context, { headers }: AnyRecord): Context {
+    const texts = headers.flatMap(({ key, value }) =>
+      value === null ? [] : [[key, value.toString('utf8')]],
+    );
+    return this.api.propagation.extract(base, Object.fromEntries(texts));
+  }
+
+  private failed(span: Span, error: unknown): void {
+    const isError = error instanceof Error;
+    const message = isError ? error.message : String(error);
+    span.setAttributes({
+      'error.type': error instanceof KafkaError ? error.code : isError ? error.name : '_OTHER',
+    });
+    span.recordException(isError ? error : message);
+    span.setStatus({ code: this.api.SpanStatusCode.ERROR, message });
+  }
+}
+
+function contentAttributes(key: unknown, value: unknown): SpanAttributes {
+  return {
+    ...(typeof key === 'string' ? { 'messaging.kafka.message.key': key } : {}),
+    ...(value === null || value === undefined ? { 'messaging.kafka.message.tombstone': true } : {}),
+  };
+}
