@@ -14,7 +14,10 @@ export interface PauseOptions {
 const PAUSE_OPTIONS: OptionNames<PauseOptions> = { resumeAfter: true };
 const LONGEST_TIMER_MS = 0x7fff_ffff;
 
-/** Holds partitions back, until further notice or for a time. */
+/**
+ * Holds partitions back, until further notice or for a time.
+ * @internal
+ */
 export class Pauses {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
