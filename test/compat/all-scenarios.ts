@@ -14,6 +14,7 @@ import { exactlyOnceKillsScenarios } from './scenarios/exactly-once-kills.ts';
 import { exactlyOnceMixedScenario } from './scenarios/exactly-once-mixed.ts';
 import { exactlyOnceProgramsScenarios } from './scenarios/exactly-once-programs.ts';
 import { foreignMembersScenario } from './scenarios/foreign-members.ts';
+import { handlersKillsScenario } from './scenarios/handlers-kills.ts';
 import { hangingTransactionsScenario } from './scenarios/hanging-transactions.ts';
 import { javaToolsScenarios } from './scenarios/java-tools.ts';
 import { kafkaAclsScenarios } from './scenarios/kafka-acls.ts';
@@ -110,6 +111,7 @@ export const allScenarios: readonly Scenario[] = [
   ...exactlyOnceKillsScenarios,
   ...exactlyOnceProgramsScenarios,
   exactlyOnceMixedScenario,
+  handlersKillsScenario,
   hangingTransactionsScenario,
   ...newGroupsScenarios,
   ...shareConsoleScenarios,

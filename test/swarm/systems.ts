@@ -4,6 +4,8 @@ import { SHARE_GUARDS } from '../../src/kafka/share/guards.ts';
 import { ZAB_GUARDS } from '../../src/zookeeper/zab/guards.ts';
 import { kafkaCluster } from './kafka/cluster/cluster-run.ts';
 import { coordinators } from './kafka/coordinators/coordinators-run.ts';
+import { handlers } from './kafka/handlers/handlers-run.ts';
+import { transforms } from './kafka/handlers/transforms-run.ts';
 import { movers } from './kafka/movers/movers-run.ts';
 import { singleBroker } from './kafka/single-broker.ts';
 import { recipes, standaloneRecipes } from './recipes/recipes-run.ts';
@@ -37,7 +39,7 @@ export function makeSystems(missingGuards: readonly string[] = []): readonly Sim
     ...(isWhole ? [recipes(), standaloneRecipes()] : []),
     ...(isWhole || Object.keys(replication).length > 0 ? [kafkaCluster({ guards: replication })] : []),
     ...(isWhole || lacksOfCoordinators ? [coordinators({ coordinatorGuards, shareGuards })] : []),
-    ...(isWhole ? [movers()] : []),
+    ...(isWhole ? [movers(), handlers(), transforms()] : []),
     ...(isWhole ? [singleBroker()] : []),
     ...(isWhole || Object.keys(zab).length > 0 ? ofZooKeeper : []),
   ];

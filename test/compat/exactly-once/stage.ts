@@ -87,9 +87,9 @@ export class Stage {
     return daemon;
   }
 
-  async kill(daemon: Daemon): Promise<void> {
+  async kill(daemon: Daemon, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     this.daemons.delete(daemon);
-    await daemon.stop('SIGKILL');
+    await daemon.stop(signal);
   }
 
   async killPrograms(): Promise<void> {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { kafkaCluster } from '../../swarm/kafka/cluster/cluster-run.ts';
+import { handlers } from '../../swarm/kafka/handlers/handlers-run.ts';
 import { movers } from '../../swarm/kafka/movers/movers-run.ts';
 import { singleBroker } from '../../swarm/kafka/single-broker.ts';
 import { runSeed } from '../../swarm/run-seed.ts';
@@ -103,6 +104,18 @@ describe('the simulation of programs that move records in transactions', () => {
     const broken = await firstBroken(movers({ readerSees: 'read_uncommitted' }));
     const rules = ['what is aborted is never seen', 'every entry is moved once and in order'];
     assert.ok(rules.includes(broken ?? ''), `broken: ${broken}`);
+  });
+});
+
+describe('the simulation of handlers', () => {
+  it('finds out members that keep no order, and handlers that return before they are done', async () => {
+    for (const mistake of ['no order', 'returns early'] as const) {
+      assert.match(
+        (await firstBroken(handlers(mistake))) ?? '',
+        /its key|for a key|committed before/,
+        mistake,
+      );
+    }
   });
 });
 

@@ -50,6 +50,8 @@ export class Life {
   isEnding = false;
   /** Has the next life begin beside this one. */
   beReplaced: () => void = () => {};
+  /** Whether its process is there still. */
+  isAlive: () => boolean = () => true;
 
   constructor(name: string, env: Env, random: SimRandom, stage: Stage) {
     this.name = name;
@@ -141,6 +143,7 @@ export class Program {
     const running = { life, host, hasEnded: false };
     this.running.set(host, running);
     this.present = life;
+    life.isAlive = () => host.isUp && this.running.get(host) === running;
     life.beReplaced = () => {
       if (this.present === life) this.replace(0);
     };
