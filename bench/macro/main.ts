@@ -8,6 +8,7 @@ import { clientFigures, clientTable, measureClients } from './clients.ts';
 import { clusterFigures, measureClusters } from './clusters.ts';
 import { Curves, curves } from './curves/measure-curves.ts';
 import { ensembleFigures, measureEnsembles } from './ensembles.ts';
+import { handlerLoads, measureHandlers } from './handlers.ts';
 import { measureMetricsCost, metricsLoads } from './metrics-cost.ts';
 import { measurePairs, pairFigures } from './pairs.ts';
 import { measureProcesses, processFigures } from './processes.ts';
@@ -23,7 +24,7 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --stalls   how long our servers keep others waiting while they do something large; needs no Java
   --rounds   how often each measure runs on each server, alternating (5)
   --quick    small loads, one round: shows that the benchmark works, not how fast anything is
-  --only     the measures whose names contain one of these texts; whole tables: clients, servers, or of those
+  --only     the measures whose names contain one of these texts; whole tables: clients, handlers, servers, or of those
              servers:single, servers:processes, servers:ensembles, servers:clusters, servers:restart, servers:tls,
              servers:shares, servers:metrics
   --write    puts each table that is measured whole into docs/BENCHMARKS.md, and the plots beside it; not with --quick`;
@@ -72,6 +73,13 @@ const metrics: Section = {
   },
 };
 
+const handlers: Section = {
+  marker: 'handlers',
+  rows: handlerLoads,
+  measure: async (job) =>
+    `Medians of ${job.rounds} alternating rounds on ${MACHINE}.\n\n${await measureHandlers(job)}`,
+};
+
 const tables: readonly Section[] = [
   ...parts.map((part) => ({
     marker: part.marker,
@@ -80,6 +88,7 @@ const tables: readonly Section[] = [
   })),
   metrics,
   { marker: 'clients', rows: clientFigures, measure: async (job) => clientTable(await measureClients(job)) },
+  handlers,
 ];
 const growth: Section = { marker: 'curves', rows: curves, measure: measureCurves };
 const stalls: Section = {
@@ -174,7 +183,7 @@ async function main(): Promise<number> {
     throw new Error('--write puts whole tables of full loads: no --quick, and --only with names of tables');
   const toolbox = new Toolbox();
   try {
-    if (sections.some((section) => section !== stalls && section !== metrics)) await toolbox.apache();
+    if (sections.some((section) => ![stalls, metrics, handlers].includes(section))) await toolbox.apache();
   } catch (error) {
     if (!(error instanceof Missing)) throw error;
     console.log(
