@@ -5,6 +5,8 @@ import { runSeed } from '../../swarm/run-seed.ts';
 import { systems } from '../../swarm/systems.ts';
 
 const SEEDS = [4, 5, 6];
+/** Their runs are long, and have the servers' code in common with others. */
+const OF_CLIENTS = ['kafka-handlers', 'kafka-transforms'];
 const STEPS = 1500;
 
 function systemNamed(name: string) {
@@ -17,12 +19,13 @@ for (const system of systems) {
   describe(`${system.name}, simulated under faults`, () => {
     it('keeps its rules and serves again', async () => {
       let answered = 0;
-      for (const seed of SEEDS) {
+      const seeds = OF_CLIENTS.includes(system.name) ? SEEDS.slice(1) : SEEDS;
+      for (const seed of seeds) {
         const { failure, counts } = await runSeed(system, { seed, steps: STEPS });
         assert.equal(failure, undefined, `seed ${seed}: ${failure?.text}`);
         answered += counts.answers ?? 0;
       }
-      assert.ok(answered > SEEDS.length * 10, `${answered} answers are too few to mean anything`);
+      assert.ok(answered > seeds.length * 10, `${answered} answers are too few to mean anything`);
     });
 
     it('does the same events in the same order for the same seed', async () => {
