@@ -1,5 +1,6 @@
 import { largeNodeScenario } from './console/large-node.ts';
 import type { Scenario } from './scenario.ts';
+import { apicurioScenario } from './scenarios/apicurio.ts';
 import { brokerAloneScenario } from './scenarios/broker-alone.ts';
 import { clientScenarios } from './scenarios/clients.ts';
 import { compactionScenarios } from './scenarios/compaction.ts';
@@ -72,6 +73,7 @@ export const allScenarios: readonly Scenario[] = [
   ...kafkajsFacadeScenarios,
   kcatScenario,
   schemaRegistryScenario,
+  apicurioScenario,
   ...ourProducerScenarios,
   ...ourConsumerScenarios,
   ourSecuredClientsScenario,

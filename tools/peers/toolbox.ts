@@ -23,6 +23,8 @@ export const versions = {
   oldKafka: '1.1.1',
   zookeeper: '3.9.5',
   oldZooKeeper: '3.8.4',
+  apicurio: '3.3.3',
+  apicurioSerdes: '3.1.7',
 } as const;
 
 const root = join(import.meta.dirname, '../../..');
@@ -32,11 +34,22 @@ const SHORT_LIVED = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
 function pom(artifacts: readonly string[]): string {
   const dependencies = artifacts.map((artifact) => {
-    const [group, name, version] = artifact.split(':');
-    return `<dependency><groupId>${group}</groupId><artifactId>${name}</artifactId><version>${version}</version></dependency>`;
+    const [group, name, version, type, classifier] = artifact.split(':');
+    // An archive has all that it needs in it.
+    const archive =
+      type === undefined
+        ? ''
+        : `<type>${type}</type><classifier>${classifier}</classifier><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>`;
+    return `<dependency><groupId>${group}</groupId><artifactId>${name}</artifactId><version>${version}</version>${archive}</dependency>`;
   });
+  // Apicurio's artifacts name these besides Maven's own, which has all that is needed.
+  const unused = ['confluent', 'jitpack.io', 'jgit-repository'].map(
+    (id) =>
+      `<repository><id>${id}</id><url>file:///none</url><releases><enabled>false</enabled></releases><snapshots><enabled>false</enabled></snapshots></repository>`,
+  );
   return `<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>
 <groupId>streamkeeper.test</groupId><artifactId>jars</artifactId><version>1</version>
+<repositories>${unused.join('')}</repositories>
 <dependencies>${dependencies.join('\n')}</dependencies></project>`;
 }
 
@@ -175,6 +188,42 @@ export class Toolbox {
       'com.google.protobuf:protobuf-java:4.36.2',
       'com.google.protobuf:protobuf-java-util:4.36.2',
     ]);
+  }
+
+  /** Class path of Apicurio's serdes, with Kafka's clients. */
+  apicurioSerdes(): Promise<string> {
+    const version = versions.apicurioSerdes;
+    const formats = ['avro', 'protobuf', 'jsonschema'];
+    return this.jars(`apicurio-serdes-${version}`, [
+      ...formats.map((format) => `io.apicurio:apicurio-registry-${format}-serde-kafka:${version}`),
+      // Maven picks an older one than their parser of Protobuf needs.
+      'org.jetbrains.kotlin:kotlin-stdlib:2.2.21',
+    ]);
+  }
+
+  /** The jar that starts Apicurio's registry, for {@link java21}. */
+  async apicurio(): Promise<string> {
+    const version = versions.apicurio;
+    const jars = await this.jars(`apicurio-archive-${version}`, [
+      `io.apicurio:apicurio-registry-app:${version}:tar.gz:all`,
+    ]);
+    const archive = jars.replace(/\*$/, `apicurio-registry-app-${version}-all.tar.gz`);
+    const dir = await this.once(`apicurio-${version}`, async (target) => {
+      await run('tar', ['xzf', archive, '-C', target]);
+    });
+    return join(dir, 'quarkus-run.jar');
+  }
+
+  /** A Java from 21 on: that on PATH, or conda-forge's. */
+  async java21(): Promise<string> {
+    await this.program('java', ['-version']);
+    if (Number.parseInt(await this.javaVersion(), 10) >= 21) return 'java';
+    const dir = await this.once('openjdk-21', async (target) => {
+      const micromamba = await this.program('micromamba', ['--version']);
+      const args = ['create', '-q', '-y', '-p', join(target, 'env'), '-c', 'conda-forge', 'openjdk=21'];
+      await run(micromamba, args, { timeoutMs: 600_000 });
+    });
+    return join(dir, 'env/bin/java');
   }
 
   /** Compiles Java programs (paths from the project's root); resolves to the class path to run them with. */
