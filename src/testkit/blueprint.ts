@@ -15,6 +15,12 @@ export const LOG_DIRECTORY = '/kafka';
 const DATA_DIRECTORY = '/zookeeper';
 const MOST_REPLICAS = 3;
 
+/** Tests log nothing but errors, and one whose setting has no effect would pass for the wrong reason. */
+function tell(log: Env['log'], warnings: readonly string[], given: Layout['config']): void {
+  for (const warning of warnings)
+    log[Object.keys(given).some((key) => warning.includes(key)) ? 'error' : 'warn'](warning);
+}
+
 /** How each server of a cluster is set up, and its start on a machine. */
 export class Blueprint {
   readonly layout: Layout;
@@ -48,7 +54,7 @@ export class Blueprint {
     }
     const read = (): ZooKeeperServerOptions => {
       const { options, warnings } = serverConfigOf(env.disk, 'zookeeperConfig', this.keeperSettings(id));
-      for (const warning of warnings) env.log.warn(warning);
+      tell(env.log, warnings, this.layout.zookeeperConfig);
       return options;
     };
     return startZooKeeperServer(env, getOrPut(this.keeperOptions, id, read));
@@ -65,7 +71,7 @@ export class Blueprint {
       const { config, warnings } = loadBrokerConfig(
         given.map(([key, value]) => ({ key, value, where: 'config' })),
       );
-      for (const warning of warnings) log.warn(warning);
+      tell(log, warnings, this.layout.config);
       return config;
     });
   }

@@ -1,14 +1,19 @@
 import { type Duration, millisecondsOf } from '../base/duration.ts';
 import { Admin, type AdminOptions } from '../clients/kafka/admin/admin.ts';
+import { CLUSTER_OPTIONS as ADMIN_OPTIONS } from '../clients/kafka/cluster/cluster-options.ts';
 import { Consumer } from '../clients/kafka/consumer/consumer.ts';
-import type { ConsumerOptions } from '../clients/kafka/consumer/consumer-options.ts';
+import { CONSUMER_OPTIONS, type ConsumerOptions } from '../clients/kafka/consumer/consumer-options.ts';
 import { Producer } from '../clients/kafka/producer/producer.ts';
-import type { ProducerOptions, Sendable } from '../clients/kafka/producer/producer-options.ts';
+import {
+  PRODUCER_OPTIONS,
+  type ProducerOptions,
+  type Sendable,
+} from '../clients/kafka/producer/producer-options.ts';
 import { ShareConsumer } from '../clients/kafka/share/share-consumer.ts';
-import type { ShareConsumerOptions } from '../clients/kafka/share/share-options.ts';
+import { SHARE_CONSUMER_OPTIONS, type ShareConsumerOptions } from '../clients/kafka/share/share-options.ts';
 import type { Kafka } from '../clients/kafkajs/kafkajs.ts';
 import type { KafkaConfig } from '../clients/kafkajs/types/common.ts';
-import type { ZooKeeperClientOptions } from '../clients/zookeeper/client-options.ts';
+import { CLIENT_OPTIONS, type ZooKeeperClientOptions } from '../clients/zookeeper/client-options.ts';
 import { ZooKeeperClient } from '../clients/zookeeper/zookeeper-client.ts';
 import type { Env } from '../env/env.ts';
 import type { LogLevel } from '../env/log.ts';
@@ -25,6 +30,7 @@ import type { Interference } from './interference.ts';
 import { KeptKafka } from './kept-kafka.ts';
 import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './layout.ts';
 import { type Disks, LoopbackMachines } from './loopback/loopback-machines.ts';
+import { checkChoice } from './requests/choices.ts';
 import { TestBroker, TestZooKeeper } from './servers.ts';
 import { TestTopic } from './topic.ts';
 import type { Traffic } from './traffic/traffic.ts';
@@ -43,6 +49,11 @@ export interface TestClusterOptions extends LayoutOptions {
 }
 
 export const CLUSTER_OPTIONS = [...LAYOUT_OPTIONS, 'port', 'zookeeperPort', 'patience', 'logLevel'];
+
+const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const;
+
+/** The usual 5 s between commits would outlast the patience of `shouldHaveNoLag`. */
+const CONSUMER_DEFAULTS = { autoOffsetReset: 'earliest', autoCommitIntervalMs: 200 } as const;
 
 /** The options of a client, without the address. */
 type Own<Options> = Omit<Options, 'bootstrapServers' | 'connectString'>;
@@ -102,7 +113,9 @@ export class TestCluster implements AsyncDisposable {
     refuseUnknown('startCluster', options, CLUSTER_OPTIONS);
     this.#options = options;
     this.#layout = layoutOf(options);
-    this.#real = { ...createNodeEnv({ logLevel: options.logLevel ?? 'error' }), ...unfakedTime };
+    const { logLevel = 'error' } = options;
+    checkChoice('logLevel', logLevel, LOG_LEVELS);
+    this.#real = { ...createNodeEnv({ logLevel }), ...unfakedTime };
     const patienceMs = millisecondsOf(options.patience ?? 4000, 'patience');
     this.#waiting = new Waiting(this.#real, patienceMs);
     const eras = { current: () => this.#era, now: this.#now };
@@ -160,6 +173,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** Like all clients that the cluster makes, it is closed by `reset`, `restore` and `close`. It does not linger. */
   producer<K = Sendable, V = Sendable>(options: Own<ProducerOptions<K, V>> = {}): Producer<K, V> {
+    refuseUnknown('a producer', options, Object.keys(PRODUCER_OPTIONS));
     const all = { ...this.#clientOptions(), lingerMs: 0, ...options };
     return this.#now().client(
       (env) => new Producer(env, all),
@@ -167,15 +181,17 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
-  /** It begins at the earliest offset, unless it is told otherwise. */
+  /** It begins at the earliest offset and commits every 200 ms, unless it is told otherwise. */
   consumer<K = Buffer, V = Buffer>(options: Own<ConsumerOptions<K, V>> = {}): Consumer<K, V> {
-    const all = { ...this.#clientOptions(), autoOffsetReset: 'earliest' as const, ...options };
+    refuseUnknown('a consumer', options, Object.keys(CONSUMER_OPTIONS));
+    const all = { ...this.#clientOptions(), ...CONSUMER_DEFAULTS, ...options };
     const close = (client: Consumer<K, V>) =>
       client.close({ timeoutMs: 0, commit: false, leaveGroup: false });
     return this.#now().client((env) => new Consumer(env, all), close, pollsOf(options));
   }
 
   shareConsumer<K = Buffer, V = Buffer>(options: Own<ShareConsumerOptions<K, V>>): ShareConsumer<K, V> {
+    refuseUnknown('a share consumer', options, Object.keys(SHARE_CONSUMER_OPTIONS));
     const all = { ...this.#clientOptions(), ...options };
     return this.#now().client(
       (env) => new ShareConsumer(env, all),
@@ -185,6 +201,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   admin(options: Own<AdminOptions> = {}): Admin {
+    refuseUnknown('an admin client', options, Object.keys(ADMIN_OPTIONS));
     const all = { ...this.#clientOptions(), ...options };
     return this.#now().client(
       (env) => new Admin(env, all),
@@ -202,6 +219,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   async zookeeperClient(options: Own<ZooKeeperClientOptions> = {}): Promise<ZooKeeperClient> {
+    refuseUnknown('a client of ZooKeeper', options, Object.keys(CLIENT_OPTIONS));
     const all = { connectString: this.zookeeperConnect, ...options };
     return this.#now().client(
       (env) => ZooKeeperClient.connect(env, all),

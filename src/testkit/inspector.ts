@@ -28,7 +28,7 @@ export class Inspector {
   readonly nodes: Nodes;
   readonly waiting: Waiting;
   readonly clientOptions: ClusterOptions;
-  readonly admin: Admin;
+  private readonly ownAdmin: Admin;
   private ownProducer: Producer | undefined;
 
   constructor(env: Env, nodes: Nodes, waiting: Waiting) {
@@ -37,10 +37,16 @@ export class Inspector {
     this.waiting = waiting;
     const { bootstrapServers } = nodes.blueprint;
     this.clientOptions = { bootstrapServers, clientId: KIT_CLIENT_ID, ...QUICK_RETRIES };
-    this.admin = new Admin(env, this.clientOptions);
+    this.ownAdmin = new Admin(env, this.clientOptions);
+  }
+
+  get admin(): Admin {
+    this.requireBroker();
+    return this.ownAdmin;
   }
 
   get producer(): Producer {
+    this.requireBroker();
     this.ownProducer ??= new Producer(this.env, { lingerMs: 0, ...this.clientOptions });
     return this.ownProducer;
   }
@@ -61,9 +67,7 @@ export class Inspector {
 
   /** What a broker knows of the cluster. */
   get image(): ClusterImage {
-    const [image] = this.nodes.images();
-    if (image === undefined) throw new Error('no broker runs: start one first');
-    return image;
+    return this.requireBroker();
   }
 
   /** Resolves when no broker that runs sees anything amiss, so that a client is told the same by each. */
@@ -85,6 +89,13 @@ export class Inspector {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.admin.close(), this.ownProducer?.close({ timeoutMs: 0 })]);
+    await Promise.all([this.ownAdmin.close(), this.ownProducer?.close({ timeoutMs: 0 })]);
+  }
+
+  /** Without one a client would try for a minute, and the runner end the test without saying why. */
+  private requireBroker(): ClusterImage {
+    const [image] = this.nodes.images();
+    if (image === undefined) throw new Error('no broker runs: start one first');
+    return image;
   }
 }

@@ -28,6 +28,15 @@ export interface ReadOptions {
 
 type Expectation = readonly (ExpectedRecord | string)[] | number | ((records: TestRecord[]) => boolean);
 
+/** A promise and an empty list are truthy: with them an assertion would hold whatever the topic has. */
+function verdictOf(given: unknown): boolean {
+  if (typeof given === 'boolean') return given;
+  // The mistake is told below; how the promise ends is of no account.
+  if (given instanceof Promise) given.catch(() => undefined);
+  const what = given instanceof Promise ? 'a promise' : shown(given);
+  throw new TypeError(`the function of shouldHave gave ${what}: give true or false, and do not wait`);
+}
+
 /** A topic of a cluster, whether it exists or not. */
 export class TestTopic {
   readonly name: string;
@@ -85,7 +94,11 @@ export class TestTopic {
    */
   async shouldHave(expected: Expectation, options: ReadOptions & WaitOptions = {}): Promise<TestRecord[]> {
     if (typeof expected === 'function')
-      return this.#until(`records for which ${expected} holds`, expected, options);
+      return this.#until(
+        `records for which ${expected} holds`,
+        (records) => verdictOf(expected(records)),
+        options,
+      );
     if (typeof expected === 'number') {
       wholeNumber('the number of records', expected, 0, Number.MAX_SAFE_INTEGER);
       return this.#until(counted(expected, 'record'), (records) => records.length === expected, options);

@@ -82,6 +82,31 @@ describe('a cluster for tests', () => {
     await assert.rejects(cluster.znode('/brokers/ids').shouldHaveChildren(2, AT_ONCE), /it has \[ '1' \]/);
   });
 
+  it('takes nothing but true for a yes of a function', async () => {
+    await orders.shouldHave((records) => records.length === 0);
+    await assert.rejects(orders.shouldHave((async () => false) as never), /gave a promise/);
+    await assert.rejects(orders.shouldHave((() => []) as never), /gave \[\]: give true or false/);
+  });
+
+  it('refuses mistyped options of its clients, and does not wait for brokers that are all down', async () => {
+    assert.throws(() => cluster.producer({ ack: 1 } as never), /did you mean acks/);
+    assert.throws(() => cluster.consumer({ groupID: 'g' } as never), /did you mean groupId/);
+    await assert.rejects(cluster.group('g').lag({ topics: 'orders' as never }), /a list of names/);
+    await cluster.broker(1).kill();
+    await assert.rejects(orders.produce('a'), /no broker runs/);
+    await assert.rejects(cluster.group('g').offsets(), /no broker runs/);
+  });
+
+  it('has consumers that commit by themselves within the patience of an assertion', async () => {
+    await orders.produce('a');
+    const consumer = cluster.consumer({ groupId: 'g' });
+    consumer.subscribe('orders');
+    const handled = new Promise((resolve) => void consumer.run(resolve));
+    await handled;
+    await cluster.advance('1 s');
+    assert.deepEqual(await cluster.group('g').lag(), { 'orders-0': 0, 'orders-1': 0 });
+  });
+
   it('counts no marker of a transaction as lag', async () => {
     const producer = cluster.producer({ transactionalId: 't' });
     await producer.initTransactions();
@@ -149,6 +174,7 @@ it('has brokers and servers of ZooKeeper that go and come back', async () => {
 it('refuses wrong options, and holds nothing after a start that has failed', async () => {
   const wrong: [object, RegExp][] = [
     [{ broker: 3 }, /did you mean brokers/],
+    [{ logLevel: 'quiet' }, /no logLevel 'quiet'/],
     [{ brokers: 0 }, /brokers is 0/],
     [{ topics: ['a'] }, /number of partitions/],
     [{ topics: { a: { replicas: 2 } } }, /replicas of topic a is 2/],
