@@ -17,6 +17,8 @@ import type { Scenario } from '../scenario.ts';
 
 /** Those of kafka_exporter, which no MBean has. */
 const OF_CLUSTER = /^kafka_(brokers|broker_info|topic_partition|consumergroup)/;
+/** Second names, by Strimzi's rules. */
+const OF_STRIMZI = /(socket_server_metrics_connection_count|avgidle_percent)\{/;
 
 /** What does not depend on time, or on how often a client has asked until a broker was ready. */
 const COMPARED = [
@@ -24,7 +26,7 @@ const COMPARED = [
   /^kafka_server_brokertopicmetrics_(totalfetchrequests_total\{topic="load"|replication)/,
   /^kafka_network_requestmetrics_(\w+_total|totaltimems_count).*request="(Produce|Fetch|FetchConsumer|CreateTopics)"/,
   /^kafka_(log_log|cluster_partition)_.*topic="(load|compacted)"/,
-  /^kafka_server_(replicamanager|replicafetchermanager|kafkaserver|sessionexpirelistener)_/,
+  /^kafka_server_(replicamanager|replicafetchermanager|kafkaserver|sessionexpirelistener)_(?!linux_disk)/,
   /^kafka_(controller_kafkacontroller|coordinator_group|log_logmanager_offline)/,
 ];
 
@@ -114,7 +116,9 @@ async function load(port: number): Promise<void> {
 }
 
 function judge(ours: Exposition, apache: Exposition): string {
-  const shapes = [...ours.shapes].filter((shape) => shape.startsWith('kafka_') && !OF_CLUSTER.test(shape));
+  const shapes = [...ours.shapes].filter(
+    (shape) => shape.startsWith('kafka_') && !OF_CLUSTER.test(shape) && !OF_STRIMZI.test(shape),
+  );
   // Apache makes the meters of a topic when they first count, and no request makes a read fail.
   const unprovoked = 'kafka_server_brokertopicmetrics_failedfetchrequests_total{topic}';
   const unknown = shapes.filter((shape) => shape !== unprovoked && !apache.shapes.has(shape));
