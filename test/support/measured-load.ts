@@ -46,9 +46,7 @@ export class MeasuredLoad {
   static async start(env: Env, metrics: ClientMetrics, where: Where): Promise<MeasuredLoad> {
     const { bootstrapServers, connectString, replicas } = where;
     await using admin = new Admin(env, { bootstrapServers });
-    await admin.createTopics([
-      { name: TOPIC, partitions: PARTITIONS.length, replicationFactor: replicas },
-    ]);
+    await admin.createTopics([{ name: TOPIC, partitions: PARTITIONS.length, replicationFactor: replicas }]);
     const keeper = await ZooKeeperClient.connect(env, { connectString });
     await keeper.create('/load');
     return new MeasuredLoad(env, metrics, bootstrapServers, keeper);

@@ -189,6 +189,7 @@ export type {
   UnparsablePolicy,
   UnparsedRecord,
 } from './consumer/consumer-record.ts';
+export { headerOf } from './consumer/consumer-record.ts';
 export type {
   CommitTrace,
   ConsumerTraceAttributes,

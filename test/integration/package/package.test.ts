@@ -50,7 +50,9 @@ const KAFKA_CLIENTS = [
   'createNodeEnv',
   'createProducer',
   'createShareConsumer',
+  'deadLetters',
   'float64Serde',
+  'headerOf',
   'int32Serde',
   'int64Serde',
   'isKafkaError',
@@ -63,6 +65,7 @@ const KAFKA_CLIENTS = [
   'partitionOfKey',
   'replicaKey',
   'stringSerde',
+  'traceWithOpenTelemetry',
 ];
 
 /** What both entry points of the ZooKeeper client export. */
@@ -96,10 +99,12 @@ const ZOOKEEPER_CLIENT = [
   'deleteSubtree',
   'getQuota',
   'isZooKeeperError',
+  'keepSessions',
   'listSubtree',
   'setQuota',
   'visitSubtree',
   'withRetries',
+  'withSessions',
   'zooKeeperSecurity',
 ];
 

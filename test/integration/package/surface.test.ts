@@ -49,20 +49,6 @@ const COMPATIBLE = [
   // An overload, for calls with the option `security`; the signature that was there is still the last.
   'start() is: +Promise<SecuredServers>',
   'start(...) needs: +0',
-  // They give extensions of those types, with `header`. Programs that make records of their own need not have it.
-  ...[
-    ['Consumer.[asyncIterator]()', 'AsyncIterableIterator<*>', 'Record'],
-    ['Consumer.records()', 'AsyncIterableIterator<*>', 'Record'],
-    ['Consumer.batches()', 'AsyncIterableIterator<*>', 'Batch'],
-    ['Consumer.poll()', 'Promise<Array<*>>', 'Record'],
-    ['ShareConsumer.[asyncIterator]()', 'AsyncGenerator<*>', 'Record'],
-    ['ShareConsumer.records()', 'AsyncGenerator<*>', 'Record'],
-    ['ShareConsumer.poll()', 'Promise<Array<*>>', 'Record'],
-  ].map(([call, around = '', kind]) => {
-    const both = (sign: string, name: string) =>
-      ['<K>', '<_,V>'].map((types) => sign + around.replace('*', name + kind + types)).join(' ');
-    return `${call} is: ${both('-', 'Consumer')} ${both('+', 'Received')}`;
-  }),
   // They take an extension of that type, whose further member is optional.
   'Admin.describeLogDirs(1) takes: -CallOptions',
   'Admin.listShareGroupOffsets(1) takes: -CallOptions',

@@ -30,10 +30,32 @@ export interface ConsumerRecord<K = Buffer, V = Buffer> {
   readonly unparsed: UnparsedRecord | undefined;
 }
 
-/** A record that comes from a consumer itself. Copies of it have the fields alone. */
+/** A record that a handler is given. Copies of it have the fields alone. */
 export interface ReceivedRecord<K = Buffer, V = Buffer> extends ConsumerRecord<K, V> {
-  /** The last header of that name as UTF-8; undefined where there is none, or its value is null. */
+  /** See {@link headerOf}. */
   header(this: ConsumerRecord<unknown, unknown>, name: string): string | undefined;
+}
+
+/** The last header of that name as UTF-8; undefined where there is none, or its value is null. */
+export function headerOf({ headers }: Pick<ConsumerRecord, 'headers'>, name: string): string | undefined {
+  return headers.findLast(({ key }) => key === name)?.value?.toString('utf8');
+}
+
+/** Not enumerable, and not of a prototype: records compare equal to plain objects, and are copied and printed as such. */
+const HEADER: PropertyDescriptor = {
+  value: function header(this: ConsumerRecord<unknown, unknown>, name: string) {
+    return headerOf(this, name);
+  },
+  writable: true,
+  configurable: true,
+};
+
+/**
+ * For handlers alone: defining the method costs more than decoding a small record.
+ * @internal
+ */
+export function received<K, V>(record: ConsumerRecord<K, V> | undefined): ReceivedRecord<K, V> | undefined {
+  return record && (Object.defineProperty(record, 'header', HEADER) as ReceivedRecord<K, V>);
 }
 
 /** Records of one partition that were fetched together. */
@@ -50,7 +72,7 @@ export interface ConsumerBatch<K = Buffer, V = Buffer> {
   readonly highWatermark: number;
 }
 
-/** A batch that comes from a consumer itself. */
+/** A batch that a handler is given. */
 export interface ReceivedBatch<K = Buffer, V = Buffer> extends ConsumerBatch<K, V> {
   readonly records: readonly ReceivedRecord<K, V>[];
 }

@@ -31,7 +31,7 @@ import {
   consumerSettings,
 } from './consumer-options.ts';
 import type { ConsumerContext } from './consumer-ports.ts';
-import type { ReceivedBatch, ReceivedRecord } from './consumer-record.ts';
+import type { ConsumerBatch, ConsumerRecord } from './consumer-record.ts';
 import { ConsumerTraces } from './consumer-traces.ts';
 import { Fetcher } from './fetch/fetcher.ts';
 import { GroupSide } from './group/group-side.ts';
@@ -184,13 +184,13 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * Up to `maxPollRecords` records, as soon as there is one; none when the time is up. Rejects with what went wrong, and
    * with the signal's reason; no record is lost by that.
    */
-  poll(options: PollOptions = {}): Promise<ReceivedRecord<K, V>[]> {
+  poll(options: PollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
     const { maxPollRecords } = this.settings;
     const { source } = this;
     return this.reader
       .read(() => {
-        const records: ReceivedRecord<K, V>[] = [];
+        const records: ConsumerRecord<K, V>[] = [];
         try {
           while (records.length < maxPollRecords) {
             const record = source.next();
@@ -210,10 +210,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * Records without end, one at a time. Ends when the consumer is closed. A loop that is left, by `break` or an error, has
    * not dealt with its last record: a member of a group is given it again by the next read, unless it commits before.
    */
-  records(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ReceivedRecord<K, V>> {
+  records(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ConsumerRecord<K, V>> {
     const { source } = this;
-    const take = (): ReceivedRecord<K, V> | undefined => source.next();
-    const iterator: AsyncIterableIterator<ReceivedRecord<K, V>> = {
+    const take = (): ConsumerRecord<K, V> | undefined => source.next();
+    const iterator: AsyncIterableIterator<ConsumerRecord<K, V>> = {
       next: () => {
         if (this.reader.mayGoOn(options.signal)) {
           source.consume();
@@ -232,7 +232,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return iterator;
   }
 
-  [Symbol.asyncIterator](): AsyncIterableIterator<ReceivedRecord<K, V>> {
+  [Symbol.asyncIterator](): AsyncIterableIterator<ConsumerRecord<K, V>> {
     return this.records();
   }
 
@@ -250,9 +250,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /** As {@link records}, but what was fetched of a partition together. */
-  batches(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ReceivedBatch<K, V>> {
+  batches(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ConsumerBatch<K, V>> {
     const { source } = this;
-    const iterator: AsyncIterableIterator<ReceivedBatch<K, V>> = {
+    const iterator: AsyncIterableIterator<ConsumerBatch<K, V>> = {
       next: () => this.readNext(() => source.nextBatch(), options),
       return: () => this.breakOff(),
       [Symbol.asyncIterator]: () => iterator,

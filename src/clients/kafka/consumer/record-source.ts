@@ -1,7 +1,7 @@
 import { bytesSerde } from '../serde.ts';
 import type { AssignedPartition, FetchedChunk } from './assigned-partition.ts';
 import type { ConsumerContext } from './consumer-ports.ts';
-import type { ReceivedBatch, ReceivedRecord } from './consumer-record.ts';
+import type { ConsumerBatch, ConsumerRecord } from './consumer-record.ts';
 import { AsyncDecoder } from './fetch/async-decoder.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import { isPrompt, type PromptRules, type RecordRules, recordMaker } from './fetch/make-record.ts';
@@ -12,7 +12,7 @@ import { type MakeRecord, RecordDecoder } from './fetch/record-decoder.ts';
 interface OpenChunk<K, V> {
   readonly partition: AssignedPartition;
   readonly chunk: FetchedChunk;
-  readonly decoder: RecordDecoder<ReceivedRecord<K, V>> | AsyncDecoder<K, V>;
+  readonly decoder: RecordDecoder<ConsumerRecord<K, V>> | AsyncDecoder<K, V>;
   readonly jumps: number;
 }
 
@@ -21,7 +21,7 @@ export class RecordSource<K, V> {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
   private readonly rules: RecordRules<K, V>;
-  private readonly makers = new Map<string, MakeRecord<ReceivedRecord<K, V>>>();
+  private readonly makers = new Map<string, MakeRecord<ConsumerRecord<K, V>>>();
   private current: OpenChunk<K, V> | undefined;
   /** Partitions of which records were handed out that are not dealt with yet. */
   private readonly touched = new Set<AssignedPartition>();
@@ -72,7 +72,7 @@ export class RecordSource<K, V> {
   }
 
   /** The next record; undefined when nothing is there. Throws what does not decode, again with every call. */
-  next(): ReceivedRecord<K, V> | undefined {
+  next(): ConsumerRecord<K, V> | undefined {
     for (;;) {
       const open = this.current ?? this.open();
       if (open === undefined) return undefined;
@@ -89,12 +89,12 @@ export class RecordSource<K, V> {
   }
 
   /** All records that were fetched together and wait. */
-  nextBatch(): ReceivedBatch<K, V> | undefined {
+  nextBatch(): ConsumerBatch<K, V> | undefined {
     for (;;) {
       const open = this.current ?? this.open();
       if (open === undefined) return undefined;
       if (this.isOutdated(open)) continue;
-      const records: ReceivedRecord<K, V>[] = [];
+      const records: ConsumerRecord<K, V>[] = [];
       try {
         for (let record = this.read(open); record !== undefined; record = this.read(open))
           records.push(record);
@@ -120,7 +120,7 @@ export class RecordSource<K, V> {
     }
   }
 
-  private read({ partition, decoder }: OpenChunk<K, V>): ReceivedRecord<K, V> | undefined {
+  private read({ partition, decoder }: OpenChunk<K, V>): ConsumerRecord<K, V> | undefined {
     try {
       return decoder.next();
     } finally {
@@ -173,7 +173,7 @@ export class RecordSource<K, V> {
     }
   }
 
-  private makerOf(topic: string, rules: PromptRules<K, V>): MakeRecord<ReceivedRecord<K, V>> {
+  private makerOf(topic: string, rules: PromptRules<K, V>): MakeRecord<ConsumerRecord<K, V>> {
     const known = this.makers.get(topic);
     if (known !== undefined) return known;
     const maker = recordMaker(topic, rules);

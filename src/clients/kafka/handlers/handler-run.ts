@@ -1,5 +1,6 @@
 import { Bell } from '../cluster/bell.ts';
 import type { AssignedPartition } from '../consumer/assigned-partition.ts';
+import { received } from '../consumer/consumer-record.ts';
 import type { AtHand } from '../consumer/group/group-side.ts';
 import { Driver } from '../consumer/rhythm.ts';
 import { Attempts, type Handle } from './attempts.ts';
@@ -149,7 +150,11 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     const mostBytes = this.mostBytes;
     let backlog: Backlog<K, V> | undefined;
     try {
-      for (let record = feed.source.next(); record !== undefined; record = feed.source.next()) {
+      for (
+        let record = received(feed.source.next());
+        record !== undefined;
+        record = received(feed.source.next())
+      ) {
         if (backlog?.partition.partition !== record.partition || backlog.partition.topic !== record.topic) {
           backlog = this.backlogOf(feed.context.subscription.get(record));
           this.line.add(backlog);

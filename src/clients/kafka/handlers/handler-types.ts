@@ -86,7 +86,7 @@ export interface TransformOptions extends HandlingOptions {
 
 /** A `Consumer`, as a producer knows it. */
 export interface TransformSource<K, V> {
-  records(): AsyncIterableIterator<ReceivedRecord<K, V>>;
+  records(): AsyncIterableIterator<ConsumerRecord<K, V>>;
   groupMetadata(): GroupMetadata;
 }
 

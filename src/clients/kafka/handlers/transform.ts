@@ -1,6 +1,6 @@
 import { backoffMs } from '../cluster/backoff.ts';
 import type { AssignedPartition } from '../consumer/assigned-partition.ts';
-import type { ReceivedRecord } from '../consumer/consumer-record.ts';
+import { type ReceivedRecord, received } from '../consumer/consumer-record.ts';
 import type { GroupSide } from '../consumer/group/group-side.ts';
 import { isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
 import type { ProducerRecord } from '../producer/producer-record.ts';
@@ -130,7 +130,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     try {
       await this.initialize();
       while (!this.isStopping) {
-        const first = await feed.reader.read(() => feed.source.next(), { signal: stopping.signal });
+        const first = await feed.reader.read(() => received(feed.source.next()), { signal: stopping.signal });
         if (first === undefined) break;
         await this.transact(first);
       }
@@ -273,7 +273,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     if (round.records.length >= this.settings.size || this.nowMs >= endMs) return undefined;
     let record: ReceivedRecord<A, B> | undefined;
     try {
-      record = this.feed.source.next();
+      record = received(this.feed.source.next());
     } catch {
       // What stands before it goes first; the next read meets it again.
       return undefined;

@@ -1,7 +1,7 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { batchesIn, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
-import type { ReceivedRecord, UnparsablePolicy, UnparsedRecord } from '../consumer/consumer-record.ts';
+import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer/consumer-record.ts';
 import { type PromptRules, recordMaker } from '../consumer/fetch/make-record.ts';
 import type { MakeRecord, RawRecord } from '../consumer/fetch/record-decoder.ts';
 import { KafkaError } from '../kafka-error.ts';
@@ -21,7 +21,7 @@ interface Acquired<R> {
   readonly verdicts: Map<number, AcknowledgeType | 'gap'>;
 }
 
-export type AcquiredRecords<K, V> = Acquired<ReceivedRecord<K, V>>;
+export type AcquiredRecords<K, V> = Acquired<ConsumerRecord<K, V>>;
 
 /**
  * Reads the records that were acquired out of the batches that hold them (`ShareCompletedFetch` of 4.3). Offsets

@@ -1,4 +1,4 @@
-import type { ReceivedRecord } from '../consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { KafkaError } from '../kafka-error.ts';
 import type { Origin } from './leases.ts';
 
@@ -11,7 +11,7 @@ export interface Parcel<K, V> {
   isRenewing: boolean;
   /** The offsets of its records while deserializers work on them: it has no `items` until then. */
   parsing: readonly number[] | undefined;
-  items: readonly (ReceivedRecord<K, V> | KafkaError)[];
+  items: readonly (ConsumerRecord<K, V> | KafkaError)[];
   next: number;
 }
 
@@ -36,7 +36,7 @@ export class Inbox<K, V> {
   }
 
   /** Their locks hold until `expiresAtMs` on the monotonic clock, at least. */
-  put(origin: Origin, items: readonly (ReceivedRecord<K, V> | KafkaError)[], expiresAtMs: number): void {
+  put(origin: Origin, items: readonly (ConsumerRecord<K, V> | KafkaError)[], expiresAtMs: number): void {
     if (items.length === 0) return;
     this.parcels.push({ origin, expiresAtMs, isRenewing: false, parsing: undefined, items, next: 0 });
   }
@@ -55,9 +55,9 @@ export class Inbox<K, V> {
   take(
     max: number,
     nowMs: number,
-    give: (record: ReceivedRecord<K, V>, origin: Origin) => void,
-  ): ReceivedRecord<K, V>[] {
-    const taken: ReceivedRecord<K, V>[] = [];
+    give: (record: ConsumerRecord<K, V>, origin: Origin) => void,
+  ): ConsumerRecord<K, V>[] {
+    const taken: ConsumerRecord<K, V>[] = [];
     while (taken.length < max) {
       const parcel = this.parcels[0];
       if (parcel === undefined || parcel.isRenewing) break;

@@ -1,5 +1,5 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
-import type { ReceivedRecord } from '../consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { KafkaError } from '../kafka-error.ts';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from './acknowledge-type.ts';
 import { Acknowledgements } from './acknowledgements.ts';
@@ -14,7 +14,7 @@ export interface Origin {
 }
 
 interface Lease<K, V> {
-  readonly record: ReceivedRecord<K, V>;
+  readonly record: ConsumerRecord<K, V>;
   readonly origin: Origin;
   type: AcknowledgeType | undefined;
 }
@@ -55,7 +55,7 @@ export class Leases<K, V> {
     return false;
   }
 
-  give(record: ReceivedRecord<K, V>, origin: Origin): void {
+  give(record: ConsumerRecord<K, V>, origin: Origin): void {
     this.given.set(keyOf(record), { record, origin, type: undefined });
   }
 
@@ -83,7 +83,7 @@ export class Leases<K, V> {
   }
 
   /** One of which nothing was said, if there is any. */
-  unacknowledged(): ReceivedRecord<K, V> | undefined {
+  unacknowledged(): ConsumerRecord<K, V> | undefined {
     for (const { type, record } of this.given.values()) if (type === undefined) return record;
     return undefined;
   }
@@ -116,7 +116,7 @@ export class Leases<K, V> {
   }
 
   /** Records whose locks have begun anew, in hand again. */
-  takeRenewed(): ReceivedRecord<K, V>[] {
+  takeRenewed(): ConsumerRecord<K, V>[] {
     const renewed = this.renewed;
     this.renewed = [];
     for (const { record, origin } of renewed) this.give(record, origin);

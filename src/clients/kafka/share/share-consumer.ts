@@ -9,7 +9,7 @@ import {
 import { Bell } from '../cluster/bell.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { pause } from '../cluster/pause.ts';
-import type { ReceivedRecord } from '../consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { isPrompt } from '../consumer/fetch/make-record.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
 import { Heartbeats } from '../heartbeat/heartbeats.ts';
@@ -205,14 +205,14 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * when the time is up. Of each partition they ascend. What was handed out before is accepted (`implicit`) or must have
    * been acknowledged (`explicit`); records that were renewed are handed out again before others.
    */
-  async poll(options: SharePollOptions = {}): Promise<ReceivedRecord<K, V>[]> {
+  async poll(options: SharePollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
     const { timeoutMs = POLL_TIMEOUT_MS, signal } = options;
     return this.receive(this.settings.maxPollRecords, timeoutMs, signal, () => this.send(true));
   }
 
   /** Records one by one, as with `records()`. */
-  [Symbol.asyncIterator](): AsyncGenerator<ReceivedRecord<K, V>, void> {
+  [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord<K, V>, void> {
     return this.records();
   }
 
@@ -222,7 +222,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    */
   async *records(
     options: { readonly signal?: AbortSignal } = {},
-  ): AsyncGenerator<ReceivedRecord<K, V>, void> {
+  ): AsyncGenerator<ConsumerRecord<K, V>, void> {
     while (this.closing === undefined) {
       const next = this.receive(1, LONG_MS, options.signal, () => this.gather());
       // A loop ends with the consumer, as that over any other consumer does.
@@ -290,7 +290,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     timeoutMs: number,
     signal: AbortSignal | undefined,
     sendOff: () => void,
-  ): Promise<ReceivedRecord<K, V>[]> {
+  ): Promise<ConsumerRecord<K, V>[]> {
     this.ensureOpen();
     signal?.throwIfAborted();
     if (this.isPolling) throw new KafkaError('INVALID_STATE', 'another call asks for records at the moment');
@@ -316,7 +316,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     timeoutMs: number,
     signal: AbortSignal | undefined,
     sendOff: () => void,
-  ): Promise<ReceivedRecord<K, V>[]> {
+  ): Promise<ConsumerRecord<K, V>[]> {
     const endMs = this.nowMs + timeoutMs;
     for (;;) {
       this.ensureOpen();
@@ -335,7 +335,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  private takeRecords(max: number): ReceivedRecord<K, V>[] {
+  private takeRecords(max: number): ConsumerRecord<K, V>[] {
     if (this.leases.hasRenewals) return this.leases.takeRenewed();
     const records = this.inbox.take(max, this.nowMs, (record, origin) => this.leases.give(record, origin));
     this.counts.records += records.length;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { headerOf, received } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
 import {
   type AsyncDeserializer,
   type AsyncSerializer,
@@ -212,7 +213,6 @@ describe('a consumer whose deserializers take their time', () => {
         records.map(({ value, deliveryCount }) => `${value} ${deliveryCount}`),
         ['a 1', 'b 1'],
       );
-      assert.equal(records[0]?.header('none'), undefined);
       await consumer.commit();
       assert.deepEqual(
         [consumer.metrics().acknowledgementsSent, consumer.metrics().acknowledgementsFailed],
@@ -245,9 +245,10 @@ it('serdes see headers and add to them; a record tells the last of a name, and i
     const [record = assert.fail()] = await consumer.poll();
     assert.equal(record.value, 'v 3');
     assert.deepEqual(
-      ['hop', 'nil', 'none'].map((name) => record.header(name)),
+      ['hop', 'nil', 'none'].map((name) => headerOf(record, name)),
       ['zwö', undefined, undefined],
     );
+    assert.equal(received(record)?.header('hop'), 'zwö');
     assert.deepStrictEqual(record, { ...record });
     assert.ok(!('header' in { ...record }));
     assert.doesNotThrow(() => structuredClone(record));

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { tracingChannel } from 'node:diagnostics_channel';
 import { describe, it } from 'node:test';
 import type { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
+import { headerOf } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
 import type { ProcessTrace } from '../../../../src/clients/kafka/consumer/consumer-traces.ts';
 import type { RunOptions } from '../../../../src/clients/kafka/handlers/handler-types.ts';
 import { jsonSerde } from '../../../../src/clients/kafka/serde.ts';
@@ -146,7 +147,12 @@ describe('consumer.run', () => {
     const [letter, ...others] = await world.read('in.dead');
     const names = ['origin', 'dead-letter-from', 'dead-letter-attempts', 'dead-letter-reason'];
     assert.deepEqual(
-      [`${letter?.key}`, `${letter?.value}`, ...names.map((name) => letter?.header(name)), others.length],
+      [
+        `${letter?.key}`,
+        `${letter?.value}`,
+        ...names.map((name) => letter && headerOf(letter, name)),
+        others.length,
+      ],
       ['[', '[ 1 ]', 'test', 'in-0@0', '3', 'RangeError: too small', 0],
     );
     assert.equal(await world.committed(), 2);

@@ -7,6 +7,7 @@ import {
   type ReadableSpan,
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-node';
+import { headerOf } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
 import { traceWithOpenTelemetry } from '../../../../src/clients/kafka/index.ts';
 import { onStage, polled, T0 } from './serde-stage.ts';
 
@@ -64,7 +65,7 @@ it('each record that is sent has a span of its own, with its own outcome and hea
       ['other', 'traceparent'],
     );
     assert.deepEqual(
-      read.map((record) => record.header('traceparent')?.split('-')[2]),
+      read.map((record) => headerOf(record, 'traceparent')?.split('-')[2]),
       [...[first, tombstone, named('send t')[3]].map(idOf), undefined],
     );
     assert.throws(() => traceWithOpenTelemetry(api.trace as never), { code: 'INVALID_ARGUMENT' });

@@ -1,5 +1,5 @@
 import type { ConsumerContext } from '../consumer-ports.ts';
-import type { ReceivedRecord } from '../consumer-record.ts';
+import type { ConsumerRecord } from '../consumer-record.ts';
 import { type RecordRules, recordOf } from './make-record.ts';
 import { Parsing } from './parsing.ts';
 import { type FetchedRecords, type RawRecord, RecordDecoder } from './record-decoder.ts';
@@ -30,7 +30,7 @@ export class AsyncDecoder<K, V> {
   }
 
   /** The next record; undefined at the end, and while it {@link isWaiting}. What is thrown is met, or tried, again. */
-  next(): ReceivedRecord<K, V> | undefined {
+  next(): ConsumerRecord<K, V> | undefined {
     this.isWaiting = false;
     for (;;) {
       if (this.at === this.ahead.length) this.readAhead();

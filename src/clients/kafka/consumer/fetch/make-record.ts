@@ -1,6 +1,6 @@
 import { KafkaError } from '../../kafka-error.ts';
 import type { AsyncDeserializer, Deserializer, SerdeContext } from '../../serde.ts';
-import type { ConsumerRecord, ReceivedRecord, UnparsablePolicy, UnparsedRecord } from '../consumer-record.ts';
+import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer-record.ts';
 import type { MakeRecord, RawRecord } from './record-decoder.ts';
 
 export interface RecordRules<K, V> {
@@ -20,7 +20,7 @@ export function isPrompt<K, V>(rules: RecordRules<K, V>): rules is PromptRules<K
 }
 
 /** Makes records of a topic out of their bytes, by deserializers and the policy for what these refuse. */
-export function recordMaker<K, V>(topic: string, rules: PromptRules<K, V>): MakeRecord<ReceivedRecord<K, V>> {
+export function recordMaker<K, V>(topic: string, rules: PromptRules<K, V>): MakeRecord<ConsumerRecord<K, V>> {
   const { keyDeserializer, valueDeserializer } = rules;
   const keyContext: SerdeContext = { topic, part: 'key' };
   const valueContext: SerdeContext = { topic, part: 'value' };
@@ -49,7 +49,7 @@ export function recordOf<K, V>(
   value: V | null,
   unparsed: UnparsedRecord | undefined,
   policy: UnparsablePolicy,
-): ReceivedRecord<K, V> | undefined {
+): ConsumerRecord<K, V> | undefined {
   if (unparsed !== undefined && isSkipped(unparsed, policy)) return undefined;
   const { timestamp } = raw;
   const record: ConsumerRecord<K, V> = {
@@ -65,21 +65,8 @@ export function recordOf<K, V>(
     deliveryCount: raw.deliveryCount,
     unparsed,
   };
-  const exact = typeof timestamp === 'bigint' ? { ...record, exactTimestamp: timestamp } : record;
-  return Object.defineProperty(exact, 'header', HEADER) as ReceivedRecord<K, V>;
+  return typeof timestamp === 'bigint' ? { ...record, exactTimestamp: timestamp } : record;
 }
-
-/**
- * Not enumerable, and not of a prototype: records compare equal to plain objects, and are copied and printed as such.
- * V8 has no fast path for that: defining it costs more than decoding a small record.
- */
-const HEADER: PropertyDescriptor = {
-  value: function header(this: ConsumerRecord<unknown, unknown>, name: string): string | undefined {
-    return this.headers.findLast(({ key }) => key === name)?.value?.toString('utf8');
-  },
-  writable: true,
-  configurable: true,
-};
 
 export function refused(raw: RawRecord, part: 'key' | 'value', cause: unknown): UnparsedRecord {
   const { topic, partition, offset, key, value } = raw;
