@@ -19,6 +19,7 @@ export interface FetchedChunk {
  *     unknown --a committed offset--> fetching
  *     unknown, fetching --no offset, seekToBeginning and the like--> resetting --ListOffsets--> fetching
  *     unknown, resetting, fetching --seek--> fetching
+ *     fetching --a transaction with its offset ends nobody knows how--> unknown
  *     fetching --its leader has another epoch--> validating --OffsetForLeaderEpoch--> fetching, resetting
  */
 export type PartitionPhase = 'unknown' | 'resetting' | 'validating' | 'fetching';
@@ -47,6 +48,8 @@ export class AssignedPartition implements TopicPartition {
   committed = -1;
   /** What was said with it. */
   committedMetadata: string | null = '';
+  /** What a transaction of unknown outcome was to commit, until the group has been asked. */
+  perhapsCommitted: number | undefined;
   fetchOffset = -1;
   fetchEpoch = -1;
   /** Of the leader for which the position is known to be right; -1 before any. */
@@ -89,10 +92,18 @@ export class AssignedPartition implements TopicPartition {
   jump(offset: number, epoch = -1): void {
     this.phase = 'fetching';
     this.resetTo = undefined;
+    this.perhapsCommitted = undefined;
     this.position = offset;
     this.positionEpoch = epoch;
     this.consumed = offset;
     this.consumedEpoch = epoch;
+    this.forgetFetched();
+  }
+
+  /** Reading goes on at `offset` if the group turns out to have that committed, and else at the position. */
+  doubt(offset: number): void {
+    this.phase = 'unknown';
+    this.perhapsCommitted = offset;
     this.forgetFetched();
   }
 

@@ -165,14 +165,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  /** Gives everything back, and leaves the group. */
+  /** Gives everything back, and leaves the group. A handler that calls it does not wait. */
   async unsubscribe(): Promise<void> {
     this.checkOpen();
-    try {
-      await this.group?.leave('the consumer has unsubscribed', 'if-dynamic');
-    } finally {
-      this.subscription.clear();
-    }
+    await this.handlers.outside(this.giveBack());
   }
 
   /** What this consumer reads at the moment. */
@@ -438,6 +434,14 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
+  }
+
+  private async giveBack(): Promise<void> {
+    try {
+      await this.group?.leave('the consumer has unsubscribed', 'if-dynamic');
+    } finally {
+      this.subscription.clear();
+    }
   }
 
   /** A loop is left. Without a group nothing would be committed that has failed, and reading goes on behind it. */

@@ -102,7 +102,9 @@ export class Positions {
       if (partition.gone || partition.phase !== 'unknown' || partition.jumps !== jumps.get(partition))
         continue;
       const known = offsets?.get(String(partition));
-      if (known !== undefined) {
+      if (partition.perhapsCommitted !== undefined && known?.offset !== partition.perhapsCommitted)
+        partition.jump(partition.position, partition.positionEpoch);
+      else if (known !== undefined) {
         partition.jump(known.offset, known.leaderEpoch);
         partition.leaderEpoch = -1;
         partition.committed = known.offset;

@@ -43,6 +43,8 @@ interface Round<A, B> {
   readonly partitions: Set<AssignedPartition>;
   /** Whose handler, or whose results, have made it fail. */
   culprit?: ReceivedRecord<A, B>;
+  /** Its commit has been asked for. */
+  isWritten?: true;
 }
 
 /** No more records are taken into a transaction that is so old: readers of its results wait for it. */
@@ -124,6 +126,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     const stop = (): void => this.stop();
     signal?.addEventListener('abort', stop);
     this.group.stopAutoCommits();
+    this.group.isTransformed = true;
     feed.source.consume();
     feed.source.keepBytesOf(deadLetters === undefined ? 'nothing' : 'all');
     feed.sleepers.onWake = () => this.checkTenure();
@@ -138,6 +141,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
       if (!this.isStopping || error !== stopping.signal.reason) throw error;
     } finally {
       stopping.abort();
+      this.group.isTransformed = false;
       this.lateTimer?.cancel();
       signal?.removeEventListener('abort', stop);
       feed.sleepers.onWake = undefined;
@@ -192,10 +196,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     try {
       await this.commit(round, first);
     } catch (error) {
-      for (const partition of this.feed.context.subscription.partitions) {
-        if (partition.hasPosition && partition.position > partition.consumed)
-          partition.jump(partition.consumed, partition.consumedEpoch);
-      }
+      this.rewind(round, error);
       await this.failed(round, error);
       return;
     }
@@ -205,6 +206,17 @@ export class Transform<A, B, K, V> implements Run, Caller {
     this.careful = Math.max(0, this.careful - round.records.length);
     for (const partition of round.partitions) this.begun.delete(partition);
     for (const record of this.troubles.size === 0 ? [] : round.records) this.troubles.delete(placeOf(record));
+  }
+
+  private rewind(round: Round<A, B>, error: unknown): void {
+    // A producer that is closed or shut out does not learn what has become of its commit; its successor must not repeat it.
+    const isInDoubt = round.isWritten === true && (this.output.state.phase === 'fatal' || !passes(error));
+    for (const partition of this.feed.context.subscription.partitions) {
+      const { hasPosition, position, consumed, consumedEpoch } = partition;
+      if (!hasPosition || position <= consumed) continue;
+      partition.jump(consumed, consumedEpoch);
+      if (isInDoubt) partition.doubt(position);
+    }
   }
 
   private take(round: Round<A, B>, record: ReceivedRecord<A, B>): void {
@@ -218,14 +230,13 @@ export class Transform<A, B, K, V> implements Run, Caller {
   /** Rejects only when the transaction is not committed, or the run is to end without knowing. */
   private async commit(round: Round<A, B>, first: ReceivedRecord<A, B>): Promise<void> {
     const { producer } = this.output;
-    let isWritten = false;
     try {
       await producer.transaction(async () => {
         await this.write(round, first);
-        isWritten = true;
+        round.isWritten = true;
       });
     } catch (error) {
-      const isInDoubt = isWritten && isKafkaError(error, 'TIMED_OUT') && !error.retriable;
+      const isInDoubt = round.isWritten === true && isKafkaError(error, 'TIMED_OUT') && !error.retriable;
       if (!isInDoubt) throw error;
       for (;;) {
         if (this.isStopping) throw error;

@@ -31,6 +31,8 @@ export class GroupSide implements MembershipHost {
   isWaiting = false;
   /** Whether records were last read by a stream; set by the consumer. */
   isStreamed = false;
+  /** Whether a transform runs, whose transactions alone may commit. */
+  isTransformed = false;
   atHand: AtHand | undefined;
   private hasWarnedOfStream = false;
   private readonly context: ConsumerContext;
@@ -114,6 +116,14 @@ export class GroupSide implements MembershipHost {
 
   /** Commits the positions, or these offsets. */
   async commit(offsets?: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
+    if (this.isTransformed) {
+      // All that is finished is committed; the positions are behind records whose transaction may be aborted yet.
+      if (offsets === undefined) return;
+      throw new KafkaError(
+        'INVALID_STATE',
+        'a transform commits offsets in its transactions: stop() it first',
+      );
+    }
     const { atHand } = this;
     atHand?.account();
     const wanted = offsets ?? [...this.subscription.partitions].filter(({ hasPosition }) => hasPosition);

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
+import { HandlerWorld } from './handler-world.ts';
+
+const copy = ({ value }: { value: string | null }) => ({ topic: 'out', value });
+
+describe('a transform', () => {
+  it('loses no record to a commit() beside it', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['a0', 'a1']);
+      const consumer = world.member();
+      const run = world.producer({ transactionalId: 'copier' }).transform(
+        consumer,
+        async (record, { attempt }) => {
+          if (record.value !== 'a1' || attempt > 1) return copy(record);
+          await consumer.commit();
+          throw new Error('not this time');
+        },
+        { retry: 2 },
+      );
+      await world.sim.advance(3000);
+      assert.deepEqual(await world.values('out'), ['a0', 'a1']);
+      await assert.rejects(consumer.commit([{ topic: 'in', partition: 0, offset: 0 }]), {
+        code: 'INVALID_STATE',
+      });
+      await consumer.stop();
+      await run;
+      await consumer.commit([{ topic: 'in', partition: 0, offset: 1 }]);
+      assert.equal(await world.committed(), 1);
+    }));
+
+  for (const when of ['before', 'during']) {
+    it(`writes once with another producer, when the first is closed ${when} its commit`, () =>
+      HandlerWorld.tell(async (world) => {
+        await world.send(['a0', 'a1']);
+        const consumer = world.member();
+        const first = world.producer({ transactionalId: 'copier' });
+        const sendOffsets = first.sendOffsetsToTransaction.bind(first);
+        first.sendOffsetsToTransaction = async (...all: Parameters<Producer['sendOffsetsToTransaction']>) => {
+          await sendOffsets(...all);
+          if (when === 'before') void first.close({ timeoutMs: 0 });
+          else world.sim.network.setLink('broker-1', 'producer', { blocked: true });
+        };
+        const ended = assert.rejects(first.transform(consumer, copy), { code: 'CLOSED' });
+        await world.sim.advance(2000);
+        await first.close({ timeoutMs: 0 });
+        await ended;
+        world.sim.network.setLink('broker-1', 'producer', { blocked: false });
+        const run = world.producer({ transactionalId: 'copier' }).transform(consumer, copy);
+        await world.sim.advance(3000);
+        await consumer.stop();
+        await run;
+        assert.deepEqual([await world.values('out'), await world.committed()], [['a0', 'a1'], 2]);
+      }));
+  }
+});
+
+describe('a run', () => {
+  it('lets a handler unsubscribe', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['a0', 'a1']);
+      const consumer = world.member();
+      const run = consumer.run(() => consumer.unsubscribe());
+      await world.sim.advance(2000);
+      assert.deepEqual([consumer.assignment(), await world.committed()], [[], 1]);
+      await consumer.stop();
+      await run;
+    }));
+});
