@@ -120,6 +120,8 @@ export function oneOf<const T extends string>(
 ): T {
   const chosen = value ?? values[0];
   if (values.includes(chosen)) return chosen;
+  // Programs without types that spell the default in other letters have always got what they meant.
+  if (String(chosen).toLowerCase() === values[0].toLowerCase()) return values[0];
   throw new KafkaError('INVALID_ARGUMENT', `${name} is ${chosen}: give ${values.join(' or ')}`);
 }
 

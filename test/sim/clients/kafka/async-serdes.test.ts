@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { oneOf } from '../../../../src/clients/kafka/cluster/cluster-options.ts';
 import { headerOf, received } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
 import {
   type AsyncDeserializer,
@@ -273,4 +274,5 @@ it('a pause for a time ends by itself, unless another has taken its place', () =
     assert.throws(() => stage.consumer({ onUnparsable: 'SKIP' as never }), mistyped);
     assert.throws(() => stage.admin.listOffsets([], { isolationLevel: 'READ_COMMITTED' as never }), mistyped);
     assert.throws(() => stage.admin.electLeaders('unclean' as never), mistyped);
+    assert.equal(oneOf('type', ['PREFERRED', 'UNCLEAN'], 'preferred' as never), 'PREFERRED');
   }));
