@@ -18,5 +18,8 @@ async function heapAfter(times: number, action: () => Promise<unknown>): Promise
 export async function bytesLeftBy(action: () => Promise<unknown>): Promise<number> {
   const times = 10_000;
   const before = await heapAfter(times / 4, action);
-  return ((await heapAfter(times, action)) - before) / times;
+  const between = await heapAfter(times, action);
+  const after = await heapAfter(times, action);
+  // A leak shows in both rounds; code that is compiled, or what other tests of the process have begun, in one.
+  return Math.min(between - before, after - between) / times;
 }

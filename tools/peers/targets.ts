@@ -43,10 +43,10 @@ export async function freePorts(count: number): Promise<number[]> {
     if (address === null || typeof address === 'string') throw new Error('no port');
     return address.port;
   });
-  const isNew = ports.every((port) => !givenPorts.has(port));
+  const fresh = ports.filter((port) => !givenPorts.has(port));
   for (const port of ports) givenPorts.add(port);
   await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return isNew ? ports : freePorts(count);
+  return fresh.length === count ? fresh : [...fresh, ...(await freePorts(count - fresh.length))];
 }
 
 export interface OursOptions {

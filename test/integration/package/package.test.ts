@@ -329,7 +329,18 @@ describe('the packed package', { timeout: 240_000 }, () => {
       ],
     ],
     ['./zookeeper-client', ZOOKEEPER_CLIENT],
-    ['./schema-registry', ['SchemaRegistry', 'SchemaRegistryError', 'createSchemaRegistry', 'schemaIdOf']],
+    [
+      './schema-registry',
+      [
+        'SchemaRegistry',
+        'SchemaRegistryError',
+        'avroSerde',
+        'createSchemaRegistry',
+        'jsonSchemaSerde',
+        'protobufSerde',
+        'schemaIdOf',
+      ],
+    ],
     ['./kafkajs', ['default', ...Object.keys(createRequire(import.meta.url)('kafkajs') as object)].sort()],
   ] as const) {
     it(`exports ${names.join(', ')} from ${entry}`, async () => {

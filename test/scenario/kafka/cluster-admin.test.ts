@@ -204,7 +204,7 @@ scenario('alterations that are refused leave nothing behind', async ({ admin, zo
       /Node id must be an integer, but it is: x/,
     ],
     [[4, '1', 'broker.id', '7'], ErrorCode.INVALID_REQUEST, /Cannot update these configs dynamically/],
-    [[8, '1', 'kafka', 'DEBUG'], ErrorCode.INVALID_REQUEST, /Unknown resource type 8/],
+    [[8, '1', 'nobody', 'DEBUG'], ErrorCode.INVALID_CONFIG, /nobody/],
   ];
   for (const [call, code, message] of cases) {
     const result = await alter(...call);
