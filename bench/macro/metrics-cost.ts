@@ -130,8 +130,10 @@ async function compare(
       const isCounted = side === on && turn >= 0;
       const sinceMs = clocks.get(load) ?? SCRAPE_EVERY_MS / 2;
       const isDue = isCounted && sinceMs >= SCRAPE_EVERY_MS;
+      // The first scrapes under load have code compiled anew, once in a broker's life.
+      const warmsUp = turn < -2 && turn % 2 === 0;
       const from = performance.now();
-      await Promise.all([load.run(side.bootstrap, topic, records), isDue && side.scrape()]);
+      await Promise.all([load.run(side.bootstrap, topic, records), (isDue || warmsUp) && side.scrape()]);
       const tookMs = performance.now() - from;
       if (turn >= 0) spent.wallMs += tookMs;
       if (isCounted) clocks.set(load, sinceMs + tookMs - (isDue ? SCRAPE_EVERY_MS : 0));
@@ -178,7 +180,12 @@ interface Pair {
 }
 
 /** Two new processes each time: no two are compiled alike, which no number of turns evens out. */
-async function measurePair(job: Job, loads: readonly Load[], clocks: ScrapeClocks): Promise<Pair> {
+async function measurePair(
+  job: Job,
+  loads: readonly Load[],
+  clocks: ScrapeClocks,
+  isOnFirst: boolean,
+): Promise<Pair> {
   const { toolbox, workspace } = job;
   const [keeperPort = 0, offPort = 0, onPort = 0, metricsPort = 0] = await freePorts(4);
   const home = `metrics-${keeperPort}`;
@@ -193,7 +200,10 @@ async function measurePair(job: Job, loads: readonly Load[], clocks: ScrapeClock
   try {
     const dataDir = workspace.dir(`${home}/zookeeper`);
     daemons.push(await startOurZooKeeper(toolbox, { dataDir, port: keeperPort, workspace }));
-    const [off, on] = [await start(offPort, ''), await start(onPort, `127.0.0.1:${metricsPort}`)];
+    // Whichever process the system has placed first is the other one in the next pair.
+    const early = isOnFirst ? await start(onPort, `127.0.0.1:${metricsPort}`) : undefined;
+    const off = await start(offPort, '');
+    const on = early ?? (await start(onPort, `127.0.0.1:${metricsPort}`));
     const outcomes: Outcome[] = [];
     for (const load of loads) outcomes.push(await compare(off, on, load, job.quick, clocks));
     return { outcomes, scrapeMs: await cpuOfScrape(on) };
@@ -234,7 +244,7 @@ export async function measureMetricsCost(job: Job): Promise<{ pairs: number; tab
   const from = performance.now();
   const endOfNextMs = () => ((performance.now() - from) * (pairs.length + 1)) / pairs.length;
   do {
-    const pair = await measurePair(job, loads, clocks);
+    const pair = await measurePair(job, loads, clocks, pairs.length % 2 === 1);
     pairs.push(pair);
     const costs = pair.outcomes.map(({ on, off }) => change([on.cpuMs / off.cpuMs]));
     console.log(`pair ${pairs.length}: CPU with metrics ${costs.join(', ')}`);
