@@ -4,7 +4,7 @@ import { counter, gauge, type MetricFamily, type MetricSource } from './families
 /** The process and its event loop, under the names that Prometheus' client for Node gives them. */
 export class ProcessMetrics implements MetricSource {
   private readonly process: ProcessFacts;
-  /** From the first scrape on: it wakes the process a hundred times a second. */
+  /** From the first scrape on: it wakes the process ten times a second. */
   private watch: EventLoopWatch | undefined;
   private delays: EventLoopDelays | undefined;
   private isClosed = false;

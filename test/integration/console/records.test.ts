@@ -230,7 +230,7 @@ test('a large record is cut in lists, whole on request, and sent again byte for 
 test('exports are those of the selection, and formulas stay text', async () => {
   const topic = await create('exported', 1, { 'retention.ms': '-1' });
   await producer.sendMany([
-    { topic, timestamp: 0, key: HOSTILE.formula, value: ' +1,\n中' },
+    { topic, timestamp: 0, key: HOSTILE.formula, value: ' +1,\n中;"=2;x\n@3' },
     { topic, timestamp: 1, key: Buffer.of(0xff), value: null, headers: { a: 'b' } },
   ]);
   const csv = Buffer.from(
@@ -238,7 +238,7 @@ test('exports are those of the selection, and formulas stay text', async () => {
   );
   assert.deepEqual(csv.toString().split('\r\n'), [
     '\ufeffpartition,offset,timestamp,key,value,headers,key_encoding,value_encoding',
-    `0,0,1970-01-01T00:00:00.000Z,"'=HYPERLINK(""http://127.0.0.1/"",""click"")","' +1,\n中","",text,text`,
+    `0,0,1970-01-01T00:00:00.000Z,"'=HYPERLINK(""http://127.0.0.1/"",""click"")","' +1,\n中;'""=2;x\n'@3","",text,text`,
     '0,1,1970-01-01T00:00:00.001Z,"/w==","","[{""key"":""a"",""value"":""b""}]",base64,null',
     '',
   ]);

@@ -1,13 +1,14 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import { RefusalLog } from '../../../base/refusal-log.ts';
 import { quantilesOf, type Summary } from '../../../base/summary.ts';
+import type { Clock } from '../../../env/clock.ts';
 import type { Env } from '../../../env/env.ts';
 import { type Api, ApiKey } from '../../../wire/kafka/apis.ts';
 import type { Message } from '../../../wire/kafka/schema/index.ts';
 import type { ConnectionInfo } from '../../api/handler.ts';
 import { CLIENT_ID_LENGTH } from '../request-log.ts';
 import { isFromFollower } from '../request-throttle.ts';
-import { countErrors, type ErrorCounts, type ErrorPlaces, errorPlacesOf } from './error-counts.ts';
+import { type ErrorCounter, type ErrorCounts, errorCounterOf } from './error-counts.ts';
 
 /** One request on its way, with times on the monotonic clock. A connection uses the same ones again and again. */
 export class RequestTrace {
@@ -55,14 +56,23 @@ const COLUMN = {
 } as const;
 const WIDTH = 8;
 const ROWS = 1024;
+/** Beyond this the rows would tell of a fraction of a second, and writing them would show in the throughput. */
+const BUSY_PER_SECOND = 2000;
+/** Prime, so that it does not keep step with a client that sends a few requests at a time. */
+const SAMPLE_STRIDE = 17;
 
 /** All requests of one name. */
 export class RequestKind {
   readonly name: string;
   readonly byVersion: number[] = [];
   readonly errors: ErrorCounts = [];
-  readonly errorPlaces: ErrorPlaces[] = [];
+  readonly errorCounters: ErrorCounter[] = [];
   private count = 0;
+  private rows = 0;
+  /** Whether requests have come so fast of late that only a sample of them is written down. */
+  private isBusy = false;
+  private secondBeganMs = 0;
+  private countBeforeSecond = 0;
   /** A row for each of the latest requests, which is cheaper to write than a summary for each column. */
   private latest: Float64Array | undefined;
 
@@ -70,11 +80,24 @@ export class RequestKind {
     this.name = name;
   }
 
-  add(trace: RequestTrace, sentMs: number): void {
+  add(trace: RequestTrace, clock: Clock): void {
     this.byVersion[trace.version] = (this.byVersion[trace.version] ?? 0) + 1;
+    this.count += 1;
+    if (trace.readyMs - this.secondBeganMs >= 1000) this.beginSecond(trace.readyMs);
+    if (!this.isBusy || this.count % SAMPLE_STRIDE === 0) this.writeRow(trace, clock.monotonicMs());
+  }
+
+  private beginSecond(nowMs: number): void {
+    const perSecond = ((this.count - this.countBeforeSecond) * 1000) / (nowMs - this.secondBeganMs);
+    this.isBusy = perSecond > BUSY_PER_SECOND;
+    this.secondBeganMs = nowMs;
+    this.countBeforeSecond = this.count;
+  }
+
+  private writeRow(trace: RequestTrace, sentMs: number): void {
     this.latest ??= new Float64Array(ROWS * WIDTH);
     const { latest } = this;
-    const row = (this.count++ % ROWS) * WIDTH;
+    const row = (this.rows++ % ROWS) * WIDTH;
     latest[row + COLUMN.total] = sentMs - trace.arrivedMs;
     latest[row + COLUMN.requestQueue] = trace.beganMs - trace.arrivedMs;
     latest[row + COLUMN.local] = trace.handledMs - trace.beganMs;
@@ -86,11 +109,11 @@ export class RequestKind {
   }
 
   column(name: keyof typeof COLUMN): Pick<Summary, 'count' | 'quantiles'> {
-    const { count, latest } = this;
+    const { count, rows, latest } = this;
     return {
       count,
       quantiles(fractions) {
-        const values = new Float64Array(Math.min(count, ROWS));
+        const values = new Float64Array(Math.min(rows, ROWS));
         const column = COLUMN[name];
         for (let row = 0; row < values.length; row++) values[row] = latest?.[row * WIDTH + column] ?? 0;
         return quantilesOf(values, fractions);
@@ -141,8 +164,8 @@ export class RequestCounts {
   answered(api: Api, response: Message, version: number, draft: unknown): void {
     if (!this.isScraped) return;
     const kind = this.kindOf(api);
-    kind.errorPlaces[version] ??= errorPlacesOf(response, version);
-    countErrors(kind.errorPlaces[version], draft, kind.errors);
+    kind.errorCounters[version] ??= errorCounterOf(response, version);
+    kind.errorCounters[version](draft, kind.errors);
   }
 
   /** The socket has taken the answer, or there is none to send. */
@@ -155,10 +178,10 @@ export class RequestCounts {
       this.tellOfSlow(api, trace, connection);
     }
     if (!this.isScraped) return;
-    const sentMs = this.env.clock.monotonicMs();
-    this.kindOf(api).add(trace, sentMs);
+    const { clock } = this.env;
+    this.kindOf(api).add(trace, clock);
     if (api.key !== ApiKey.Fetch) return;
-    (trace.isFromFollower ? this.followerFetches : this.consumerFetches).add(trace, sentMs);
+    (trace.isFromFollower ? this.followerFetches : this.consumerFetches).add(trace, clock);
   }
 
   private kindOf({ key, name }: Api): RequestKind {

@@ -54,6 +54,19 @@ export function writerOfFields(
   });
 }
 
+export type Visit<Tally> = (value: unknown, tally: Tally) => void;
+
+/** Shows some fields of a struct each to its visitor, those that are left out too. */
+export function visitorOfFields<Tally>(
+  fields: readonly { readonly name: string; readonly visit: Visit<Tally> }[],
+): Visit<Tally> {
+  const steps = fields.map(({ name }, at) => `f${at}(struct[${JSON.stringify(name)}], tally);`);
+  const visits = fields.map(({ visit }) => visit);
+  return compile<Visit<Tally>>(`(struct, tally) => { ${steps.join(' ')} }`, visits, (struct, tally) => {
+    for (const { name, visit } of fields) visit((struct as Fields)[name], tally);
+  });
+}
+
 /** `code` knows `functions` as f0, f1 and so on. Names of fields come from the schemas of this source tree alone. */
 function compile<F>(code: string, functions: readonly unknown[], loop: F): F {
   try {

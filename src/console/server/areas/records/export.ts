@@ -47,9 +47,13 @@ function written(bytes: Buffer | null, decoded: Decoded | undefined) {
 }
 
 /** A spreadsheet would carry out what begins like a formula, also behind blanks and in the wide signs of East Asia. */
+const FORMULA = /^(?:[\t\r\n]|[\s\p{Cc}\p{Cf}]*[=+\-@＝＋－＠])/u;
+/** One that divides at semicolons or tabs misses the quotation marks, and begins a cell behind each of those and with each line. */
+const FORMULA_WITHIN = /[;\t\r\n](?=(?:(?![\t\r\n])[\s"\p{Cc}\p{Cf}])*[=+\-@＝＋－＠])/gu;
+
 function cell(text: string): string {
-  const guard = /^(?:[\t\r\n]|[\s\p{Cc}\p{Cf}]*[=+\-@＝＋－＠])/u.test(text) ? "'" : '';
-  return `"${guard}${text.replaceAll('"', '""')}"`;
+  const guarded = (FORMULA.test(text) ? "'" : '') + text.replace(FORMULA_WITHIN, (divider) => `${divider}'`);
+  return `"${guarded.replaceAll('"', '""')}"`;
 }
 
 function dateOf({ timestamp, exactTimestamp }: StoredRecord): string {
