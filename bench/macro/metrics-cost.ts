@@ -26,8 +26,9 @@ interface Job {
 interface Load {
   readonly name: string;
   readonly partitions: number;
-  /** Of one turn, which takes about an eighth of a second. */
+  /** Of one turn. A shared machine changes its pace several times a second, so turns are short, and many. */
   readonly records: number;
+  readonly turns: number;
   /** Turns that do not count. The first load meets processes that have compiled nothing yet. */
   readonly warmUps: number;
   run(bootstrap: string, topic: string, records: number): Promise<unknown>;
@@ -37,24 +38,27 @@ export const metricsLoads: readonly Load[] = [
   {
     name: 'metrics, a request for each record of 100 bytes',
     partitions: 1,
-    records: 3200,
-    warmUps: 24,
+    records: 500,
+    turns: 120,
+    warmUps: 100,
     run: (bootstrap, topic, records) =>
       produce(bootstrap, topic, { recordBytes: 100, batchBytes: 1, compression: 'none', records }),
   },
   {
     name: 'metrics, each record produced and fetched',
     partitions: 1,
-    records: 600,
-    warmUps: 8,
+    records: 100,
+    turns: 80,
+    warmUps: 40,
     run: (bootstrap, topic, records) => latency(bootstrap, topic, { records, warmUp: 0 }),
   },
   // The last, for the system writes its gigabyte back while the next one would run.
   {
     name: 'metrics, batches of 16 KB to six partitions',
     partitions: 6,
-    records: 150_000,
-    warmUps: 6,
+    records: 60_000,
+    turns: 40,
+    warmUps: 10,
     run: (bootstrap, topic, records) =>
       produce(bootstrap, topic, { recordBytes: 100, batchBytes: 16_384, compression: 'none', records }),
   },
@@ -114,7 +118,7 @@ async function compare(
   quick: boolean,
   clocks: ScrapeClocks,
 ): Promise<Outcome> {
-  const [warmUps, turns] = quick ? [2, 2] : [load.warmUps, 16];
+  const [warmUps, turns] = quick ? [2, 2] : [load.warmUps, load.turns];
   const { records } = load;
   const outcome = { records: records * turns, off: { wallMs: 0, cpuMs: 0 }, on: { wallMs: 0, cpuMs: 0 } };
   const both = [
@@ -131,7 +135,7 @@ async function compare(
       const sinceMs = clocks.get(load) ?? SCRAPE_EVERY_MS / 2;
       const isDue = isCounted && sinceMs >= SCRAPE_EVERY_MS;
       // The first scrapes under load have code compiled anew, once in a broker's life.
-      const warmsUp = turn < -2 && turn % 2 === 0;
+      const warmsUp = turn < 0 && turn % Math.ceil(warmUps / 10) === 0;
       const from = performance.now();
       await Promise.all([load.run(side.bootstrap, topic, records), (isDue || warmsUp) && side.scrape()]);
       const tookMs = performance.now() - from;
