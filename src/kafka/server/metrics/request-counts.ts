@@ -59,20 +59,22 @@ const ROWS = 1024;
 /** Beyond this the rows would tell of a fraction of a second, and writing them would show in the throughput. */
 const BUSY_PER_SECOND = 2000;
 /** Prime, so that it does not keep step with a client that sends a few requests at a time. */
-const SAMPLE_STRIDE = 17;
+const BUSY_STRIDE = 17;
+/** More than any API has. */
+const VERSIONS = 32;
 
 /** All requests of one name. */
 export class RequestKind {
   readonly name: string;
-  readonly byVersion: number[] = [];
-  readonly errors: ErrorCounts = [];
+  readonly byVersion = new Float64Array(VERSIONS);
+  readonly errors: ErrorCounts = { none: 0, others: new Map() };
   readonly errorCounters: ErrorCounter[] = [];
-  private count = 0;
-  private rows = 0;
-  /** Whether requests have come so fast of late that only a sample of them is written down. */
-  private isBusy = false;
+  /** Requests until the next one whose times are written down. */
+  private untilRow = 1;
+  private stride = 1;
   private secondBeganMs = 0;
-  private countBeforeSecond = 0;
+  private countOfSecond = 0;
+  private rows = 0;
   /** A row for each of the latest requests, which is cheaper to write than a summary for each column. */
   private latest: Float64Array | undefined;
 
@@ -82,16 +84,19 @@ export class RequestKind {
 
   add(trace: RequestTrace, clock: Clock): void {
     this.byVersion[trace.version] = (this.byVersion[trace.version] ?? 0) + 1;
-    this.count += 1;
-    if (trace.readyMs - this.secondBeganMs >= 1000) this.beginSecond(trace.readyMs);
-    if (!this.isBusy || this.count % SAMPLE_STRIDE === 0) this.writeRow(trace, clock.monotonicMs());
+    if (--this.untilRow === 0) this.sample(trace, clock.monotonicMs());
   }
 
-  private beginSecond(nowMs: number): void {
-    const perSecond = ((this.count - this.countBeforeSecond) * 1000) / (nowMs - this.secondBeganMs);
-    this.isBusy = perSecond > BUSY_PER_SECOND;
-    this.secondBeganMs = nowMs;
-    this.countBeforeSecond = this.count;
+  private sample(trace: RequestTrace, nowMs: number): void {
+    this.writeRow(trace, nowMs);
+    this.countOfSecond += this.stride;
+    const passedMs = nowMs - this.secondBeganMs;
+    if (passedMs >= 1000) {
+      this.stride = (this.countOfSecond * 1000) / passedMs > BUSY_PER_SECOND ? BUSY_STRIDE : 1;
+      this.secondBeganMs = nowMs;
+      this.countOfSecond = 0;
+    }
+    this.untilRow = this.stride;
   }
 
   private writeRow(trace: RequestTrace, sentMs: number): void {
@@ -109,9 +114,9 @@ export class RequestKind {
   }
 
   column(name: keyof typeof COLUMN): Pick<Summary, 'count' | 'quantiles'> {
-    const { count, rows, latest } = this;
+    const { byVersion, rows, latest } = this;
     return {
-      count,
+      count: byVersion.reduce((sum, count) => sum + count),
       quantiles(fractions) {
         const values = new Float64Array(Math.min(rows, ROWS));
         const column = COLUMN[name];
@@ -184,8 +189,12 @@ export class RequestCounts {
     (trace.isFromFollower ? this.followerFetches : this.consumerFetches).add(trace, clock);
   }
 
-  private kindOf({ key, name }: Api): RequestKind {
-    this.byKey[key] ??= new RequestKind(name);
+  private kindOf(api: Api): RequestKind {
+    return this.byKey[api.key] ?? this.addKind(api);
+  }
+
+  private addKind({ key, name }: Api): RequestKind {
+    this.byKey[key] = new RequestKind(name);
     return this.byKey[key];
   }
 

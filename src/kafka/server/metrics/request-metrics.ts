@@ -1,5 +1,5 @@
 import { counter, gauge, type MetricFamily, type Sample } from '../../../metrics/families.ts';
-import { errorOf } from '../../../wire/kafka/errors.ts';
+import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import type { RequestCounts, RequestKind } from './request-counts.ts';
 import { countOf, each, histogram } from './series.ts';
 
@@ -59,12 +59,13 @@ export function* requestMetrics(counts: RequestCounts, listeners: readonly strin
 }
 
 function versionsOf({ name, byVersion }: RequestKind): Sample[] {
-  return byVersion.flatMap((value, version) => ({
-    value,
-    labels: { request: name, version: String(version) },
-  }));
+  return [...byVersion].flatMap((value, version) =>
+    value === 0 ? [] : { value, labels: { request: name, version: String(version) } },
+  );
 }
 
 function errorsOf({ name, errors }: RequestKind): Sample[] {
-  return errors.flatMap((value, at) => ({ value, labels: { request: name, error: errorOf(at - 1).name } }));
+  return [[ErrorCode.NONE, errors.none] as const, ...errors.others]
+    .filter(([, value]) => value > 0)
+    .map(([code, value]) => ({ value, labels: { request: name, error: errorOf(code).name } }));
 }

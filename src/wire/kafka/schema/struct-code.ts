@@ -56,15 +56,33 @@ export function writerOfFields(
 
 export type Visit<Tally> = (value: unknown, tally: Tally) => void;
 
-/** Shows some fields of a struct each to its visitor, those that are left out too. */
-export function visitorOfFields<Tally>(
-  fields: readonly { readonly name: string; readonly visit: Visit<Tally> }[],
-): Visit<Tally> {
-  const steps = fields.map(({ name }, at) => `f${at}(struct[${JSON.stringify(name)}], tally);`);
-  const visits = fields.map(({ visit }) => visit);
-  return compile<Visit<Tally>>(`(struct, tally) => { ${steps.join(' ')} }`, visits, (struct, tally) => {
-    for (const { name, visit } of fields) visit((struct as Fields)[name], tally);
-  });
+/** A field of a struct; or, with `within`, fields of each struct in the list of that name. */
+export interface FieldPath {
+  readonly name: string;
+  readonly within?: readonly FieldPath[];
+}
+
+/** Shows `visit` the values at these paths of a struct, those that are left out too. */
+export function visitorOfFields<Tally>(paths: readonly FieldPath[], visit: Visit<Tally>): Visit<Tally> {
+  const steps = (fields: readonly FieldPath[], depth: number): string =>
+    fields
+      .map(({ name, within }) => {
+        const value = `s${depth}[${JSON.stringify(name)}]`;
+        if (within === undefined) return `f0(${value}, tally);`;
+        const [list, at, element] = [`list${depth}`, `at${depth}`, `s${depth + 1}`];
+        const loop = `for (let ${at} = 0; ${at} < ${list}.length; ${at}++)`;
+        const body = `const ${element} = ${list}[${at}]; ${steps(within, depth + 1)}`;
+        return `{ const ${list} = ${value}; if (${list}) ${loop} { ${body} } }`;
+      })
+      .join(' ');
+  const walk = (struct: unknown, tally: Tally, fields = paths): void => {
+    for (const { name, within } of fields) {
+      const value = (struct as Fields)[name];
+      if (within === undefined) visit(value, tally);
+      else for (const element of (value ?? []) as unknown[]) walk(element, tally, within);
+    }
+  };
+  return compile<Visit<Tally>>(`(s0, tally) => { ${steps(paths, 0)} }`, [visit], walk);
 }
 
 /** `code` knows `functions` as f0, f1 and so on. Names of fields come from the schemas of this source tree alone. */

@@ -26,6 +26,7 @@ import {
   uuid,
   ZERO_UUID,
 } from '../../../../src/wire/kafka/schema/index.ts';
+import { visitorOfFields } from '../../../../src/wire/kafka/schema/struct-code.ts';
 
 /** One field of each sort; flexible from version 2 on. */
 const Sample = message(
@@ -291,4 +292,21 @@ test('texts and uuids that follow one another are told apart, however alike they
     assert.deepEqual(codec.decode(encoded), value);
   }
   assert.throws(() => codec.decode(Buffer.from([0, 2, 0x61])), MalformedError);
+});
+
+test('a visitor sees the fields at its paths in order, through lists that are there, empty, null or left out', () => {
+  const paths = [
+    { name: 'topics', within: [{ name: 'partitions', within: [{ name: 'code' }] }, { name: 'code' }] },
+    { name: 'groups', within: [{ name: 'code' }] },
+    { name: 'code' },
+  ];
+  const visit = visitorOfFields<unknown[]>(paths, (value, seen) => seen.push(value));
+  const topics = [
+    { partitions: [{ code: 1 }, {}], code: 2 },
+    { partitions: null, code: 3 },
+    { partitions: [], code: 4 },
+  ];
+  const seen: unknown[] = [];
+  visit({ topics, code: 5, other: 6 }, seen);
+  assert.deepEqual(seen, [1, undefined, 2, 3, 4, 5]);
 });
