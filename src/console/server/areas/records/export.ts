@@ -46,10 +46,17 @@ function written(bytes: Buffer | null, decoded: Decoded | undefined) {
   return { text: bytes.toString('base64'), encoding: 'base64' };
 }
 
-/** A spreadsheet would carry out what begins like a formula, also behind blanks and in the wide signs of East Asia. */
-const FORMULA = /^(?:[\t\r\n]|[\s\p{Cc}\p{Cf}]*[=+\-@＝＋－＠])/u;
+/**
+ * A spreadsheet would carry out what begins like a formula, also behind blanks and in the wide signs of East Asia. Very many blanks
+ * count as one whatever follows: millions would overflow the stack of the search.
+ */
+const formulaBehind = (blank: string): string => `(?:${blank}){0,999}[=+\\-@＝＋－＠]|(?:${blank}){1000}`;
+const FORMULA = new RegExp(String.raw`^(?:[\t\r\n]|${formulaBehind(String.raw`[\s\p{Cc}\p{Cf}]`)})`, 'u');
 /** One that divides at semicolons or tabs misses the quotation marks, and begins a cell behind each of those and with each line. */
-const FORMULA_WITHIN = /[;\t\r\n](?=(?:(?![\t\r\n])[\s"\p{Cc}\p{Cf}])*[=+\-@＝＋－＠])/gu;
+const FORMULA_WITHIN = new RegExp(
+  String.raw`[;\t\r\n](?=${formulaBehind(String.raw`(?![\t\r\n])[\s"\p{Cc}\p{Cf}]`)})`,
+  'gu',
+);
 
 function cell(text: string): string {
   const guarded = (FORMULA.test(text) ? "'" : '') + text.replace(FORMULA_WITHIN, (divider) => `${divider}'`);
