@@ -1,21 +1,24 @@
 import { ByteReader } from '../../base/byte-reader.ts';
-import { ByteWriter } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Connection } from '../../env/net.ts';
-import { ApiKey } from '../../wire/kafka/apis.ts';
-import { frame } from '../../wire/kafka/frame.ts';
-import { RequestHeader, readRequestHeader } from '../../wire/kafka/headers.ts';
+import { readRequestHeader } from '../../wire/kafka/headers.ts';
 import { ProduceRequest } from '../../wire/kafka/messages/00-produce.ts';
 import { HeartbeatRequest } from '../../wire/kafka/messages/12-heartbeat.ts';
 import { SyncGroupRequest } from '../../wire/kafka/messages/14-sync-group.ts';
+import { ConsumerGroupHeartbeatRequest } from '../../wire/kafka/messages/68-consumer-group-heartbeat.ts';
+import { ShareGroupHeartbeatRequest } from '../../wire/kafka/messages/76-share-group-heartbeat.ts';
 import { BatchField, batchesOf, type RecordBatch } from '../../wire/kafka/records/batch.ts';
-import { hasVersion, type Infer } from '../../wire/kafka/schema/index.ts';
+import { hasVersion } from '../../wire/kafka/schema/index.ts';
 import { FrameCutter } from './frame-cutter.ts';
 import type { StandIn } from './guest.ts';
+import { classicSign, epochSign, type SignOfLife } from './signs-of-life.ts';
+import { StandInLine } from './stand-in-line.ts';
 
-/** The first version that knows static members. */
-const HEARTBEAT_VERSION = 3;
+const EPOCH_HEARTBEATS = [
+  ['consumer', ConsumerGroupHeartbeatRequest],
+  ['share', ShareGroupHeartbeatRequest],
+] as const;
 /** A batch that was stamped within so long of the real present was stamped by a real clock. */
 const PRESENT_MS = 60_000;
 /** A cluster that is less ahead than this leaves timestamps alone. */
@@ -26,7 +29,7 @@ const MOST_MEMBERS = 64;
 export interface KafkaStandInParts {
   readonly realClock: Clock;
   readonly clock: Clock;
-  /** A link to the broker. Behind the client's own requests, which may wait for long, a heartbeat would come too late. */
+  /** A link to the broker. */
   connect(): Promise<Connection>;
 }
 
@@ -34,12 +37,12 @@ export interface KafkaStandInParts {
 export class KafkaStandIn implements StandIn {
   private readonly parts: KafkaStandInParts;
   private readonly cutter = new FrameCutter();
-  /** The last generation of each. Once it has left or fallen behind, the broker refuses its heartbeats as it would the client's. */
-  private readonly members = new Map<string, Infer<typeof HeartbeatRequest>>();
-  private link: Promise<Connection | undefined> | undefined;
+  private readonly members = new Map<string, SignOfLife>();
+  private line: StandInLine;
 
   constructor(parts: KafkaStandInParts) {
     this.parts = parts;
+    this.line = new StandInLine(parts.connect);
   }
 
   pass(bytes: Buffer): Buffer | undefined {
@@ -54,42 +57,38 @@ export class KafkaStandIn implements StandIn {
   }
 
   beat(): void {
-    if (this.members.size === 0) return;
-    this.link ??= this.open();
-    void this.link.then((link) => link?.write([...this.members.values()].flatMap(heartbeatOf)));
+    // A fault has swallowed the last one, and all behind it would wait: a client connects anew, too.
+    if (this.line.isWaiting) {
+      this.line.close();
+      this.line = new StandInLine(this.parts.connect);
+    }
+    for (const sign of this.members.values()) void sign(this.line);
   }
 
   close(): void {
     this.members.clear();
-    void this.link?.then((link) => link?.destroy());
-  }
-
-  private async open(): Promise<Connection | undefined> {
-    const forget = (): undefined => {
-      this.link = undefined;
-    };
-    // A broker that is stopping refuses, and has no members to keep.
-    const link = await this.parts.connect().catch(forget);
-    link?.start({ data: () => undefined, close: forget });
-    return link;
+    this.line.close();
   }
 
   private see(reader: ByteReader): void {
     const { header, api } = readRequestHeader(reader);
-    const version = header.requestApiVersion;
+    const { requestApiVersion: version, clientId } = header;
     if (api === undefined || !hasVersion(api.request.versions, version)) return;
     if (api.request === ProduceRequest) this.restamp(reader, version);
-    else if (api.request === HeartbeatRequest) this.remember(HeartbeatRequest.at(version).read(reader));
-    else if (api.request === SyncGroupRequest) this.remember(SyncGroupRequest.at(version).read(reader));
+    for (const request of [HeartbeatRequest, SyncGroupRequest]) {
+      if (api.request !== request) continue;
+      const member = request.at(version).read(reader);
+      this.remember(member, classicSign(clientId, member));
+    }
+    for (const [kind, request] of EPOCH_HEARTBEATS) {
+      if (api.request !== request) continue;
+      const member = request.at(version).read(reader);
+      this.remember(member, epochSign(kind, clientId, member));
+    }
   }
 
-  private remember({
-    groupId,
-    generationId,
-    memberId,
-    groupInstanceId,
-  }: Infer<typeof HeartbeatRequest>): void {
-    this.members.set(`${groupId} ${memberId}`, { groupId, generationId, memberId, groupInstanceId });
+  private remember({ groupId, memberId }: { groupId: string; memberId: string }, sign: SignOfLife): void {
+    this.members.set(`${groupId} ${memberId}`, sign);
     const [oldest = ''] = this.members.keys();
     if (this.members.size > MOST_MEMBERS) this.members.delete(oldest);
   }
@@ -122,16 +121,4 @@ function shift(batch: RecordBatch, byMs: number): void {
   for (const at of [start + BatchField.baseTimestamp, start + BatchField.maxTimestamp])
     buffer.writeBigInt64BE(buffer.readBigInt64BE(at) + BigInt(byMs), at);
   batch.updateCrc();
-}
-
-function heartbeatOf(member: Infer<typeof HeartbeatRequest>): Buffer[] {
-  const writer = new ByteWriter();
-  RequestHeader.at(1).write(writer, {
-    requestApiKey: ApiKey.Heartbeat,
-    requestApiVersion: HEARTBEAT_VERSION,
-    correlationId: 0,
-    clientId: 'testkit-stand-in',
-  });
-  HeartbeatRequest.at(HEARTBEAT_VERSION).write(writer, member);
-  return frame(writer.chunks());
 }
