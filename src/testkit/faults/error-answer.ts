@@ -1,4 +1,4 @@
-import { ApiKey } from '../../wire/kafka/apis.ts';
+import { ApiKey, type ApiName } from '../../wire/kafka/apis.ts';
 import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
 import { defaultOf } from '../../wire/kafka/schema/defaults.ts';
 import type { Fields } from '../../wire/kafka/schema/index.ts';
@@ -16,8 +16,10 @@ import {
   type Struct,
   type Subject,
   subjectOf,
+  subjectsOf,
   wholeSubjectOf,
 } from '../requests/subjects.ts';
+import { OF_FETCH_SESSIONS } from './fetch-sessions.ts';
 
 const ERROR_FIELDS = ['errorCode', 'partitionErrorCode'];
 
@@ -41,12 +43,17 @@ const UNKNOWN_NUMBERS: ReadonlySet<string> = new Set([
 /** And these null, in the versions that can. */
 const UNKNOWN_VALUES: ReadonlySet<string> = new Set(['protocolName', 'entries']);
 
-/** The only errors that a Fetch is answered with as a whole; clients look for all others at the partitions. */
-const OF_FETCH_SESSIONS: ReadonlySet<number> = new Set([
-  ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
-  ErrorCode.INVALID_FETCH_SESSION_EPOCH,
-  ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
-]);
+/** Before these versions a broker says the same by an older name (`KafkaApis`, 3.9). */
+const OLDER_NAMES: readonly (readonly [ApiName, since: number, code: number, older: number])[] = [
+  ['Fetch', 6, ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.NOT_LEADER_OR_FOLLOWER],
+  ['ListOffsets', 5, ErrorCode.OFFSET_NOT_AVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE],
+  ['Metadata', 6, ErrorCode.LISTENER_NOT_FOUND, ErrorCode.LEADER_NOT_AVAILABLE],
+  ['InitProducerId', 4, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['AddPartitionsToTxn', 2, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['AddOffsetsToTxn', 2, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['EndTxn', 2, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['TxnOffsetCommit', 2, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE],
+];
 
 /**
  * An error for what a filter chooses of one request. It stands where `getErrorResponse` of Apache's requests (3.9) puts it: at the
@@ -63,7 +70,10 @@ export class ErrorAnswer {
   constructor(asked: Asked, filter: RequestFilter, code: number) {
     this.#asked = asked;
     this.#filter = filter;
-    this.#code = code;
+    const renamed = OLDER_NAMES.find(
+      ([api, since, newer]) => newer === code && api === asked.api.name && asked.version < since,
+    );
+    this.#code = renamed?.[3] ?? code;
     this.#levels = levelsOf(asked);
     this.#whole = wholeSubjectOf(asked);
   }
@@ -76,23 +86,32 @@ export class ErrorAnswer {
     return !this.#levels.some((level) => this.#isNarrowedIn(level));
   }
 
+  /** A request that names nothing, such as a Metadata for the brokers alone, may have no place for an error. */
+  get hasPlace(): boolean {
+    const { request } = this.#asked;
+    if (this.isOfWhole || this.#levels.length === 0) return true;
+    if (this.#levels.some((level) => itemsOf(request, level.asked).length > 0)) return true;
+    return subjectsOf(this.#asked).some(({ open }) => open !== undefined);
+  }
+
   /** What is left for the broker to carry out; undefined where nothing is. */
   rest(): Struct | undefined {
     const { api, request } = this.#asked;
     if (this.isOfWhole) return undefined;
-    if (shapeOf(api.name).lists) return request;
+    if (this.#overwrites) return request;
     const lists = this.#levels.map(
       (level) => [level.asked, this.#spared(level, request, this.#whole)] as const,
     );
-    if (lists.every(([, items]) => items.length === 0)) return undefined;
-    return { ...request, ...Object.fromEntries(lists) };
+    if (lists.some(([, items]) => items.length > 0)) return { ...request, ...Object.fromEntries(lists) };
+    // The brokers are told in any case, and an empty list would mean all topics in version 0.
+    return api.key === ApiKey.Metadata ? { ...request, allowAutoTopicCreation: false } : undefined;
   }
 
   /** The answer with the error, and with what the broker has answered for all that is not chosen. */
   answer(served?: Struct): Struct {
     const { api, request } = this.#asked;
     const { fields } = api.response;
-    const { lists, tellsItemsToo } = shapeOf(api.name);
+    const { tellsItemsToo } = shapeOf(api.name);
     const { isOfWhole } = this;
     const answer = isOfWhole || served === undefined ? this.#blank(fields, isOfWhole) : { ...served };
     if (isOfWhole && !tellsItemsToo) return { ...answer, ...this.#knownVersions() };
@@ -101,7 +120,7 @@ export class ErrorAnswer {
       answer.results = [this.#blank(fieldsWithin(fields, 'results'), true)];
     for (const level of this.#levels) {
       const { answered } = answerLevel(level);
-      if (lists && !isOfWhole) {
+      if (this.#overwrites && !isOfWhole) {
         answer[answered] = this.#overwritten(level, fields, answer, this.#whole);
         continue;
       }
@@ -109,6 +128,14 @@ export class ErrorAnswer {
       answer[answered] = this.#merged(answerLevel(level), itemsOf(answer, answered), refused);
     }
     return answer;
+  }
+
+  /** The broker is asked for all, and the error put into its answer. But it would make a topic that a Metadata names. */
+  get #overwrites(): boolean {
+    const { api, request } = this.#asked;
+    if (api.key === ApiKey.Metadata)
+      return itemsOf(request, 'topics').length === 0 || this.#filter.partition !== undefined;
+    return shapeOf(api.name).lists === true;
   }
 
   /** Who is told UNSUPPORTED_VERSION learns in which versions to ask again (KIP-511). */
@@ -134,7 +161,9 @@ export class ErrorAnswer {
   #spared(level: Level, parent: unknown, outer: Subject): unknown[] {
     return itemsOf(parent, level.asked).flatMap((item) => {
       const subject = subjectOf(this.#asked, outer, level.names, item);
-      if (level.inner === undefined) return fitsSubject(this.#filter, subject) ? [] : [item];
+      // A Metadata names no partitions: only its answer has them.
+      if (level.inner === undefined || this.#asked.api.key === ApiKey.Metadata)
+        return fitsSubject(this.#filter, subject) ? [] : [item];
       const inner = this.#spared(level.inner, item, subject);
       return inner.length === 0 ? [] : [{ ...(item as Struct), [level.inner.asked]: inner }];
     });

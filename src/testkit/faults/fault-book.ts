@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { SimRandom } from '../../env/sim/sim-random.ts';
+import { fitsWhere } from '../requests/choices.ts';
 import type { RequestFilter } from '../requests/request-filter.ts';
 import { type Ending, LiveFault } from './fault.ts';
 import type { FaultHost } from './fault-host.ts';
@@ -117,7 +118,7 @@ export function strikes<Seen>(
   seen: Seen,
 ): boolean {
   try {
-    if (rule.filter.where !== undefined && !rule.filter.where(seen)) return false;
+    if (!fitsWhere(rule.filter.where, seen)) return false;
   } catch (error) {
     rule.fault.fail(error, true);
     return false;

@@ -5,10 +5,18 @@ import { ErrorCode as ZooKeeperError } from '../../wire/zookeeper/errors.ts';
 import { refuseUnknown, wholeNumber } from '../checks.ts';
 import type { BrokerInsides } from '../requests/broker-insides.ts';
 import { checkChoice, checkTexts, listOf } from '../requests/choices.ts';
-import { apiNamed, checkFilter, FILTER_OPTIONS, type RequestFilter } from '../requests/request-filter.ts';
+import {
+  apiNamed,
+  checkFilter,
+  checkSenders,
+  FILTER_OPTIONS,
+  type RequestFilter,
+  rolesIn,
+} from '../requests/request-filter.ts';
 import type { Fault } from './fault.ts';
 import type { CommonEffect, FaultBook, KafkaEffect, Machine, Share, When } from './fault-book.ts';
 import type { FaultHost } from './fault-host.ts';
+import { isAboutSession } from './fetch-sessions.ts';
 import { expireMembers, type MemberChoice } from './group-expiry.ts';
 import { canStrike } from './kafka-effects.ts';
 import type { ZooKeeperFaults } from './zookeeper-faults.ts';
@@ -72,11 +80,17 @@ export class Faults {
   on(choice: RequestFilter & Share = {}): KafkaEffects {
     refuseUnknown('faults.on', choice, [...Object.keys(FILTER_OPTIONS), ...SHARE_OPTIONS]);
     checkFilter(choice, this.#host.brokerIds);
+    checkSenders(choice);
     checkShare(choice);
     const filter = { ...choice };
     const add = (effect: KafkaEffect): Fault => {
+      if (effect.kind === 'moveLeader' && this.#host.brokerIds.length === 1)
+        throw new TypeError('moveLeader needs a second replica: start the cluster with brokers: 2 or more');
+      if (isAboutSession(effect) && rolesIn(filter).length > 0)
+        throw new TypeError('this error is about a whole fetch session: choose it by clientId or broker');
       const unfit = listOf(filter.api, 'api').find((name) => !canStrike(effect, apiNamed(name)));
       if (unfit === undefined) return this.#book.addKafka(filter, effect);
+      if (effect.kind === 'error') throw new TypeError(`only a Fetch has a fetch session: ${unfit} has none`);
       const needed =
         effect.kind === 'moveLeader' ? 'partitions, such as Produce' : 'a member, such as Heartbeat';
       throw new TypeError(`${effect.kind} needs requests that name ${needed}: ${unfit} does not`);

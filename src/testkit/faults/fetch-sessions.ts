@@ -2,6 +2,7 @@ import { getOrPut } from '../../base/get-or-put.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { ShareFetchRequest } from '../../wire/kafka/messages/78-share-fetch.ts';
 import { decodedAs, type Struct } from '../requests/subjects.ts';
+import type { KafkaEffect } from './fault-book.ts';
 
 /*
  * Within a session a request names only the partitions of which something has changed, so a fault could not tell whether it is
@@ -9,6 +10,16 @@ import { decodedAs, type Struct } from '../requests/subjects.ts';
  */
 
 const FINAL_EPOCH = -1;
+
+/** The only errors that a Fetch is answered with as a whole; clients look for all others at the partitions. */
+export const OF_FETCH_SESSIONS: ReadonlySet<number> = new Set([
+  ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
+  ErrorCode.INVALID_FETCH_SESSION_EPOCH,
+  ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
+]);
+
+export const isAboutSession = (effect: KafkaEffect): boolean =>
+  effect.kind === 'error' && OF_FETCH_SESSIONS.has(effect.code);
 
 /** What a broker answers whose cache has dropped the session: every client then asks in full. */
 export const NO_SUCH_SESSION: Struct = { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, responses: [] };

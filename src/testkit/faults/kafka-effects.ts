@@ -6,7 +6,7 @@ import { type Asked, hasField, rolesOfApi, type Struct, type Subject } from '../
 import { ErrorAnswer } from './error-answer.ts';
 import type { FaultBook, KafkaEffect, KafkaRule, When } from './fault-book.ts';
 import type { FaultHost } from './fault-host.ts';
-import { forgettingOthers } from './fetch-sessions.ts';
+import { forgettingOthers, isAboutSession, isWithinSession } from './fetch-sessions.ts';
 import { expireMembers } from './group-expiry.ts';
 
 /** What faults remember of a connection. */
@@ -37,24 +37,28 @@ interface Hit extends Passage {
   next(rest?: Struct): Answer<unknown>;
 }
 
-/** Leaders are moved of partitions and sessions ended of members, which not every request names. */
-export function canStrike(
-  effect: KafkaEffect,
-  api: Api,
-  chosen?: readonly Subject[],
-  request?: Struct,
-): boolean {
-  if (effect.kind === 'moveLeader') {
-    return (
-      rolesOfApi(api).has('partition') && (chosen?.some(({ partition }) => partition !== undefined) ?? true)
-    );
-  }
+/** Leaders are moved of partitions and sessions ended of members, which not every API names. */
+export function canStrike(effect: KafkaEffect, api: Api): boolean {
+  if (isAboutSession(effect)) return api.key === ApiKey.Fetch;
+  if (effect.kind === 'moveLeader') return rolesOfApi(api).has('partition');
   if (effect.kind !== 'expireSession') return true;
   const { fields } = api.request;
-  if (!('groupId' in fields && 'memberId' in fields)) return false;
   // Who joins has no session yet.
-  if (api.key === ApiKey.JoinGroup || request?.memberEpoch === 0) return false;
-  return request === undefined || (Boolean(request.memberId) && Boolean(request.groupId));
+  return 'groupId' in fields && 'memberId' in fields && api.key !== ApiKey.JoinGroup;
+}
+
+/** Of an API that it can strike: a request on which it would have no effect must not use a fault up. */
+export function hasEffectOn(
+  { effect, filter }: KafkaRule,
+  asked: Asked,
+  chosen: readonly Subject[],
+): boolean {
+  const { request } = asked;
+  if (isAboutSession(effect)) return isWithinSession(request);
+  if (effect.kind === 'error') return new ErrorAnswer(asked, filter, effect.code).hasPlace;
+  if (effect.kind === 'moveLeader') return chosen.some(({ partition }) => partition !== undefined);
+  if (effect.kind !== 'expireSession') return true;
+  return request.memberEpoch !== 0 && Boolean(request.memberId) && Boolean(request.groupId);
 }
 
 export function strike(hit: Hit): Answer<unknown> {
@@ -76,7 +80,11 @@ export function strike(hit: Hit): Answer<unknown> {
     case 'loseAnswer':
       return then(next(), (answer) => (answer === noResponse ? completed(hit, answer) : swallowed(hit)));
     case 'killBroker': {
-      const kill = () => afterEvent(hit, host.killBroker(broker), () => cut(hit));
+      // An answer may take until the fault is over, and the broker of this id be that of the next test.
+      const kill = (answer: unknown) =>
+        effect.when === 'after' && fault.isLifted
+          ? completed(hit, answer)
+          : afterEvent(hit, host.killBroker(broker), () => cut(hit));
       // No broker dies in the middle of a turn.
       return then(effect.when === 'before' ? Promise.resolve() : Promise.resolve(next()), kill);
     }

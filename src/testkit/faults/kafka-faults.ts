@@ -7,8 +7,14 @@ import { fitsHead, fitsSubject, rolesIn } from '../requests/request-filter.ts';
 import { rolesOfApi, type Struct, subjectsOf } from '../requests/subjects.ts';
 import { type FaultBook, type KafkaRule, strikes } from './fault-book.ts';
 import type { FaultHost } from './fault-host.ts';
-import { isWithinSession, NO_SUCH_SESSION, ShareSessions, withoutSession } from './fetch-sessions.ts';
-import { canStrike, type Line, type Passage, strike } from './kafka-effects.ts';
+import {
+  isAboutSession,
+  isWithinSession,
+  NO_SUCH_SESSION,
+  ShareSessions,
+  withoutSession,
+} from './fetch-sessions.ts';
+import { canStrike, hasEffectOn, type Line, type Passage, strike } from './kafka-effects.ts';
 
 /** Puts the requests that come to brokers through the faults that choose them, the one that was set first outermost. */
 export class KafkaFaults {
@@ -74,7 +80,7 @@ export class KafkaFaults {
     for (const [index, rule] of rules.entries()) {
       const chosen = subjects.filter((subject) => fitsSubject(rule.filter, subject));
       if (chosen.length === 0 || !rule.fault.isActive) continue;
-      if (!canStrike(rule.effect, asked.api, chosen, request)) continue;
+      if (!hasEffectOn(rule, asked, chosen)) continue;
       if (!strikes(rule, this.#brokers.see(broker, request, context))) continue;
       const next = (rest = request) => this.#through(rules.slice(index + 1), passage, rest, serve);
       return strike({ ...passage, rule, asked, chosen, next });
@@ -115,9 +121,10 @@ export class KafkaFaults {
     const inFull = (rules: readonly KafkaRule[], fetch: Struct, rest: typeof serve): Answer<unknown> => {
       const needsPartitions = rules.some(
         ({ filter, effect }) =>
-          rolesIn(filter).length > 0 ||
-          filter.where !== undefined ||
-          ['error', 'moveLeader'].includes(effect.kind),
+          !isAboutSession(effect) &&
+          (rolesIn(filter).length > 0 ||
+            filter.where !== undefined ||
+            ['error', 'moveLeader'].includes(effect.kind)),
       );
       if (!needsPartitions) return this.#through(rules, passage, fetch, rest);
       return isWithinSession(fetch)

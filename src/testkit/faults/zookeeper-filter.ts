@@ -26,6 +26,8 @@ const ON_A_PATH = [
 /** What a client's library sends by itself. */
 const HOUSEKEEPING = ['connect', 'ping', 'auth', 'sasl', 'setWatches', 'closeSession'] as const;
 
+const WITH_PATHS: readonly OperationName[] = [...ON_A_PATH, 'multi', 'multiRead'];
+
 const OPERATIONS = [...ON_A_PATH, 'multi', 'multiRead', 'reconfig', 'whoAmI', ...HOUSEKEEPING] as const;
 
 export type OperationName = (typeof OPERATIONS)[number];
@@ -80,6 +82,9 @@ export function checkOperationFilter(
     if (typeof path === 'string' && !path.startsWith('/'))
       throw new TypeError(`a path begins with /, unlike '${path}'`);
   }
+  const pathless = listOf(filter.operation, 'operation').find((name) => !WITH_PATHS.includes(name));
+  if (filter.path !== undefined && pathless !== undefined)
+    throw new TypeError(`${pathless} cannot be chosen by path, but by sessionId, server`);
   for (const server of listOf(filter.server, 'server'))
     checkChoice('server of ZooKeeper', server, zookeeperIds);
   for (const broker of listOf(filter.broker, 'broker')) checkChoice('broker', broker, brokerIds);
@@ -91,11 +96,12 @@ export function checkOperationFilter(
   }
 }
 
+const isAmong = <T>(wanted: T | readonly T[] | undefined, value: T) =>
+  wanted === undefined || listOf(wanted, 'a filter').includes(value);
+
 /** With `isAll` a filter that names no operation means those of housekeeping too. */
 export function fitsOperation(filter: OperationFilter, seen: SeenOperation, isAll: boolean): boolean {
-  const { operation, broker, paths, parts } = seen;
-  const isAmong = <T>(wanted: T | readonly T[] | undefined, value: T) =>
-    wanted === undefined || listOf(wanted, 'a filter').includes(value);
+  const { operation, broker } = seen;
   const isOfSender =
     filter.broker === undefined
       ? broker === undefined || filter.sessionId !== undefined
@@ -104,11 +110,15 @@ export function fitsOperation(filter: OperationFilter, seen: SeenOperation, isAl
     return false;
   if (filter.operation === undefined && !isAll && HOUSEKEEPING.some((name) => name === operation))
     return false;
+  if (isAmong(filter.operation, operation) && filter.path === undefined) return true;
+  return chosenParts(filter, seen).length > 0;
+}
+
+/** The places among its paths that fit. */
+export function chosenParts(filter: OperationFilter, { operation, paths, parts }: SeenOperation): number[] {
   const isNamed = isAmong(filter.operation, operation);
-  if (isNamed && filter.path === undefined) return true;
-  return paths.some(
-    (path, at) =>
-      fitsText(filter.path, path) && (isNamed || isAmong(filter.operation, parts[at] ?? operation)),
+  return paths.flatMap((path, at) =>
+    fitsText(filter.path, path) && (isNamed || isAmong(filter.operation, parts[at] ?? operation)) ? at : [],
   );
 }
 

@@ -4,12 +4,13 @@ import type { Connection, ConnectionHandler } from '../../env/net.ts';
 import type { Timers } from '../../env/timers.ts';
 import { readConnectRequest, readConnectResponse } from '../../wire/zookeeper/connect.ts';
 import { OpCode } from '../../wire/zookeeper/op-codes.ts';
-import { ExistsRequest, ReplyHeader, RequestHeader } from '../../wire/zookeeper/protocol.ts';
+import { RequestHeader } from '../../wire/zookeeper/protocol.ts';
 import { FrameAssembler } from '../../zookeeper/server/frame-assembler.ts';
 import type { Ending, LiveFault } from './fault.ts';
 import type { ZooKeeperRule } from './fault-book.ts';
 import { Lane, type Stage } from './lane.ts';
 import { overriding } from './overriding.ts';
+import { ErrorReply } from './zookeeper-error-reply.ts';
 import { readOperation, type SeenOperation } from './zookeeper-filter.ts';
 
 /** A broker by its id, or the kit. */
@@ -205,7 +206,7 @@ export class ZooKeeperTap {
           : rules.findIndex((rule, index) => index >= from && this.#mayStrike(rule, seen));
       const rule = rules[at];
       if (rule !== undefined) {
-        this.#strike(rule, request, stages, (rest) => through(at + 1, rest));
+        this.#strike(rule, seen, request, stages, (rest) => through(at + 1, rest));
         return;
       }
       if (stages.length > 0) this.#awaited.push({ xid, stages });
@@ -239,7 +240,8 @@ export class ZooKeeperTap {
 
   /** `stages` are those of the reply, the innermost first. */
   #strike(
-    { fault, effect }: ZooKeeperRule,
+    { fault, filter, effect }: ZooKeeperRule,
+    seen: SeenOperation,
     request: Buffer,
     stages: Stage[],
     next: (request: Buffer) => void,
@@ -252,9 +254,11 @@ export class ZooKeeperTap {
       return;
     }
     let stage: Stage;
+    let asked = request;
     if (effect.kind === 'error') {
-      stage = (reply, pass) =>
-        pass(ReplyHeader.encode({ ...ReplyHeader.read(new ByteReader(reply)), err: effect.code }));
+      const error = new ErrorReply(seen, filter, effect.code);
+      stage = (reply, pass) => pass(error.from(reply));
+      if (effect.when === 'before') asked = error.inPlaceOf(request);
     } else if (effect.kind === 'delay')
       stage = (frame, pass) => this.#delay(fault, effect.ms, () => pass(frame));
     else if (effect.kind === 'disconnect') stage = () => this.#disconnect();
@@ -269,8 +273,7 @@ export class ZooKeeperTap {
       return;
     }
     stages.unshift(counted);
-    // Replies leave in the order of requests: the server is asked something harmless, and its reply takes the error.
-    next(isBefore ? harmless(request) : request);
+    next(asked);
   }
 
   /** What has been answered before still reaches the client. */
@@ -329,9 +332,4 @@ function framed(frame: Buffer): Buffer {
   bytes.writeInt32BE(frame.length);
   frame.copy(bytes, 4);
   return bytes;
-}
-
-function harmless(request: Buffer): Buffer {
-  const header = RequestHeader.encode({ xid: request.readInt32BE(0), type: OpCode.exists });
-  return Buffer.concat([header, ExistsRequest.encode({ path: '/', watch: false })]);
 }

@@ -7,27 +7,17 @@ import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
 import type { FaultHost } from '../faults/fault-host.ts';
 import { KIT_CLIENT_ID } from '../inspector.ts';
 import type { SeenRequest, Sender } from './request-filter.ts';
+import { ONLY_OF_BROKERS } from './shapes.ts';
 import type { Asked, Struct } from './subjects.ts';
 
 const FETCHER = /^broker-\d+-fetcher-\d+$/;
 
-/** Of what brokers ask, which give their ids as client ids, all that only they ask, and the start of a connection. */
+/** Brokers give their ids as client ids, as any client may: they are known by what they ask. */
 const BETWEEN_BROKERS: ReadonlySet<ApiName> = new Set<ApiName>([
+  ...ONLY_OF_BROKERS,
   'ApiVersions',
-  'LeaderAndIsr',
-  'StopReplica',
-  'UpdateMetadata',
-  'ControlledShutdown',
   'AddPartitionsToTxn',
   'WriteTxnMarkers',
-  'AlterPartition',
-  'AllocateProducerIds',
-  'Envelope',
-  'InitializeShareGroupState',
-  'ReadShareGroupState',
-  'WriteShareGroupState',
-  'DeleteShareGroupState',
-  'ReadShareGroupStateSummary',
 ]);
 
 /** What the brokers of this process know and do, reached without the network and so without its faults. */

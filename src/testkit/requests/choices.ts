@@ -21,6 +21,15 @@ export function fitsText(filter: TextFilter | undefined, text: string): boolean 
   return typeof filter === 'string' ? filter === text : filter.some((each) => fitsText(each, text));
 }
 
+/** Asks a user's `where`. A promise is truthy, and would choose everything. */
+export function fitsWhere<Seen>(where: ((seen: Seen) => boolean) | undefined, seen: Seen): boolean {
+  const verdict: unknown = where === undefined || where(seen);
+  if (!(verdict instanceof Promise)) return Boolean(verdict);
+  // The mistake is told below; how the promise ends is of no account.
+  verdict.catch(() => undefined);
+  throw new TypeError('where gave a promise: give true or false, and do not wait');
+}
+
 export function checkTexts(filter: TextFilter | undefined, what: string): void {
   for (const each of listOf(filter, what)) {
     if (typeof each === 'string' || each instanceof RegExp) continue;

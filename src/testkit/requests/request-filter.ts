@@ -1,7 +1,7 @@
 import { type Api, ApiKey, type ApiName, apis } from '../../wire/kafka/apis.ts';
 import { wholeNumber } from '../checks.ts';
 import { checkChoice, checkTexts, fitsText, listOf, type TextFilter } from './choices.ts';
-import { NOT_SERVED, type Role } from './shapes.ts';
+import { NOT_SERVED, ONLY_OF_BROKERS, type Role } from './shapes.ts';
 import { rolesOfApi, type Subject } from './subjects.ts';
 
 /** Who has sent a request: users' clients, other brokers, or the kit for its assertions. */
@@ -76,6 +76,13 @@ export function checkFilter(filter: RequestFilter, brokerIds: readonly number[])
   if (filter.where !== undefined && typeof filter.where !== 'function') {
     throw new TypeError('where is a function that takes a request and says true or false');
   }
+}
+
+/** For where `from` means clients when it is left out. */
+export function checkSenders({ api, from }: RequestFilter): void {
+  const name = listOf(api, 'api').find((each) => ONLY_OF_BROKERS.has(each));
+  if (name !== undefined && from === undefined)
+    throw new TypeError(`${name} is sent by brokers, which are left out unless chosen: add from: 'brokers'`);
 }
 
 const isAmong = <T>(wanted: T | readonly T[] | undefined, value: T): boolean =>

@@ -33,7 +33,7 @@ export interface Shape {
   readonly levels?: readonly Level[];
   /** An error of the whole request is told for each item too. */
   readonly tellsItemsToo?: true;
-  /** The items of the answer are not those of the request, which may ask for all there are; and asking changes nothing. */
+  /** The items of the answer are not those of the request, which may ask for all there are. */
   readonly lists?: true;
 }
 
@@ -150,6 +150,21 @@ const SHAPES: Readonly<Partial<Record<ApiName, Shape>>> = {
 export function shapeOf(api: ApiName): Shape {
   return SHAPES[api] ?? {};
 }
+
+export const ONLY_OF_BROKERS: ReadonlySet<ApiName> = new Set<ApiName>([
+  'LeaderAndIsr',
+  'StopReplica',
+  'UpdateMetadata',
+  'ControlledShutdown',
+  'AlterPartition',
+  'AllocateProducerIds',
+  'Envelope',
+  'InitializeShareGroupState',
+  'ReadShareGroupState',
+  'WriteShareGroupState',
+  'DeleteShareGroupState',
+  'ReadShareGroupStateSummary',
+]);
 
 /** Of KRaft, of telemetry and of streams groups: a broker closes the connection before any fault could choose them. */
 export const NOT_SERVED: ReadonlySet<ApiName> = new Set<ApiName>([

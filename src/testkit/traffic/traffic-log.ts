@@ -1,8 +1,15 @@
 import { type Answer, closeConnection, noResponse, type RequestContext } from '../../kafka/api/handler.ts';
 import type { RequestInterceptor } from '../../kafka/server/request-dispatcher.ts';
 import type { BrokerInsides } from '../requests/broker-insides.ts';
-import { fitsHead, fitsSubject, type RequestFilter } from '../requests/request-filter.ts';
-import { type Asked, answeredSubjectsOf, type Struct, subjectsOf } from '../requests/subjects.ts';
+import { fitsWhere, listOf } from '../requests/choices.ts';
+import { fitsHead, fitsSubject, type RequestFilter, type SeenRequest } from '../requests/request-filter.ts';
+import {
+  type Asked,
+  answeredSubjectsOf,
+  type Struct,
+  type Subject,
+  subjectsOf,
+} from '../requests/subjects.ts';
 import { type Done, REPLAYED, type Recorded, type Recording } from './recording.ts';
 
 export interface Limits {
@@ -17,7 +24,10 @@ export class TrafficLog {
   #running: { readonly filter: RequestFilter; readonly limits: Limits } | undefined;
   /** With their bytes, the oldest first. */
   readonly #kept = new Map<Recorded, number>();
+  /** Of the last recording; unknown of one from a file. */
+  #filter: RequestFilter | undefined;
   #isBegun = false;
+  #failure: Error | undefined;
   #bytes = 0;
   #dropped = 0;
   #topicNames = new Map<string, string>();
@@ -33,13 +43,29 @@ export class TrafficLog {
   /** Throws where none was begun: an assertion that nothing was sent would hold for ever. */
   get recording(): Recording {
     if (!this.#isBegun) throw new Error('no traffic has been recorded: call traffic.record() first');
-    return { requests: [...this.#kept.keys()], topicNames: this.#topicNames, dropped: this.#dropped };
+    if (this.#failure !== undefined) throw this.#failure;
+    const requests = [...this.#kept.keys()].sort((a, b) => a.atMs - b.atMs);
+    return { requests, topicNames: this.#topicNames, dropped: this.#dropped };
   }
 
   start(filter: RequestFilter, limits: Limits): void {
     this.clear();
     this.#isBegun = true;
+    this.#filter = filter;
     this.#running = { filter, limits };
+  }
+
+  /** Throws for requests that the recording leaves out: an assertion that none was sent would hold for ever. */
+  checkCovers({ api, from }: RequestFilter): void {
+    const recorded = this.#filter;
+    if (recorded === undefined) return;
+    const lacking = <T>(asked: readonly T[], kept: readonly T[]) =>
+      asked.find((each) => !kept.includes(each));
+    const left =
+      lacking(listOf(api, 'api'), listOf(recorded.api ?? api, 'api')) ??
+      lacking(listOf(from, 'from'), listOf(recorded.from ?? 'clients', 'from'));
+    if (left !== undefined)
+      throw new Error(`the recording leaves out '${left}': name it in traffic.record()`);
   }
 
   stop(): void {
@@ -49,6 +75,8 @@ export class TrafficLog {
   clear(): void {
     this.stop();
     this.#isBegun = false;
+    this.#filter = undefined;
+    this.#failure = undefined;
     this.#kept.clear();
     this.#bytes = 0;
     this.#dropped = 0;
@@ -72,8 +100,11 @@ export class TrafficLog {
       const seen = this.#brokers.see(broker, request, given);
       if (!fitsHead(filter, seen)) return next();
       const asked = this.#noting(this.#brokers.asked(broker, request, given));
-      if (!subjectsOf(asked).some((subject) => fitsSubject(filter, subject))) return next();
-      if (filter.where !== undefined && !filter.where(seen)) return next();
+      const fits = (subjects: Subject[]) => subjects.some((subject) => fitsSubject(filter, subject));
+      const isNamed = fits(subjectsOf(asked));
+      // Within a session only the answer tells which partitions a request was about.
+      if (!isNamed && seen.api !== 'Fetch' && seen.api !== 'ShareFetch') return next();
+      if (!this.#isChosen(filter, seen)) return next();
       const { api, version, clientId, from } = seen;
       const recorded: Recorded = {
         api,
@@ -88,12 +119,16 @@ export class TrafficLog {
         outcome: 'waiting',
         done: undefined,
       };
-      this.#kept.set(recorded, 0);
-      this.#count(recorded, recorded.request);
+      if (isNamed) this.#keep(recorded);
       // Without room for slices of files, records that are fetched are in memory.
       const context = { ...given, room: undefined };
       this.#underWay.set(context, { recorded, asked });
       return looking(next(request, context), (answer) => {
+        if (!isNamed) {
+          if (this.#running?.filter !== filter || typeof answer === 'symbol') return;
+          if (!fits(answeredSubjectsOf(asked, answer as Struct))) return;
+          this.#keep(recorded);
+        }
         recorded.outcome =
           answer === closeConnection ? 'cut' : answer === noResponse ? 'unanswered' : 'answered';
         recorded.response = this.#encoded(recorded, asked, answer);
@@ -122,6 +157,23 @@ export class TrafficLog {
         done.response = this.#encoded(recorded, asked, answer);
       });
     };
+  }
+
+  /** A `where` that throws ends the recording, and not the client's connection. */
+  #isChosen({ where }: RequestFilter, seen: SeenRequest): boolean {
+    try {
+      return fitsWhere(where, seen);
+    } catch (cause) {
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      this.#failure = new Error(`the where of traffic.record has failed: ${reason}`, { cause });
+      this.stop();
+      return false;
+    }
+  }
+
+  #keep(recorded: Recorded): void {
+    this.#kept.set(recorded, 0);
+    this.#count(recorded, recorded.request);
   }
 
   #encoded(recorded: Recorded, asked: Asked, answer: unknown): Buffer | undefined {

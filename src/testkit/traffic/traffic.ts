@@ -4,8 +4,10 @@ import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { replaceFileAsync } from '../../storage/replace-file.ts';
 import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { fitsWhere } from '../requests/choices.ts';
 import {
   checkFilter,
+  checkSenders,
   FILTER_OPTIONS,
   fitsHead,
   fitsSubject,
@@ -60,6 +62,7 @@ export class Traffic {
     refuseUnknown('traffic.record', options, [...Object.keys(FILTER_OPTIONS), 'maxRequests', 'maxBytes']);
     const { maxRequests = 100_000, maxBytes = 64 * 1024 * 1024, ...filter } = options;
     checkFilter(filter, this.#host.brokerIds);
+    checkSenders(filter);
     wholeNumber('maxRequests', maxRequests, 1, Number.MAX_SAFE_INTEGER);
     wholeNumber('maxBytes', maxBytes, 1, Number.MAX_SAFE_INTEGER);
     this.#log.start(filter, { maxRequests, maxBytes });
@@ -82,12 +85,13 @@ export class Traffic {
     checkFilter(filter, [
       ...new Set([...this.#host.brokerIds, ...recording.requests.map(({ broker }) => broker)]),
     ]);
+    this.#log.checkCovers(filter);
     return recording.requests.flatMap((recorded) => {
       if (!fitsHead({ ...filter, from: filter.from ?? recorded.from }, { ...recorded, request: {} }))
         return [];
       const { exchange, subjects } = exchangeOf(recorded, recording);
       const fits =
-        subjects.some((subject) => fitsSubject(filter, subject)) && (filter.where?.(exchange) ?? true);
+        subjects.some((subject) => fitsSubject(filter, subject)) && fitsWhere(filter.where, exchange);
       return fits ? [exchange] : [];
     });
   }

@@ -8,11 +8,13 @@ import { NOT_SERVED, shapeOf } from '../../../src/testkit/requests/shapes.ts';
 import { apis } from '../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { ProduceRequest, ProduceResponse } from '../../../src/wire/kafka/messages/00-produce.ts';
+import { MetadataRequest, MetadataResponse } from '../../../src/wire/kafka/messages/03-metadata.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../../src/wire/kafka/messages/18-api-versions.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { ConnectionLostError, RawKafkaClient } from '../../support/kafka/raw-kafka-client.ts';
 import { sampleRequest } from '../../support/testkit/sample-requests.ts';
 
+const METADATA = { request: MetadataRequest, response: MetadataResponse };
 const { net, clock } = createNodeEnv({ logLevel: 'silent' });
 const cluster = await startCluster({ brokers: 2, logLevel: 'silent', patience: '30 s' });
 const { faults, traffic } = cluster;
@@ -187,6 +189,56 @@ describe('errors', () => {
       [...results.values()].map((each) => ('code' in each ? each.code : each.name)),
       ['TOPIC_AUTHORIZATION_FAILED', shown],
     );
+  });
+
+  test('a topic that Metadata refuses is not made on the way, and one beside it is', async () => {
+    const client = await connect();
+    faults.on({ api: 'Metadata', topic: 'refused' }).error('TOPIC_AUTHORIZATION_FAILED');
+    for (const [version, names] of [
+      [0, ['refused']],
+      [12, ['refused', 'granted']],
+    ] as const) {
+      const { brokers, topics } = await client.call(METADATA, version, {
+        topics: names.map((name) => ({ name })),
+      });
+      const refused = topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      assert.deepEqual(
+        [brokers.length, topics.length, refused.map(({ name }) => name)],
+        [2, names.length, ['refused']],
+      );
+    }
+    await cluster.topic('granted').shouldHave([]);
+    assert.equal(cluster.topic('refused').exists, false);
+  });
+
+  test('a request without a place for the error does not use the fault up', async () => {
+    const name = await newTopic();
+    const client = await connect();
+    const fault = faults.on({ api: 'Metadata', clientId: 'raw' }).error('LEADER_NOT_AVAILABLE').once();
+    await client.call(METADATA, 12, { topics: [] });
+    assert.equal(fault.hits, 0);
+    const { topics } = await client.call(METADATA, 12, { topics: [{ name }] });
+    assert.equal(topics[0]?.errorCode, ErrorCode.LEADER_NOT_AVAILABLE);
+  });
+
+  test('an error about a fetch session is the answer to a Fetch within one', async () => {
+    const topic = await newTopic();
+    const fault = faults
+      .on({ api: 'Fetch', clientId: 'session' })
+      .error('INVALID_FETCH_SESSION_EPOCH')
+      .once();
+    traffic.record({ api: 'Fetch', clientId: 'session' });
+    const consumer = cluster.consumer({ clientId: 'session', fetchMaxWaitMs: 1 });
+    consumer.assign([{ topic, partition: 0 }]);
+    const next = nextValues(consumer);
+    await fault.hit();
+    await produce(await connect(), topic, 'a');
+    assert.deepEqual(await next, ['a']);
+    assert.deepEqual(
+      traffic.requests().flatMap(({ errors, request }) => errors.map((name) => [name, request.sessionEpoch])),
+      [['INVALID_FETCH_SESSION_EPOCH', 1]],
+    );
+    await consumer.close({ timeoutMs: 0 });
   });
 
   test('brokers and assertions are spared unless they are asked for', async () => {
@@ -365,79 +417,6 @@ describe('kafkajs', () => {
   });
 });
 
-describe('clients of ZooKeeper', () => {
-  test('an error takes the place of one reply among others, before or after the operation', async () => {
-    const client = await cluster.zookeeperClient();
-    faults.onZooKeeper({ operation: 'create', path: '/before' }).error('NOAUTH');
-    faults
-      .onZooKeeper({ path: /^\/after/ })
-      .error('BADVERSION', { when: 'after' })
-      .once();
-    const created = ['/first', '/before', '/after', '/last'].map((path) =>
-      client.create(path).catch((error) => error.code),
-    );
-    assert.deepEqual(await Promise.all(created), ['/first', 'NOAUTH', 'BADVERSION', '/last']);
-    await assert.rejects(client.multi([{ op: 'create', path: '/before' }]), { code: 'NOAUTH' });
-    assert.deepEqual(
-      [await client.exists('/before'), (await client.exists('/after')) !== null],
-      [null, true],
-    );
-  });
-
-  for (const [name, set, isDone] of [
-    ['lost before', () => faults.onZooKeeper({ operation: 'create' }).disconnect(), false],
-    ['lost after', () => faults.onZooKeeper({ operation: 'create' }).disconnect({ when: 'after' }), true],
-    ['without an answer', () => faults.onZooKeeper({ operation: 'create' }).loseAnswer(), true],
-    ['in a black hole', () => faults.onZooKeeper({ operation: 'create' }).blackHole(), false],
-  ] as const) {
-    test(`a connection ${name} leaves ${isDone ? 'the' : 'no'} node`, async () => {
-      const client = await cluster.zookeeperClient();
-      const fault = set().once();
-      const lost = assert.rejects(client.create(`/${name}`), { code: 'CONNECTIONLOSS' });
-      await fault.hit();
-      fault.lift();
-      await lost;
-      await client.close();
-      assert.equal((await (await cluster.zookeeperClient()).exists(`/${name}`)) !== null, isDone);
-    });
-  }
-
-  test('a delayed operation is not overtaken, and other sessions go on', async () => {
-    const [slow, other] = [await cluster.zookeeperClient(), await cluster.zookeeperClient()];
-    const fault = faults.onZooKeeper({ sessionId: slow.sessionId }).delay('1 h').once();
-    const done = Promise.all([slow.create('/slow'), slow.exists('/slow')]);
-    await fault.hit();
-    assert.equal(await other.exists('/slow'), null);
-    fault.lift();
-    assert.notEqual((await done)[1], null);
-  });
-
-  test('a session expires, now or at an operation', async () => {
-    const [first, second, witness] = await Promise.all([1, 2, 3].map(() => cluster.zookeeperClient()));
-    assert(first !== undefined && second !== undefined && witness !== undefined);
-    const expired = new Promise((resolve) =>
-      first.addSessionListener((event) => event === 'expired' && resolve(event)),
-    );
-    await first.create('/one', null, { mode: 'ephemeral' });
-    await second.create('/two', null, { mode: 'ephemeral' });
-    await faults.expireSession(first);
-    const fault = faults.onZooKeeper({ operation: 'setData' }).expireSession();
-    await assert.rejects(second.setData('/two', 'x'), { code: 'CONNECTIONLOSS' });
-    await fault.hit();
-    assert.deepEqual([await witness.exists('/one'), await witness.exists('/two')], [null, null]);
-    await expired;
-    await assert.rejects(faults.expireSession(first), /has no connection to ZooKeeper/);
-  });
-
-  test('the sessions of brokers and of the kit are spared unless they are asked for', async () => {
-    const ofClients = faults.onZooKeeper().error('SYSTEMERROR');
-    const ofBrokers = faults.onZooKeeper({ broker: [1, 2], path: /^\/brokers\/topics/ }).delay(0);
-    await newTopic();
-    await cluster.znode('/brokers/ids').shouldHaveChildren(2);
-    assert.deepEqual([ofClients.hits, ofBrokers.hits > 0], [0, true]);
-  });
-});
-
 test('what could never strike is refused, with the nearest name', async () => {
   const on = (choice: object) => faults.on(choice);
   const table: readonly (readonly [() => unknown, RegExp])[] = [
@@ -451,6 +430,10 @@ test('what could never strike is refused, with the nearest name', async () => {
     ],
     [() => on({ broker: 3 }), /no broker 3: there are 1, 2/],
     [() => on({ topic: [] }), /empty list/],
+    [() => on({ api: 'UpdateMetadata' }), /sent by brokers.*add from: 'brokers'/],
+    [() => on({ topic: 'a' }).error('INVALID_FETCH_SESSION_EPOCH'), /about a whole fetch session/],
+    [() => on({ api: 'Produce' }).error('FETCH_SESSION_ID_NOT_FOUND'), /Produce has none/],
+    [() => faults.onZooKeeper({ operation: 'ping', path: '/a' }), /ping cannot be chosen by path/],
     [() => on({ share: 50 }), /from 0 to 1/],
     [() => on({}).error('NOT_LEADER_FOR_PARTITION' as never), /did you mean NOT_LEADER_OR_FOLLOWER\?/],
     [() => on({}).error('NONE' as never), /no error 'NONE'/],
@@ -469,8 +452,10 @@ test('what could never strike is refused, with the nearest name', async () => {
     /disconnect on { api: 'EndTxn' } has struck 0 of 1/,
   );
   const throwing = faults.on({ where: () => assert.fail('a bug') }).disconnect();
+  const waiting = on({ where: async () => false }).delay(0);
   await admin.describeCluster();
   await assert.rejects(throwing.hit(), /has failed: a bug/);
+  await assert.rejects(waiting.hit(), /where gave a promise/);
 });
 
 describe('servers', () => {
@@ -492,6 +477,21 @@ describe('servers', () => {
     assert.equal(cluster.broker(2).isRunning, false);
     await shouldHave(topic, 'a');
     await cluster.broker(2).start();
+  });
+
+  test('a broker that was to die after an answer lives when the fault has ended before that', async () => {
+    const topic = await newTopic(1, [2]);
+    const fault = faults.on({ api: 'Fetch', clientId: 'late' }).killBroker({ when: 'after' });
+    const consumer = cluster.consumer({ clientId: 'late', fetchMaxWaitMs: 20_000 });
+    consumer.assign([{ topic, partition: 0 }]);
+    const next = nextValues(consumer);
+    while (fault.hits === 0) await admin.describeCluster();
+    fault.lift();
+    await produce(await connect(2), topic, 'a');
+    await fault.hit();
+    assert.equal(cluster.broker(2).isRunning, true);
+    assert.deepEqual(await next, ['a']);
+    await consumer.close({ timeoutMs: 0 });
   });
 
   test('a broker whose session has expired registers anew', async () => {

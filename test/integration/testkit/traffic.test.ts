@@ -175,6 +175,44 @@ test('fetched records are shown, the log is bounded, and one with a gap is not r
   await assert.rejects(target.traffic.replay(source.traffic), /lacks its first 1 requests/);
 });
 
+test('a recording of one topic has the fetches of a session that do not name it', async () => {
+  const topic = await source.topic('quiet').create();
+  const consumer = source.consumer({ clientId: 'quiet', fetchMaxWaitMs: 20_000 });
+  consumer.assign([{ topic: 'quiet', partition: 0 }]);
+  source.traffic.record({ api: 'Fetch', clientId: 'quiet' });
+  const polled = consumer.poll();
+  const silent = source.faults.on({ api: 'Fetch', clientId: 'quiet' }).delay('1 h').after(1);
+  while (source.traffic.requests().length === 0) await topic.read();
+  source.traffic.record({ api: 'Fetch', topic: 'quiet' });
+  await source.advance('21 s');
+  await silent.hit();
+  await topic.produce('news');
+  silent.lift();
+  await polled;
+  const [first] = source.traffic.requests();
+  assert.deepEqual([first?.request.topics, first?.records.map(({ value }) => String(value))], [[], ['news']]);
+  await consumer.close({ timeoutMs: 0 });
+});
+
+test('a where that says nothing chooses nothing; one that throws or waits is told of, and spares the client', async () => {
+  const producer = source.producer();
+  source.traffic.record({ api: 'Produce' });
+  await producer.send({ topic: 'old', value: 'a' });
+  assert.deepEqual(source.traffic.requests({ where: (() => undefined) as never }), []);
+  assert.throws(() => source.traffic.requests({ where: (async () => false) as never }), /gave a promise/);
+  source.traffic.record({ api: 'Produce', where: () => assert.fail('a bug') });
+  await producer.send({ topic: 'old', value: 'b' });
+  assert.throws(() => source.traffic.requests(), /where of traffic.record has failed: a bug/);
+  assert.throws(() => source.traffic.record({ api: 'LeaderAndIsr' }), /add from: 'brokers'/);
+});
+
+test('what the recording leaves out is not said to be absent', () => {
+  source.traffic.record({ api: 'Produce' });
+  assert.throws(() => source.traffic.requests({ api: 'OffsetCommit' }), /leaves out 'OffsetCommit'/);
+  assert.throws(() => source.traffic.requests({ from: 'brokers' }), /leaves out 'brokers'/);
+  assert.deepEqual(source.traffic.requests({ api: 'Produce', from: 'clients' }), []);
+});
+
 test('timing is kept, to scale', async () => {
   const producer = source.producer();
   source.traffic.record({ api: 'Produce' });

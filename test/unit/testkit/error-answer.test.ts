@@ -119,3 +119,18 @@ test('an error stands where clients look for it', () => {
     assert.deepEqual(placesOf(code, answer), places, `${name} v${version}`);
   }
 });
+
+test('a version that does not know an error is told its older name', () => {
+  for (const [name, since, code, older] of [
+    ['EndTxn', 2, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+    ['InitProducerId', 4, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+    ['Fetch', 6, ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.NOT_LEADER_OR_FOLLOWER],
+    ['ListOffsets', 5, ErrorCode.OFFSET_NOT_AVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE],
+  ] as const) {
+    const told = [since - 1, since].map((version) => {
+      const answer = new ErrorAnswer(sampleRequest(apiNamed(name), version), {}, code).answer();
+      return [older, code].filter((each) => placesOf(each, answer).length > 0);
+    });
+    assert.deepEqual(told, [[older], [code]], name);
+  }
+});
