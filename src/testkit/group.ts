@@ -1,7 +1,7 @@
 import { partitionKey } from '../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../clients/kafka/cluster/cluster-metadata.ts';
 import { isKafkaError } from '../clients/kafka/kafka-error.ts';
-import { refuseUnknown } from './checks.ts';
+import { refuseUnknown, wholeNumber } from './checks.ts';
 import type { Inspector } from './inspector.ts';
 import { readToEnd } from './reading.ts';
 import { counted, shown } from './records.ts';
@@ -82,12 +82,20 @@ export class TestGroup {
     await this.#inspector().waiting.until(`group ${this.id} should have no lag`, look, options);
   }
 
-  /** Waits until it has committed exactly these in the partitions that are named: `{ 'orders-0': 2 }`. */
+  /** Waits until it has committed exactly these in the partitions that are named: `{ 'orders-0': 2 }`. `{}` is nothing at all. */
   async shouldHaveOffsets(expected: Readonly<ByPartition>, options: WaitOptions = {}): Promise<void> {
     refuseUnknown('shouldHaveOffsets', options, ['within']);
+    if (Object.prototype.toString.call(expected) !== '[object Object]')
+      throw new TypeError(
+        `shouldHaveOffsets takes an object such as { 'orders-0': 2 }, not ${shown(expected)}`,
+      );
+    const named = Object.keys(expected);
+    for (const [name, offset] of Object.entries(expected))
+      wholeNumber(`the offset of ${name}`, offset, 0, Number.MAX_SAFE_INTEGER);
     const look = async () => {
       const offsets = await this.offsets();
-      return Object.entries(expected).every(([name, offset]) => offsets[name] === offset)
+      const compared = named.length > 0 ? named : Object.keys(offsets);
+      return compared.every((name) => offsets[name] === expected[name])
         ? undefined
         : `it has ${shown(offsets)}`;
     };
@@ -102,6 +110,7 @@ export class TestGroup {
   async shouldBeStable(options: { readonly members?: number } & WaitOptions = {}): Promise<void> {
     refuseUnknown('shouldBeStable', options, ['members', 'within']);
     const wanted = options.members;
+    if (wanted !== undefined) wholeNumber('members', wanted, 0, Number.MAX_SAFE_INTEGER);
     const look = async () => {
       const { state, members } = await this.describe();
       if (state === (wanted === 0 ? 'Empty' : 'Stable') && members.length === (wanted ?? members.length))

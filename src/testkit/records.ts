@@ -1,4 +1,4 @@
-import { inspect, isDeepStrictEqual } from 'node:util';
+import { inspect, isDeepStrictEqual, types } from 'node:util';
 import type { ConsumerRecord } from '../clients/kafka/consumer/consumer-record.ts';
 import { refuseUnknown } from './checks.ts';
 
@@ -47,7 +47,24 @@ export function bytesOf(content: Content | undefined): Uint8Array | null {
   if (content === undefined || content === null) return null;
   if (ArrayBuffer.isView(content))
     return new Uint8Array(content.buffer, content.byteOffset, content.byteLength);
-  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content));
+  if (types.isAnyArrayBuffer(content)) return new Uint8Array(content);
+  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, refuseUntold));
+}
+
+/** JSON would have `{}` for each of these, whatever is in it. */
+function refuseUntold(_key: string, value: unknown): unknown {
+  if (types.isPromise(value)) throw new TypeError('a promise is no content: await it');
+  if (types.isMap(value) || types.isSet(value))
+    throw new TypeError(`JSON cannot tell ${shown(value)}: give an object or a list`);
+  if (types.isRegExp(value))
+    throw new TypeError(`JSON cannot tell ${value}: a pattern stands for the whole of what is expected`);
+  return value;
+}
+
+/** What a test has failed to look up would fit anything. */
+export function checkExpected(what: string, expected: unknown): void {
+  if (expected === undefined) throw new TypeError(`${what} is undefined: give null to expect none`);
+  if (!(expected instanceof RegExp)) bytesOf(expected);
 }
 
 /** A text stands for a record with that value. */
@@ -60,6 +77,11 @@ export function newRecordOf(given: NewRecord | string): NewRecord {
 export function expectedRecordOf(given: ExpectedRecord | string): ExpectedRecord {
   if (typeof given === 'string') return { value: given };
   refuseUnknown('an expected record', given, [...NEW_FIELDS, 'offset']);
+  const { headers = {}, ...fields } = given;
+  for (const [name, expected] of Object.entries(fields)) checkExpected(`the expected ${name}`, expected);
+  refuseUntold('headers', headers);
+  for (const [name, expected] of Object.entries(headers))
+    checkExpected(`the expected header ${name}`, expected);
   return given;
 }
 

@@ -19,6 +19,7 @@ import {
   type TestRecord,
   testRecordOf,
 } from './records.ts';
+import { checkChoice } from './requests/choices.ts';
 import type { WaitOptions } from './waiting.ts';
 
 export interface ReadOptions {
@@ -68,7 +69,7 @@ export class TestTopic {
     await inspector.agreed(`topic ${this.name} should be gone`, amiss, SERVERS_PATIENCE);
   }
 
-  /** Writes records in their order; a text is a record with that value. */
+  /** Writes records in their order; a text is a record with that value. It waits for the topic, and does not make it. */
   async produce(records: NewRecord | string | readonly (NewRecord | string)[]): Promise<RecordMetadata[]> {
     const all = [records].flat().map(newRecordOf);
     const sent = all.map(({ key, value, ...rest }) => ({
@@ -77,7 +78,12 @@ export class TestTopic {
       value: bytesOf(value),
       ...rest,
     }));
-    return this.#inspector().producer.sendMany(sent);
+    const { producer, waiting } = this.#inspector();
+    // A broker would make a topic of a mistyped name, and a test that expects nothing to come of the records would pass.
+    await waiting.until(`topic ${this.name} should be made before it is written to`, () =>
+      this.exists ? undefined : this.#absence(),
+    );
+    return producer.sendMany(sent);
   }
 
   /** All that it has now, by partition and offset. */
@@ -180,6 +186,7 @@ export class TestTopic {
     { isolationLevel = 'read_committed' }: ReadOptions,
     signal?: AbortSignal,
   ): Promise<TestRecord[] | undefined> {
+    checkChoice('isolationLevel', isolationLevel, ['read_committed', 'read_uncommitted']);
     const found = inspector.image.topic(this.name);
     if (found === undefined) return undefined;
     const starts = [...found.partitions.keys()].map((partition) => ({ topic: this.name, partition }));

@@ -4,7 +4,7 @@ import type { ZooKeeperClient } from '../clients/zookeeper/zookeeper-client.ts';
 import { isZooKeeperError } from '../clients/zookeeper/zookeeper-error.ts';
 import { refuseUnknown } from './checks.ts';
 import type { Inspector } from './inspector.ts';
-import { bytesOf, type Content, isContent, shown } from './records.ts';
+import { bytesOf, type Content, checkExpected, isContent, shown } from './records.ts';
 import type { WaitOptions } from './waiting.ts';
 
 const ABSENT = 'there is no such znode';
@@ -47,7 +47,8 @@ export class TestZnode {
   }
 
   /** Waits until it has this data: text, bytes, what a `RegExp` finds, or anything else as JSON. */
-  shouldHave(expected: Content, options: WaitOptions = {}): Promise<void> {
+  async shouldHave(expected: Content, options: WaitOptions = {}): Promise<void> {
+    checkExpected('the expected data', expected);
     return this.#until(`have ${shown(expected)}`, options, async (client) => {
       const node = await client.getData(this.path).catch(except('NONODE'));
       if (node === undefined) return ABSENT;
