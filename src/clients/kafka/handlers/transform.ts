@@ -263,7 +263,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
       // It is waited for below, unless something else fails before.
       sent.catch(() => undefined);
       sends.push(sent);
-      if (this.careful > 0) await this.blaming(round, record, sent);
+      if (this.careful > 0) await this.written(round, record, sent);
       else if (!producer.hasRoom) await producer.room();
     }
     await Promise.all(sends);
@@ -309,32 +309,44 @@ export class Transform<A, B, K, V> implements Run, Caller {
     try {
       const handle = async () =>
         traces.processed({ record }, () => call.make(() => this.handler(record, call)));
-      const results = await this.blaming(round, record, handle());
+      const results = await handle();
       if (!call.isAborted) return results === undefined || results === null ? [] : [results].flat();
     } catch (error) {
-      if (!call.isAborted) throw error;
+      if (!call.isAborted) {
+        // A send that fails for want of brokers spoils the transaction. While that is whole, the error is the handler's own.
+        if (this.output.state.phase === 'open' || this.tellsOfRecord(error)) round.culprit = record;
+        throw error;
+      }
     } finally {
       call.end();
       this.call = undefined;
     }
-    delete round.culprit;
     throw new KafkaError('TRANSACTION_ABORTED', reasonOf(call.signal.reason));
   }
 
-  private async blaming<T>(round: Round<A, B>, record: ReceivedRecord<A, B>, work: Promise<T>): Promise<T> {
+  private async written(
+    round: Round<A, B>,
+    record: ReceivedRecord<A, B>,
+    sent: Promise<unknown>,
+  ): Promise<void> {
     try {
-      return await work;
+      await sent;
     } catch (error) {
-      if (!(error instanceof KafkaError) || (this.careful > 0 && !passes(error))) round.culprit = record;
+      if (this.tellsOfRecord(error)) round.culprit = record;
       throw error;
     }
+  }
+
+  /** Whether what a send has failed with is to be held against the record at hand. */
+  private tellsOfRecord(error: unknown): boolean {
+    return !(error instanceof KafkaError) || (this.careful > 0 && !passes(error));
   }
 
   private async failed(round: Round<A, B>, error: unknown): Promise<void> {
     const { state } = this.output;
     if (state.phase === 'fatal') throw state.error;
-    if (isKafkaError(error, 'CLOSED')) throw error;
     if (round.culprit !== undefined) return this.blame(round.culprit, error);
+    if (isKafkaError(error, 'CLOSED')) throw error;
     if (!passes(error)) {
       // Nobody is to blame even one by one: the offsets are refused, or the commit is in doubt.
       if (this.careful > 0 || isKafkaError(error, 'TIMED_OUT')) throw firstCause(error);

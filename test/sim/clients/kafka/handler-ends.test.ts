@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
 import type { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
-import { HandlerWorld } from './handler-world.ts';
+import { HandlerWorld, PUT_ASIDE } from './handler-world.ts';
 
 const copy = ({ value }: { value: string | null }) => ({ topic: 'out', value });
 
@@ -28,6 +29,53 @@ describe('a transform', () => {
       await run;
       await consumer.commit([{ topic: 'in', partition: 0, offset: 1 }]);
       assert.equal(await world.committed(), 1);
+    }));
+
+  for (const [code, retriable] of [
+    ['DISCONNECTED', true],
+    ['TIMED_OUT', false],
+    ['CLOSED', false],
+    ['REBALANCE_IN_PROGRESS', false],
+  ] as const) {
+    it(`counts ${code} of another client that its handler uses as an attempt`, () =>
+      HandlerWorld.tell(async (world) => {
+        await world.send(['bad', 'good']);
+        const consumer = world.member();
+        const attempts: number[] = [];
+        const run = world.producer({ transactionalId: 'copier' }).transform(
+          consumer,
+          (record, { attempt }) => {
+            if (record.value === 'good') return copy(record);
+            attempts.push(attempt);
+            throw new KafkaError(code, 'of another cluster', { retriable });
+          },
+          { ...PUT_ASIDE, retry: 3 },
+        );
+        await Promise.race([run, world.sim.advance(5000)]);
+        await consumer.stop();
+        assert.deepEqual(
+          [attempts, await world.values('in.dead'), await world.values('out')],
+          [[1, 2, 3], ['bad'], ['good']],
+        );
+      }));
+  }
+
+  it("counts no attempt where a handler's send in the transaction does not reach the broker", () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['a0']);
+      const consumer = world.member();
+      const limits = { requestTimeoutMs: 500, deliveryTimeoutMs: 1000 };
+      const producer = world.producer({ transactionalId: 'copier', ...limits });
+      const attempts: number[] = [];
+      const run = producer.transform(consumer, async (record, { attempt }) => {
+        if (attempts.push(attempt) === 1) world.sim.network.isolate('producer');
+        await producer.send(copy(record)).finally(() => world.sim.network.heal());
+        return undefined;
+      });
+      await world.sim.advance(70_000);
+      await consumer.stop();
+      await run;
+      assert.deepEqual([attempts, await world.values('out')], [[1, 1], ['a0']]);
     }));
 
   for (const when of ['before', 'during']) {
