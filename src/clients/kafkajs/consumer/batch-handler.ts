@@ -28,7 +28,8 @@ export class BatchHandler {
 
   async handle(fetched: Fetched): Promise<void> {
     const { tenure } = fetched;
-    if (!this.isRunning() || tenure.state !== 'held') return;
+    // One whose seek is still pending goes to `eachBatch`, as in kafkajs: `isStale()` says so.
+    if (!this.isRunning() || tenure.state !== 'held' || tenure.moves !== fetched.moves) return;
     tenure.work = this.work(fetched);
     try {
       await tenure.work;
@@ -38,7 +39,7 @@ export class BatchHandler {
   }
 
   private async work(fetched: Fetched): Promise<void> {
-    const { batch, tenure } = fetched;
+    const { batch } = fetched;
     if (batch.isEmpty() && !batch.isEmptyDueToFiltering()) {
       await this.heartbeat();
       return;
@@ -49,7 +50,7 @@ export class BatchHandler {
     instrumentation.emit(instrumentation.events.START_BATCH_PROCESS, facts);
     if (batch.isEmpty()) {
       // Nothing of it is for the user, and yet the group has to get past it.
-      this.group.resolveOffset(tenure, Number(batch.lastOffset()));
+      this.group.resolveOffset(fetched, Number(batch.lastOffset()));
       if (this.run.autoCommit) await this.group.commitOffsetsIfNecessary();
     } else if (this.run.eachMessage !== null) await this.eachMessage(fetched);
     else if (this.run.eachBatch !== null) await this.eachBatch(fetched);
@@ -59,12 +60,13 @@ export class BatchHandler {
     await this.heartbeat();
   }
 
-  private async eachMessage({ batch, tenure }: Fetched): Promise<void> {
+  private async eachMessage(fetched: Fetched): Promise<void> {
+    const { batch, tenure } = fetched;
     const { topic, partition } = batch;
     const { group, heartbeat } = this;
     const pause = this.pauseOf(batch);
     for (const message of batch.messages) {
-      if (!this.isRunning() || tenure.state !== 'held' || group.hasSeek(topic, partition)) return;
+      if (!this.isRunning() || tenure.state !== 'held' || group.isSoughtSince(fetched)) return;
       this.settings.counts.records++;
       try {
         await this.run.eachMessage?.({ topic, partition, message, heartbeat, pause });
@@ -74,7 +76,7 @@ export class BatchHandler {
         throw error;
       }
       const isLast = message === batch.messages.at(-1);
-      group.resolveOffset(tenure, isLast ? Number(batch.lastOffset()) : Number(message.offset));
+      group.resolveOffset(fetched, isLast ? Number(batch.lastOffset()) : Number(message.offset));
       await heartbeat();
       if (this.run.autoCommit) await group.commitOffsetsIfNecessary();
       if (group.subscriptions.isPaused(topic, partition)) return;
@@ -88,7 +90,7 @@ export class BatchHandler {
     let hasHeardOfEnd = false;
     const isStale = (): boolean => {
       hasHeardOfEnd = tenure.state !== 'held';
-      return hasHeardOfEnd || this.group.hasSeek(topic, partition);
+      return hasHeardOfEnd || this.group.isSoughtSince(fetched);
     };
     this.settings.counts.records += batch.messages.length;
     try {
@@ -99,17 +101,18 @@ export class BatchHandler {
       throw error;
     }
     if (this.run.eachBatchAutoResolve && !hasHeardOfEnd)
-      this.group.resolveOffset(tenure, Number(batch.lastOffset()));
+      this.group.resolveOffset(fetched, Number(batch.lastOffset()));
   }
 
-  private payloadOf({ batch, tenure }: Fetched, isStale: () => boolean): EachBatchPayload {
+  private payloadOf(fetched: Fetched, isStale: () => boolean): EachBatchPayload {
+    const { batch } = fetched;
     const { group } = this;
     const lastSeen = batch.messages.at(-1)?.offset;
     return {
       batch,
       // Behind the last message there may be records that users do not see, such as a transaction's end.
       resolveOffset: (offset) => {
-        group.resolveOffset(tenure, Number(String(offset) === lastSeen ? batch.lastOffset() : offset));
+        group.resolveOffset(fetched, Number(String(offset) === lastSeen ? batch.lastOffset() : offset));
       },
       heartbeat: this.heartbeat,
       pause: this.pauseOf(batch),

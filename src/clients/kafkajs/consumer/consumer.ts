@@ -293,7 +293,7 @@ function consumerSettings(
     sessionTimeout = 30_000,
     heartbeatInterval = 3000,
     partitionAssigners = [roundRobin],
-    groupInstanceId = null,
+    staticInstanceId = null,
   } = config;
   if (!groupId) throw invalid('Consumer groupId must be a non-empty string.');
   if (heartbeatInterval >= sessionTimeout) {
@@ -302,13 +302,18 @@ function consumerSettings(
     );
   }
   if (
-    groupInstanceId !== null &&
-    !(typeof groupInstanceId === 'string' && /^[\w.-]{1,249}$/.test(groupInstanceId))
+    staticInstanceId !== null &&
+    !(typeof staticInstanceId === 'string' && /^[\w.-]{1,249}$/.test(staticInstanceId))
   ) {
     throw invalid(
-      `Invalid groupInstanceId "${groupInstanceId}": give 1 to 249 letters, digits, dots, dashes and underscores`,
+      `Invalid staticInstanceId "${staticInstanceId}": give 1 to 249 letters, digits, dots, dashes and underscores`,
     );
   }
+  // kafkajs ignores it, so programs have it that share one among members, or count on their leaving the group.
+  if ('groupInstanceId' in config && config.groupInstanceId && staticInstanceId === null)
+    log.warn('groupInstanceId is ignored, as by kafkajs: staticInstanceId makes a static member', {
+      groupId,
+    });
   const assigners = partitionAssigners.map((create) =>
     create({ groupId, logger: log, cluster: parts.cluster }),
   );
@@ -319,7 +324,7 @@ function consumerSettings(
     instrumentation: parts.instrumentation,
     retry: parts.retry,
     groupId,
-    groupInstanceId,
+    groupInstanceId: staticInstanceId,
     assigners,
     isCooperative:
       assigners.length > 0 && assigners.every((assigner) => assigner instanceof CooperativeAssigner),

@@ -2,8 +2,10 @@ import type { PartitionMetrics } from '../../kafka/consumer/consumer-metrics.ts'
 import { AssignerProtocol } from '../assigner-protocol.ts';
 import { EARLIEST_OFFSET } from '../constants.ts';
 import { CooperativeAssigner } from '../cooperative-assigner.ts';
+import { describeGroups } from '../describe-groups.ts';
 import { hasType, isOfMembership } from '../error-kinds.ts';
 import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
+import { Limiter } from '../limiter.ts';
 import { Bail, createRetrier, type Retrier } from '../retrier.ts';
 import type { Offsets } from '../types/common.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
@@ -11,7 +13,15 @@ import { GroupSession, type OffsetsToCommit } from './group-session.ts';
 import { JoinGate } from './join-gate.ts';
 import { OffsetTracker } from './offset-tracker.ts';
 import { SubscriptionState } from './subscription-state.ts';
-import { partitionKey, type Tenure, Tenures } from './tenures.ts';
+import { type Origin, partitionKey, type Tenure, Tenures } from './tenures.ts';
+
+interface Seek {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  /** The generation in which its partition was found to be between two members. */
+  awaitedIn?: number;
+}
 
 /**
  * A member of a group: joins and joins again, beats when it is time to and somebody calls, knows what it was given and
@@ -31,10 +41,11 @@ export class GroupConsumer {
   private readonly session: GroupSession;
   private readonly retrier: Retrier;
   private readonly topics: string[];
-  /** Where users want to go on, until the next fetch takes it up. */
-  private readonly seeks = new Map<string, { topic: string; partition: number; offset: number }>();
+  /** Where users want to go on, until that has taken effect. */
+  private readonly seeks = new Map<string, Seek>();
+  /** The loops of all brokers settle offsets: one that looked up a partition beside another's seek would undo it. */
+  private readonly settling = new Limiter(1);
   private offsets: OffsetTracker;
-  private assignment: ReadonlyMap<string, readonly number[]> = new Map();
   /** How many partitions the subscribed topics had when the group was joined. */
   private partitionCounts: ReadonlyMap<string, number> | undefined;
   private lastBeatMs: number;
@@ -77,7 +88,7 @@ export class GroupConsumer {
     await Promise.allSettled(revoked.map(({ work }) => work));
     // Also what the partitions that stay have left uncommitted during the join.
     try {
-      if (this.run.autoCommit) await this.commit(this.offsets.uncommitted().topics);
+      if (this.run.autoCommit) await this.commitOf(this.offsets.uncommitted().topics)();
     } catch (error) {
       // The group waits for this member's join, and takes no commit before.
       if (!hasType(error, 'REBALANCE_IN_PROGRESS')) throw error;
@@ -155,18 +166,55 @@ export class GroupConsumer {
   }
 
   /** Takes up seeks, and looks up where partitions begin that nothing is known of. During a join these have to wait. */
-  async settleOffsets(): Promise<void> {
-    if (this.gate.isClosed) return;
-    await this.ask(() => this.lookUpOffsets());
+  settleOffsets(): Promise<void> {
+    return this.settling.run(async () => {
+      if (this.gate.isClosed) return;
+      await this.ask(async () => {
+        await this.takeUpSeeks();
+        await this.lookUpOffsets();
+      });
+    });
+  }
+
+  private async takeUpSeeks(): Promise<void> {
+    const others: Seek[] = [];
+    for (const seek of [...this.seeks.values()]) {
+      const tenure = this.tenures.of(seek.topic, seek.partition);
+      if (tenure !== undefined) {
+        await this.moveTo(tenure, seek.offset);
+        this.forget(seek);
+      } else if (seek.awaitedIn !== this.session.generationId) others.push(seek);
+    }
+    if (others.length === 0) return;
+    // A cooperative member gets its share in a later round, where others have to give it up first.
+    const isUnowned = this.settings.isCooperative ? await this.askForUnowned() : () => false;
+    for (const seek of others) {
+      if (isUnowned(seek)) seek.awaitedIn = this.session.generationId;
+      else this.forget(seek);
+    }
+  }
+
+  /** Unless a later one has taken its place. */
+  private forget(seek: Seek): void {
+    const key = partitionKey(seek.topic, seek.partition);
+    if (this.seeks.get(key) === seek) this.seeks.delete(key);
+  }
+
+  /** Which partitions of the subscribed topics no member has. In a rebalance the coordinator names no owners. */
+  private async askForUnowned(): Promise<(seek: Seek) => boolean> {
+    const [group] = await describeGroups(this.settings.cluster, [this.settings.groupId]);
+    const shares = (group?.members ?? []).map(
+      ({ memberAssignment }) => AssignerProtocol.MemberAssignment.decode(memberAssignment)?.assignment ?? {},
+    );
+    const counts = this.countPartitions();
+    return ({ topic, partition }) =>
+      partition < (counts.get(topic) ?? 0) && !shares.some((share) => share[topic]?.includes(partition));
   }
 
   private async lookUpOffsets(): Promise<void> {
-    for (const [key, seek] of [...this.seeks]) {
-      this.seeks.delete(key);
-      await this.moveTo(seek.topic, seek.partition, seek.offset);
-    }
-    const unknown = [...this.assignment]
-      .map(([topic, partitions]) => ({
+    const unknown = this.subscriptions
+      .assigned()
+      .map(({ topic, partitions }) => ({
         topic,
         partitions: partitions.filter((partition) => this.offsets.next(topic, partition) === undefined),
       }))
@@ -192,12 +240,18 @@ export class GroupConsumer {
     this.seeks.set(partitionKey(topic, partition), { topic, partition, offset });
   }
 
-  hasSeek(topic: string, partition: number): boolean {
-    return this.seeks.has(partitionKey(topic, partition));
+  /** Whether a seek has come since something was fetched. */
+  isSoughtSince({ tenure, moves }: Origin): boolean {
+    return tenure.moves !== moves || this.hasSeek(tenure.topic, tenure.partition);
   }
 
-  resolveOffset({ topic, partition, state }: Tenure, offset: number): void {
-    if (state !== 'over') this.offsets.resolve(topic, partition, offset);
+  resolveOffset({ tenure, moves }: Origin, offset: number): void {
+    if (tenure.state !== 'over' && tenure.moves === moves)
+      this.offsets.resolve(tenure.topic, tenure.partition, offset);
+  }
+
+  private hasSeek(topic: string, partition: number): boolean {
+    return this.seeks.has(partitionKey(topic, partition));
   }
 
   partitionMetrics(): PartitionMetrics[] {
@@ -227,13 +281,49 @@ export class GroupConsumer {
 
   /** Commits these, or all that has been resolved and not committed: that is left for later during a cooperative join. */
   async commitOffsets(offsets?: { readonly topics: readonly OffsetsToCommit[] }): Promise<void> {
-    if (offsets !== undefined) await this.commit(offsets.topics);
-    else await this.unlessRebalancing(() => this.commit(this.offsets.uncommitted().topics));
+    if (offsets !== undefined) await this.commitOf(offsets.topics)();
+    else await this.unlessRebalancing(this.commitOf(this.offsets.uncommitted().topics));
+  }
+
+  /**
+   * A commit that can be tried again and again. A cooperative member may be in a later generation by the time it is sent, and
+   * coordinators do not look at whose a partition is: what the member has lost since it was read is left out here.
+   */
+  commitOf(topics: readonly OffsetsToCommit[]): () => Promise<void> {
+    if (!this.settings.isCooperative) return () => this.commit(topics);
+    const tenures = topics.flatMap(({ topic, partitions }) =>
+      partitions.flatMap(({ partition }) => this.tenures.behind(topic, Number(partition)) ?? []),
+    );
+    const commit = () => this.commit(this.without(topics, tenures));
+    return topics.length === 0 ? commit : () => this.ask(commit);
+  }
+
+  /** But for those of the tenures that are over. */
+  private without(
+    topics: readonly OffsetsToCommit[],
+    tenures: readonly Tenure[],
+  ): readonly OffsetsToCommit[] {
+    const lost = tenures
+      .filter(({ state }) => state === 'over')
+      .map(({ topic, partition }) => partitionKey(topic, partition));
+    if (lost.length === 0) return topics;
+    this.settings.logger
+      .namespace('ConsumerGroup')
+      .warn('Offsets of partitions that this member has lost are not committed', {
+        ...this.memberFacts,
+        lost,
+      });
+    return topics
+      .map(({ topic, partitions }) => ({
+        topic,
+        partitions: partitions.filter(({ partition }) => !lost.includes(partitionKey(topic, partition))),
+      }))
+      .filter(({ partitions }) => partitions.length > 0);
   }
 
   private async commit(topics: readonly OffsetsToCommit[]): Promise<void> {
     if (topics.length > 0) {
-      await this.ask(() => this.session.commit(topics));
+      await this.session.commit(topics);
       this.settings.counts.commits++;
       const { instrumentation } = this.settings;
       instrumentation.emit(instrumentation.events.COMMIT_OFFSETS, { ...this.generationFacts, topics });
@@ -278,7 +368,7 @@ export class GroupConsumer {
   private giveUp(tenures: readonly Tenure[]): void {
     for (const tenure of tenures) {
       if (tenure.state === 'over') continue;
-      this.tenures.end(tenure);
+      tenure.state = 'over';
       this.offsets.clear(tenure.topic, tenure.partition);
     }
   }
@@ -305,6 +395,9 @@ export class GroupConsumer {
         : assigner.protocol({ topics }),
     );
     await session.join({ sessionTimeoutMs, rebalanceTimeoutMs, protocols });
+    // A static member that is late for a rebalance stays a member, and others may have worked on its partitions since.
+    if (this.settings.isCooperative && session.generationId > claim.generationId + 1)
+      this.giveUp(this.tenures.in('held'));
   }
 
   private async sync(): Promise<void> {
@@ -316,10 +409,9 @@ export class GroupConsumer {
     if (foreign.length > 0) this.tellOfForeignTopics([...given.keys()], foreign);
     for (const topic of foreign) given.delete(topic);
     await this.learnOf(given);
-    this.assignment = given;
     this.subscriptions.assign(given);
     if (!this.settings.isCooperative) {
-      for (const tenure of this.tenures.in('held')) this.tenures.end(tenure);
+      for (const tenure of this.tenures.in('held')) tenure.state = 'over';
       this.offsets = new OffsetTracker(this.settings.committed, given);
     }
     for (const { topic, partition } of this.tenures.assign(given)) this.offsets.add(topic, partition);
@@ -380,8 +472,8 @@ export class GroupConsumer {
     });
   }
 
-  private async moveTo(topic: string, partition: number, offset: number): Promise<void> {
-    if (this.assignment.get(topic)?.includes(partition) !== true) return;
+  private async moveTo(tenure: Tenure, offset: number): Promise<void> {
+    const { topic, partition } = tenure;
     let target = offset;
     if (offset < 0) {
       const [found] = await this.settings.cluster.fetchTopicsOffset([
@@ -389,6 +481,7 @@ export class GroupConsumer {
       ]);
       target = Number(found?.partitions[0]?.offset);
     }
+    tenure.moves++;
     this.offsets.clear(topic, partition);
     if (this.run.autoCommit) {
       await this.session.commit([{ topic, partitions: [{ partition, offset: String(target) }] }]);

@@ -7,7 +7,7 @@ import { KafkaJSConnectionError } from '../errors.ts';
 import type { ConsumerSettings } from './consumer-settings.ts';
 import { FetchedBatch } from './fetched-batch.ts';
 import type { GroupConsumer } from './group-consumer.ts';
-import { partitionKey, type Tenure } from './tenures.ts';
+import { type Origin, partitionKey } from './tenures.ts';
 
 /** Topics by name, without sessions: each request says all that it wants. */
 const FETCH_VERSIONS = { min: 4, max: 12 };
@@ -27,14 +27,12 @@ const STALE_METADATA = [
 /** The broker that was asked for metadata may not have heard of the new leader either. */
 const STALE_METADATA_PAUSE_MS = 100;
 
-/** A batch, and the tenure in which it was asked for. */
-export interface Fetched {
+/** A batch, and when it was asked for. */
+export interface Fetched extends Origin {
   readonly batch: FetchedBatch;
-  readonly tenure: Tenure;
 }
 
-interface Wanted {
-  readonly tenure: Tenure;
+interface Wanted extends Origin {
   readonly topic: string;
   readonly partition: number;
   readonly fetchOffset: number;
@@ -89,7 +87,7 @@ export class PartitionFetcher {
         tenure.replicaId = source === leader ? undefined : source;
         const fetchOffset = this.group.nextOffset(topic, partition);
         if (source === nodeId && fetchOffset !== undefined)
-          wanted.push({ tenure, topic, partition, fetchOffset });
+          wanted.push({ tenure, moves: tenure.moves, topic, partition, fetchOffset });
       }
     }
     return wanted;
@@ -144,17 +142,20 @@ export class PartitionFetcher {
       for (const fetched of partitions) {
         const { partitionIndex: partition } = fetched;
         const asked = wanted.find((each) => each.topic === topic && each.partition === partition);
-        if (asked?.tenure.state !== 'held') continue;
-        const { tenure, fetchOffset } = asked;
+        if (asked?.tenure.state !== 'held' || this.group.isSoughtSince(asked)) continue;
+        const { tenure, moves, fetchOffset } = asked;
         await this.check(topic, partition, fetched.errorCode);
         if (fetched.errorCode === ErrorCode.NONE) {
           const endOffset = isolationLevel === 0 ? fetched.highWatermark : fetched.lastStableOffset;
           tenure.log = { startOffset: fetched.logStartOffset, endOffset };
         }
         if (fetched.preferredReadReplica >= 0) this.prefer(topic, partition, fetched.preferredReadReplica);
-        if (this.group.hasSeek(topic, partition) || this.group.subscriptions.isPaused(topic, partition))
-          continue;
-        batches.push({ batch: new FetchedBatch({ ...fetched, topic, partition, fetchOffset }), tenure });
+        if (this.group.subscriptions.isPaused(topic, partition)) continue;
+        batches.push({
+          batch: new FetchedBatch({ ...fetched, topic, partition, fetchOffset }),
+          tenure,
+          moves,
+        });
       }
     }
     return batches;

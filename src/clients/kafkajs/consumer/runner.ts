@@ -141,9 +141,10 @@ export class Runner {
   /** Commits for users, tried again while it fails. Handlers that a stop waits for may do so. */
   async commitOffsets(offsets: { readonly topics: readonly OffsetsToCommit[] }): Promise<void> {
     if (!this.isMember) return;
+    const commit = this.group.commitOf(offsets.topics);
     await this.retrier(async () => {
       try {
-        await this.group.commitOffsets(offsets);
+        await commit();
       } catch (error) {
         if (!this.isMember) return;
         throw error instanceof KafkaJSNotImplemented ? new Bail(error) : error;

@@ -14,6 +14,15 @@ export interface Tenure extends TopicPartition {
   log: { readonly startOffset: number; readonly endOffset: number } | undefined;
   /** The replica that is read in the leader's place. */
   replicaId: number | undefined;
+  /** How often a seek has taken effect: what was fetched before one is of no use. */
+  moves: number;
+}
+
+/** When something was fetched. */
+export interface Origin {
+  readonly tenure: Tenure;
+  /** Those of the tenure at that time. */
+  readonly moves: number;
 }
 
 export function partitionKey(topic: string, partition: number): string {
@@ -22,12 +31,22 @@ export function partitionKey(topic: string, partition: number): string {
 
 /** The partitions that a member has. */
 export class Tenures {
+  /** The last of each partition, also where it is over. */
   private readonly all = new Map<string, Tenure>();
+  /** Those whose handlers were still at work when their partitions came back. */
+  private readonly overtaken = new Map<string, Tenure>();
 
   /** Undefined for a partition that is not held. */
   of(topic: string, partition: number): Tenure | undefined {
     const tenure = this.all.get(partitionKey(topic, partition));
     return tenure?.state === 'held' ? tenure : undefined;
+  }
+
+  /** The tenure in which what is said of a partition now was read; undefined for one that the member never had. */
+  behind(topic: string, partition: number): Tenure | undefined {
+    const key = partitionKey(topic, partition);
+    const former = this.overtaken.get(key);
+    return former?.work === undefined ? this.all.get(key) : former;
   }
 
   /** Those that are in one of these states. */
@@ -37,7 +56,7 @@ export class Tenures {
 
   /** Revokes what is not in the assignment, and gives the tenures that begin with it. */
   assign(assignment: ReadonlyMap<string, readonly number[]>): Tenure[] {
-    for (const tenure of this.all.values()) {
+    for (const tenure of this.in('held')) {
       if (assignment.get(tenure.topic)?.includes(tenure.partition) !== true) tenure.state = 'revoked';
     }
     const begun: Tenure[] = [];
@@ -51,16 +70,15 @@ export class Tenures {
           work: undefined,
           log: undefined,
           replicaId: undefined,
+          moves: 0,
         };
-        this.all.set(partitionKey(topic, partition), tenure);
+        const key = partitionKey(topic, partition);
+        const former = this.all.get(key);
+        if (former?.work !== undefined) this.overtaken.set(key, former);
+        this.all.set(key, tenure);
         begun.push(tenure);
       }
     }
     return begun;
-  }
-
-  end(tenure: Tenure): void {
-    tenure.state = 'over';
-    this.all.delete(partitionKey(tenure.topic, tenure.partition));
   }
 }

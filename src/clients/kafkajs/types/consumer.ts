@@ -36,7 +36,7 @@ export interface ConsumerConfig {
   readUncommitted?: boolean;
   rackId?: string;
   /** Not in kafkajs. Makes the member static: back within `sessionTimeout`, it has its partitions again without a rebalance. */
-  groupInstanceId?: string;
+  staticInstanceId?: string;
 }
 
 export interface CoordinatorMetadata {

@@ -10,6 +10,8 @@ import type {
 } from '../../../../src/clients/kafkajs/types/consumer.ts';
 import { ClientMetrics } from '../../../../src/clients/metrics/client-metrics.ts';
 import { SimRandom } from '../../../../src/env/sim/sim-random.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { OffsetCommitRequest } from '../../../../src/wire/kafka/messages/08-offset-commit.ts';
 import { JoinGroupRequest } from '../../../../src/wire/kafka/messages/11-join-group.ts';
 import { KafkaJSWorld } from '../../../support/kafka/kafkajs-world.ts';
 
@@ -92,6 +94,21 @@ class Group extends KafkaJSWorld {
         String(shares.flat().sort()) === String(PARTITIONS) && shares.every(({ length }) => length >= least)
       );
     });
+  }
+
+  /** The offsets of a partition that a member has handled since then. */
+  offsetsOf(member: string, which: number, fromMs = 0): number[] {
+    return this.handled
+      .filter(({ name, partition, atMs }) => name === member && partition === which && atMs >= fromMs)
+      .map(({ offset }) => offset);
+  }
+
+  /** The partitions for which a member has asked to commit since then. */
+  committedBy(name: string, fromMs: number): number[] {
+    const partitions = this.asked(name, OffsetCommitRequest)
+      .filter(({ atMs }) => atMs >= fromMs)
+      .flatMap(({ topics }) => topics.flatMap((topic) => topic.partitions));
+    return [...new Set(partitions.map(({ partitionIndex }) => partitionIndex))].sort();
   }
 
   /** How often messages were handled again. None is left out. */
@@ -227,6 +244,118 @@ describe('a cooperative consumer of the façade', { timeout: 600_000 }, () => {
     });
   });
 
+  it('keeps a seek made right after run() for the share that comes in the second round, and for no other', async () => {
+    await tell(8, async (group) => {
+      await group.join('one');
+      await group.sim.advance(3000);
+      const two = await group.join('two');
+      assert.deepEqual(two.partitions, []);
+      for (const partition of PARTITIONS) two.consumer.seek({ topic: 'orders', partition, offset: '1' });
+      await group.settled();
+      await group.sim.advance(2000);
+      const share = two.partitions;
+      await group.leave('one');
+      await group.until('all', () => PARTITIONS.every((one) => group.offsetsOf('two', one).length > 0));
+      assert.deepEqual(
+        PARTITIONS.filter((partition) => group.offsetsOf('two', partition)[0] === 1),
+        share,
+      );
+      await group.end();
+    });
+  });
+
+  it('keeps a seek whose commit a rebalance has refused', async () => {
+    await tell(9, async (group) => {
+      const one = await group.join('one');
+      await group.sim.advance(3000);
+      group.answer = ({ apiKey, request }) => {
+        if (apiKey !== OffsetCommitRequest.key || !JSON.stringify(request).includes('"committedOffset":1,'))
+          return undefined;
+        group.answer = undefined;
+        const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.REBALANCE_IN_PROGRESS }];
+        return { topics: [{ name: 'orders', partitions }] };
+      };
+      const fromMs = group.sim.nowMs;
+      one.consumer.seek({ topic: 'orders', partition: 0, offset: '1' });
+      await group.sim.advance(3000);
+      assert.deepEqual([group.answer, group.offsetsOf('one', 0, fromMs).includes(1)], [undefined, true]);
+      await group.end();
+    });
+  });
+
+  it('commits nothing by hand for what it has lost, though it is a member again by then', async () => {
+    await tell(10, async (group) => {
+      let release: (() => void) | undefined;
+      const isReleased = new Promise<void>((resolve) => {
+        release = resolve;
+      });
+      const late: number[] = [];
+      const one: Member = await group.join(
+        'one',
+        {},
+        {
+          autoCommit: false,
+          partitionsConsumedConcurrently: 6,
+          async eachBatch({ batch: { topic, partition }, heartbeat }) {
+            if (late.includes(partition)) return;
+            late.push(partition);
+            const beats = group.sim.host('one').env.timers.every(1000, () => void heartbeat());
+            await isReleased;
+            beats.cancel();
+            await one.consumer.commitOffsets([{ topic, partition, offset: '0' }]);
+          },
+        },
+      );
+      await group.until('all at work', () => late.length === 6);
+      const thaw = group.sim.host('one').suspend();
+      const two = await group.join('two');
+      await group.sim.advance(3000);
+      thaw();
+      await group.until('it is back', () => two.partitions.length === 3 && one.partitions.length === 3);
+      const fromMs = group.sim.nowMs;
+      release?.();
+      await group.sim.advance(2000);
+      assert.deepEqual(group.committedBy('one', fromMs), []);
+      const [partition = 0] = one.partitions;
+      await one.consumer.commitOffsets(
+        [partition, ...two.partitions].map((each) => ({ topic: 'orders', partition: each, offset: '1' })),
+      );
+      assert.deepEqual(group.committedBy('one', fromMs), [partition]);
+      await group.leave('one');
+      await group.end();
+    });
+  });
+
+  it('commits nothing for what went to another in a generation that it was late for', async () => {
+    await tell(11, async (group) => {
+      const config = { sessionTimeout: 60_000, rebalanceTimeout: 2000 };
+      await group.sim.advance(8000);
+      const one = await group.join(
+        'one',
+        { staticInstanceId: 'one', ...config },
+        {
+          partitionsConsumedConcurrently: 6,
+          eachMessage: ({ partition, message }) => group.handle('one', partition, message.offset, 300),
+        },
+      );
+      let lateUntilMs: number | undefined;
+      group.cluster.interceptors.push((_request, { apiKey, clientId }, next) => {
+        if (apiKey !== JoinGroupRequest.key || clientId !== 'one' || lateUntilMs !== undefined) return next();
+        lateUntilMs = group.sim.nowMs + 2500;
+        return group.sleep('broker-1', 2500).then(next);
+      });
+      const two = await group.join('two', config);
+      assert.equal(two.partitions.length, 3);
+      await group.sim.advance(8000);
+      await group.settled();
+      const foreign = group
+        .committedBy('one', lateUntilMs ?? 0)
+        .filter((each) => !one.partitions.includes(each));
+      assert.deepEqual(foreign, []);
+      await group.end();
+    });
+  });
+
   it('is reached from eager members by two rolling restarts, and shares the group with a consumer of ours', async () => {
     await tell(4, async (group) => {
       for (const [partitionAssigners, protocol] of [
@@ -283,6 +412,30 @@ describe('a cooperative consumer of the façade', { timeout: 600_000 }, () => {
 });
 
 describe('an eager consumer of the façade', { timeout: 60_000 }, () => {
+  it('goes on where a handler has sought, though the loop of another broker takes the seek up meanwhile', async () => {
+    await tell(12, async (group) => {
+      let soughtMs: number | undefined;
+      const one: Member = await group.join(
+        'one',
+        { partitionAssigners: [roundRobin] },
+        {
+          partitionsConsumedConcurrently: 6,
+          async eachMessage({ topic, partition, message: { offset } }) {
+            const seeks = partition === 0 && offset === '5' && soughtMs === undefined;
+            if (seeks) {
+              soughtMs = group.sim.nowMs;
+              one.consumer.seek({ topic, partition, offset: '1' });
+            }
+            await group.handle('one', partition, offset, seeks ? 2000 : 1);
+          },
+        },
+      );
+      await group.sim.advance(8000);
+      assert.deepEqual(group.offsetsOf('one', 0).slice(4, 8), [4, 5, 1, 2]);
+      await group.end();
+    });
+  });
+
   it('follows a leader that moves without joining again', async () => {
     await tell(7, async (group) => {
       await group.join('one', { partitionAssigners: [roundRobin] });
@@ -304,15 +457,15 @@ describe('an eager consumer of the façade', { timeout: 60_000 }, () => {
 describe('a static consumer of the façade', { timeout: 60_000 }, () => {
   it('has its partitions again after a restart that the others do not notice, and is fenced by its twin', async () => {
     await tell(6, async (group) => {
-      await group.join('one', { groupInstanceId: 'one' });
-      const two = await group.join('two', { groupInstanceId: 'two' });
+      await group.join('one', { staticInstanceId: 'one' });
+      const two = await group.join('two', { staticInstanceId: 'two' });
       await group.settled();
       const joins = group.asked('one', JoinGroupRequest).length;
       await group.leave('two');
       await group.sim.advance(3000);
-      const again = await group.join('two', { groupInstanceId: 'two' });
+      const again = await group.join('two', { staticInstanceId: 'two' });
       assert.deepEqual(again.partitions, two.partitions);
-      await group.join('twin', { groupInstanceId: 'two' });
+      await group.join('twin', { staticInstanceId: 'two' });
       await group.until('the crash', () => again.crashes.length > 0);
       assert.match(String(again.crashes[0]?.message), /group\.instance\.id|fenced/i);
       group.members.delete('two');
