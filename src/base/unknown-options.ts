@@ -20,14 +20,22 @@ export function warnOfUnknown(
 ): void {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || Object.hasOwn(known, name)) continue;
-    const before = told.get(log) ?? new Set();
-    told.set(log, before);
-    if (before.has(`${who} ${name}`)) continue;
-    before.add(`${who} ${name}`);
+    if (!isNews(log, `${who} ${name}`)) continue;
     const meant = closest(name, Object.keys(known));
     const hint = meant === undefined ? '' : `: did you mean ${meant}?`;
     log.warn(`${who} has no option ${name}, which is ignored${hint}`);
   }
+}
+
+export function warnOnce(log: Pick<Log, 'warn'>, text: string): void {
+  if (isNews(log, text)) log.warn(text);
+}
+
+function isNews(log: object, what: string): boolean {
+  const before = told.get(log) ?? new Set();
+  if (before.has(what)) return false;
+  told.set(log, before.add(what));
+  return true;
 }
 
 function closest(name: string, candidates: readonly string[]): string | undefined {

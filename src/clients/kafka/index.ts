@@ -206,6 +206,7 @@ export type {
   RebalanceProtocol,
 } from './consumer/group/assignors/assignor.ts';
 export type { AssignorName } from './consumer/group/assignors/known-assignors.ts';
+export type { HeartbeatListener, HeartbeatSilence } from './consumer/group/heartbeat-listener.ts';
 export type { PauseOptions } from './consumer/pauses.ts';
 export { SubscriptionPattern } from './consumer/subscription-pattern.ts';
 export { deadLetters } from './handlers/dead-letters.ts';

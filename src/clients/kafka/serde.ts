@@ -43,6 +43,20 @@ export interface AsyncDeserializer<T> {
 
 export interface AsyncSerde<T> extends AsyncSerializer<T>, AsyncDeserializer<T> {}
 
+/** One that has `serialize` as well is called by that: its other method may be for anything. */
+export function isAsyncSerializer<T>(
+  serializer: Serializer<T> | AsyncSerializer<T> | undefined,
+): serializer is AsyncSerializer<T> {
+  return 'serializeAsync' in Object(serializer) && !('serialize' in Object(serializer));
+}
+
+/** As {@link isAsyncSerializer}. */
+export function isAsyncDeserializer<T>(
+  deserializer: Deserializer<T> | AsyncDeserializer<T>,
+): deserializer is AsyncDeserializer<T> {
+  return 'deserializeAsync' in Object(deserializer) && !('deserialize' in Object(deserializer));
+}
+
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
 }

@@ -41,7 +41,7 @@ export interface CompatClusterOptions {
   readonly metadataMaxAge?: number | undefined;
   readonly allowAutoTopicCreation: boolean;
   readonly isolationLevel: number;
-  /** To one broker or coordinator; no limit where it is falsy. */
+  /** To one broker or coordinator; no limit unless it is a number from 1 on. */
   readonly maxInFlightRequests?: number | undefined;
   /** Whether whoever asks is connected first, as kafkajs's admin client is. */
   readonly connectsItself?: boolean;
@@ -57,16 +57,20 @@ const NEVER_MS = 86_400_000;
 /** One offset for each timestamp. */
 const LIST_OFFSETS_VERSIONS = { min: 1, max: 7 };
 
+export function requestTimeoutOf(config: KafkaConfig): number {
+  return config.enforceRequestTimeout === false
+    ? NEVER_MS
+    : (config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS);
+}
+
 /** The options of our clients that say the same as kafkajs's. */
 export function clusterOptions(options: CompatClusterOptions, brokers: readonly string[]): ClusterOptions {
   const { config } = options;
-  const requestTimeoutMs =
-    config.enforceRequestTimeout === false ? NEVER_MS : (config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS);
   return {
     bootstrapServers: brokers,
     clientId: config.clientId ?? DEFAULT_CLIENT_ID,
     connectTimeoutMs: config.connectionTimeout ?? DEFAULT_CONNECTION_TIMEOUT_MS,
-    requestTimeoutMs,
+    requestTimeoutMs: requestTimeoutOf(config),
     metadataMaxAgeMs: options.metadataMaxAge ?? DEFAULT_METADATA_MAX_AGE_MS,
     securityConfig: options.securityConfig,
     observer: options.observer,
@@ -144,11 +148,11 @@ export class CompatCluster implements KafkaJSCluster {
     body: Draft<Q> | ((version: number) => Draft<Q>),
     options: RequestOptions = {},
   ): Promise<Infer<R>> {
-    const { maxInFlightRequests: most } = this.options;
+    const { maxInFlightRequests: most = 0 } = this.options;
     const send = async () => (await this.opened()).request(target, messages, body, options);
     try {
-      if (!most) return await send();
-      return await getOrPut(this.limiters, JSON.stringify(target), () => new Limiter(Math.max(1, most))).run(
+      if (!(most >= 1)) return await send();
+      return await getOrPut(this.limiters, JSON.stringify(target), () => new Limiter(Math.floor(most))).run(
         send,
       );
     } catch (error) {

@@ -2,8 +2,8 @@ import { toInt64 } from '../../../base/int64.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../../wire/kafka/messages/02-list-offsets.ts';
 import type { Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { oneOf } from '../cluster/cluster-options.ts';
 import { isKafkaError, KafkaError } from '../kafka-error.ts';
+import { ISOLATION_LEVEL, wordOf } from '../option-words.ts';
 import { type AdminCall, byTopic, type Outcomes, outcomeOf } from './admin-call.ts';
 import type { CallOptions } from './call-options.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
@@ -49,7 +49,7 @@ export function listOffsets(
   queries: readonly OffsetQuery[],
   { isolationLevel = 'read_uncommitted' }: ListOffsetsOptions,
 ): ItemResults<string, ListedOffset> {
-  oneOf('isolationLevel', ['read_uncommitted', 'read_committed'], isolationLevel);
+  const isCommitted = wordOf(call.cluster.env.log, ISOLATION_LEVEL, isolationLevel) === 'read_committed';
   for (const { at } of queries) {
     // Callers without types may have left it out.
     if (typeof at === 'string' ? at in POINTS : at !== undefined) continue;
@@ -66,7 +66,7 @@ export function listOffsets(
       byVersion.set(minVersion, group);
     }
     const answers = [...byVersion].map(async ([minVersion, group]) => {
-      const min = isolationLevel === 'read_committed' ? Math.max(2, minVersion) : minVersion;
+      const min = isCommitted ? Math.max(2, minVersion) : minVersion;
       try {
         return await askOffsets(call, target, group, min);
       } catch (error) {
@@ -88,7 +88,7 @@ export function listOffsets(
       { request: ListOffsetsRequest, response: ListOffsetsResponse },
       (version) => ({
         replicaId: -1,
-        ...(isolationLevel === 'read_committed' ? { isolationLevel: 1 } : {}),
+        ...(isCommitted ? { isolationLevel: 1 } : {}),
         topics: byTopic(queries).map(([name, partitions]) => ({
           name,
           partitions: partitions.map(({ partition, at }) => ({

@@ -8,8 +8,8 @@ import {
   ListPartitionReassignmentsResponse,
 } from '../../../wire/kafka/messages/46-list-partition-reassignments.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { oneOf } from '../cluster/cluster-options.ts';
 import { throwIfError } from '../kafka-error.ts';
+import { wordOf } from '../option-words.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
 import type { CallOptions } from './call-options.ts';
 import { type ItemResults, itemResults, partitionKey } from './item-results.ts';
@@ -51,7 +51,9 @@ export function electLeaders(
   type: ElectionType,
   { partitions }: ElectLeadersOptions,
 ): ItemResults<string, undefined> {
-  const isUnclean = oneOf('type', ['PREFERRED', 'UNCLEAN'], type) === 'UNCLEAN';
+  // An unclean election may lose records.
+  const types = { name: 'type', words: ['PREFERRED', 'UNCLEAN'], exact: 'UNCLEAN' } as const;
+  const isUnclean = wordOf(call.cluster.env.log, types, type) === 'UNCLEAN';
   const ask = async () => {
     const response = await call.request(
       'controller',

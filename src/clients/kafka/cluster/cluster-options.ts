@@ -112,19 +112,6 @@ export function atLeast(name: string, least: number, value: number): number {
   throw new KafkaError('INVALID_ARGUMENT', `${name} is ${value}: give a number from ${least} on`);
 }
 
-/** One of the words that an option takes; the first is the default. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
-export function oneOf<const T extends string>(
-  name: string,
-  values: readonly [T, ...T[]],
-  value: T | undefined,
-): T {
-  const chosen = value ?? values[0];
-  if (values.includes(chosen)) return chosen;
-  // Programs without types that spell the default in other letters have always got what they meant.
-  if (String(chosen).toLowerCase() === values[0].toLowerCase()) return values[0];
-  throw new KafkaError('INVALID_ARGUMENT', `${name} is ${chosen}: give ${values.join(' or ')}`);
-}
-
 /** `host:port`, `PLAINTEXT://host:port`, `[::1]:9092`; several with commas between them, or in a list. */
 function parseBootstrapServers(servers: string | readonly string[]): Address[] {
   if (typeof servers !== 'string' && !Array.isArray(servers)) {

@@ -1,11 +1,14 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
+import type { Log } from '../../../env/log.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { atLeast, CLUSTER_OPTIONS, type ClusterOptions, oneOf } from '../cluster/cluster-options.ts';
+import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { KafkaError } from '../kafka-error.ts';
+import { ISOLATION_LEVEL, wordOf } from '../option-words.ts';
 import { type AsyncDeserializer, bytesSerde, type Deserializer } from '../serde.ts';
 import type { UnparsablePolicy } from './consumer-record.ts';
 import type { Assignor } from './group/assignors/assignor.ts';
 import { type AssignorName, assignorsOf } from './group/assignors/known-assignors.ts';
+import type { HeartbeatListener } from './group/heartbeat-listener.ts';
 
 /**
  * Where to begin in a partition of which the group has no offset, or whose offset is gone: at the first record, after
@@ -60,6 +63,8 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> extends ClusterOptions 
   partitionAssignors?: readonly (AssignorName | Assignor)[];
   /** Told of changes of the assignment. */
   rebalanceListener?: RebalanceListener;
+  /** Is told when the group's coordinator stops answering heartbeats, and when it answers again. */
+  heartbeatListener?: HeartbeatListener;
   /** A broker answers a fetch when it has so many bytes, or when `fetchMaxWaitMs` are over. Default 1. (`fetch.min.bytes`) */
   fetchMinBytes?: number;
   /** Default 500 ms. (`fetch.max.wait.ms`) */
@@ -101,6 +106,7 @@ export const CONSUMER_OPTIONS: OptionNames<ConsumerOptions> = {
   isolationLevel: true,
   partitionAssignors: true,
   rebalanceListener: true,
+  heartbeatListener: true,
   fetchMinBytes: true,
   fetchMaxWaitMs: true,
   fetchMaxBytes: true,
@@ -130,6 +136,7 @@ export interface ConsumerSettings<K, V> {
   readonly isolationLevel: IsolationLevel;
   readonly assignors: readonly Assignor[];
   readonly rebalanceListener: RebalanceListener;
+  readonly heartbeatListener: HeartbeatListener | undefined;
   readonly fetchMinBytes: number;
   readonly fetchMaxWaitMs: number;
   readonly fetchMaxBytes: number;
@@ -145,7 +152,10 @@ export interface ConsumerSettings<K, V> {
 }
 
 /** Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
-export function consumerSettings<K, V>(options: ConsumerOptions<K, V>): ConsumerSettings<K, V> {
+export function consumerSettings<K, V>(
+  options: ConsumerOptions<K, V>,
+  log: Pick<Log, 'warn'>,
+): ConsumerSettings<K, V> {
   const groupId = options.groupId === '' ? undefined : options.groupId;
   if (groupId === undefined && (options.groupInstanceId !== undefined || options.enableAutoCommit === true)) {
     const what = options.groupInstanceId !== undefined ? 'groupInstanceId' : 'enableAutoCommit';
@@ -159,13 +169,14 @@ export function consumerSettings<K, V>(options: ConsumerOptions<K, V>): Consumer
     // Without deserializers K and V are Buffer, unless the caller says otherwise against better knowledge.
     keyDeserializer: options.keyDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<K>),
     valueDeserializer: options.valueDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<V>),
-    onUnparsable: policyOf(options.onUnparsable),
+    onUnparsable: policyOf(log, options.onUnparsable),
     autoOffsetReset: checkReset(options.autoOffsetReset ?? 'latest'),
     enableAutoCommit: options.enableAutoCommit ?? groupId !== undefined,
     autoCommitIntervalMs: atLeast('autoCommitIntervalMs', 0, options.autoCommitIntervalMs ?? 5000),
-    isolationLevel: oneOf('isolationLevel', ['read_uncommitted', 'read_committed'], options.isolationLevel),
+    isolationLevel: wordOf(log, ISOLATION_LEVEL, options.isolationLevel),
     assignors: assignorsOf(options.partitionAssignors ?? ['range', 'cooperative-sticky']),
     rebalanceListener: options.rebalanceListener ?? {},
+    heartbeatListener: options.heartbeatListener,
     fetchMinBytes: atLeast('fetchMinBytes', 0, options.fetchMinBytes ?? 1),
     fetchMaxWaitMs: atLeast('fetchMaxWaitMs', 0, options.fetchMaxWaitMs ?? 500),
     fetchMaxBytes: atLeast('fetchMaxBytes', 1, options.fetchMaxBytes ?? 50 * 1024 * 1024),
@@ -183,14 +194,16 @@ export function consumerSettings<K, V>(options: ConsumerOptions<K, V>): Consumer
     allowAutoCreateTopics: options.allowAutoCreateTopics ?? true,
     excludeInternalTopics: options.excludeInternalTopics ?? true,
   };
+  atLeast('heartbeatListener.stalledAfterMs', 1, options.heartbeatListener?.stalledAfterMs ?? 1);
   if (settings.heartbeatIntervalMs >= settings.sessionTimeoutMs) {
     throw new KafkaError('INVALID_ARGUMENT', 'heartbeatIntervalMs must be below sessionTimeoutMs');
   }
   return settings;
 }
 
-export function policyOf(given: UnparsablePolicy | undefined): UnparsablePolicy {
-  return typeof given === 'function' ? given : oneOf('onUnparsable', ['fail', 'skip', 'raw'], given);
+function policyOf(log: Pick<Log, 'warn'>, given: UnparsablePolicy | undefined): UnparsablePolicy {
+  if (typeof given === 'function') return given;
+  return wordOf(log, { name: 'onUnparsable', words: ['fail', 'skip', 'raw'], otherwise: 'raw' }, given);
 }
 
 /** What the members of one kind of group decide is decided by the brokers in the other (`ConsumerConfig` of 4.3). */

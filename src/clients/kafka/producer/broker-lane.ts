@@ -129,10 +129,16 @@ export class BrokerLane {
     if (open === undefined) throw new KafkaError('DISCONNECTED', 'no connection', { retriable: true });
     const version = this.version(open, batches);
     const topicData = this.topicData(batches);
-    const timeoutMs = settings.pace?.ackTimeoutMs() ?? cluster.settings.requestTimeoutMs;
+    const timeouts = settings.pace?.timeouts;
+    const timeoutMs = timeouts?.ackMs ?? cluster.settings.requestTimeoutMs;
     const body = { transactionalId, acks, timeoutMs, topicData };
     if (acks !== 0) {
-      const response = await open.connection.request(PRODUCE, version, body);
+      const response = await open.connection.request(
+        PRODUCE,
+        version,
+        body,
+        timeouts && { timeoutMs: timeouts.answerMs },
+      );
       if (response.throttleTimeMs > 0) this.throttle(response.throttleTimeMs);
       // By then a topic may be known under another id.
       const names = new Map(topicData.map(({ name, topicId }) => [topicId, name]));

@@ -64,8 +64,8 @@ export interface ProducerOptions<K = Sendable, V = Sendable> extends ClusterOpti
 
 /** @internal */
 export interface ProducerPace {
-  /** How long the leader may wait for its followers. */
-  ackTimeoutMs(): number;
+  /** Of the next request: how long the leader may wait for its followers, and how long its answer is waited for. */
+  readonly timeouts: { readonly ackMs: number; readonly answerMs: number };
   /** The pause before a batch goes again; `failures` counts from 1. */
   retryPauseMs(failures: number): number;
 }

@@ -1,6 +1,7 @@
 import { KafkaError } from '../kafka-error.ts';
 import {
   type AsyncSerializer,
+  isAsyncSerializer,
   isThenable,
   mayPass,
   type SerdeContext,
@@ -39,7 +40,7 @@ export interface PromptSerializers<K, V> {
 }
 
 export function arePrompt<K, V>(serializers: Serializers<K, V>): serializers is PromptSerializers<K, V> {
-  return !isAsync(serializers.key) && !isAsync(serializers.value);
+  return !isAsyncSerializer(serializers.key) && !isAsyncSerializer(serializers.value);
 }
 
 /** Throws a {@link KafkaError} of code SERIALIZATION. */
@@ -94,7 +95,7 @@ function serializedLater<T>(
   serializer: Serializer<T> | AsyncSerializer<T> | undefined,
   context: SerializeContext,
 ): Part | Promise<Part> {
-  if (!isAsync(serializer)) return serialized(value, serializer, context);
+  if (!isAsyncSerializer(serializer)) return serialized(value, serializer, context);
   if (value === undefined || value === null) return null;
   if (value instanceof Verbatim) return value;
   const fail = (cause: unknown): never => {
@@ -107,12 +108,6 @@ function serializedLater<T>(
   } catch (cause) {
     return fail(cause);
   }
-}
-
-function isAsync<T>(
-  serializer: Serializer<T> | AsyncSerializer<T> | undefined,
-): serializer is AsyncSerializer<T> {
-  return 'serializeAsync' in Object(serializer);
 }
 
 function inBytes(key: Part): Uint8Array | null {

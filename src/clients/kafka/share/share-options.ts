@@ -1,6 +1,5 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
-import { atLeast, CLUSTER_OPTIONS, type ClusterOptions, oneOf } from '../cluster/cluster-options.ts';
-import { policyOf } from '../consumer/consumer-options.ts';
+import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
 import type { UnparsablePolicy } from '../consumer/consumer-record.ts';
 import { KafkaError } from '../kafka-error.ts';
 import { type AsyncDeserializer, bytesSerde, type Deserializer } from '../serde.ts';
@@ -87,12 +86,16 @@ export function shareConsumerSettings<K, V>(
 ): ShareConsumerSettings<K, V> {
   if (options.groupId === '')
     throw new KafkaError('INVALID_ARGUMENT', 'groupId is empty: name the share group');
+  const { onUnparsable } = options;
   return {
     groupId: options.groupId,
     // Without deserializers K and V are Buffer, unless the caller says otherwise against better knowledge.
     keyDeserializer: options.keyDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<K>),
     valueDeserializer: options.valueDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<V>),
-    onUnparsable: policyOf(options.onUnparsable),
+    onUnparsable:
+      typeof onUnparsable === 'function'
+        ? onUnparsable
+        : oneOf('onUnparsable', ['fail', 'skip', 'raw'], onUnparsable),
     acknowledgementMode: oneOf('acknowledgementMode', ['implicit', 'explicit'], options.acknowledgementMode),
     acquireMode: oneOf('acquireMode', ['batch_optimized', 'record_limit'], options.acquireMode),
     maxPollRecords: atLeast('maxPollRecords', 1, options.maxPollRecords ?? 500),
@@ -104,4 +107,11 @@ export function shareConsumerSettings<K, V>(
     checkCrcs: options.checkCrcs ?? true,
     onAcknowledged: options.onAcknowledged,
   };
+}
+
+/** The first is the default. */
+function oneOf<const T extends string>(name: string, values: readonly [T, ...T[]], value: T | undefined): T {
+  if (value === undefined) return values[0];
+  if (values.includes(value)) return value;
+  throw new KafkaError('INVALID_ARGUMENT', `${name} is ${value}: give ${values.join(' or ')}`);
 }

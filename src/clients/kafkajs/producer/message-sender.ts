@@ -18,6 +18,7 @@ import { createRetrier, retryPauseMs } from '../retrier.ts';
 import type { IHeaders, Message, RetryOptions } from '../types/common.ts';
 import type { PartitionerArgs, ProducerBatch, RecordMetadata, TopicMessages } from '../types/producer.ts';
 import type { ProducerTally } from './producer-tally.ts';
+import { isTimeout, SendTimeouts } from './send-timeouts.ts';
 
 /** What one producer of ours is made for; kafkajs lets every call choose. */
 export interface SendMode {
@@ -36,7 +37,6 @@ export interface MessageSenderParts {
   readonly tally: ProducerTally;
 }
 
-const DEFAULT_TIMEOUT_MS = 30_000;
 /** As many records of a call as possible go in one batch, as they do in kafkajs. */
 const BATCH_BYTES = 512 * 1024;
 /** Whether a record is too large is the broker's to say. */
@@ -52,31 +52,37 @@ export class MessageSender {
   private readonly producers = new Map<string, Producer>();
   /** By topic, what resolves when all calls so far have their messages on the way. */
   private readonly tails = new Map<string, Promise<void>>();
-  /** `timeout` of the latest call: calls share requests, and a request has one. */
-  private ackTimeoutMs = DEFAULT_TIMEOUT_MS;
+  private readonly timeouts: SendTimeouts;
 
   constructor(parts: MessageSenderParts) {
     this.parts = parts;
+    this.timeouts = new SendTimeouts(parts.cluster.options.config);
   }
 
   async sendBatch(batch: ProducerBatch): Promise<RecordMetadata[]> {
-    const { acks = -1, compression = 0 } = batch;
-    return this.sendBy(this.producerFor({ acks, compression }), batch);
+    const { acks = -1, compression = 0, timeout, topicMessages = [] } = batch;
+    if (!isTimeout(timeout ?? 0)) throw new KafkaJSNonRetriableError(`Invalid timeout ${timeout}`);
+    const producer = this.producerFor({ acks, compression });
+    return this.timeouts.during(timeout, false, () => this.sendBy(producer, topicMessages, acks));
+  }
+
+  sendInTransaction(
+    producer: Producer,
+    { timeout, topicMessages = [] }: ProducerBatch,
+  ): Promise<RecordMetadata[]> {
+    return this.timeouts.during(timeout, true, () => this.sendBy(producer, topicMessages, -1));
   }
 
   /** Places messages and sends them, behind those of earlier calls to the same topics. */
-  async sendBy(
+  private async sendBy(
     producer: Producer,
-    { topicMessages = [], acks = -1, timeout }: ProducerBatch,
+    topicMessages: readonly TopicMessages[],
+    acks: number,
   ): Promise<RecordMetadata[]> {
-    const ackTimeoutMs = timeout ?? DEFAULT_TIMEOUT_MS;
-    if (!(ackTimeoutMs >= 0 && ackTimeoutMs <= 0x7fff_ffff))
-      throw new KafkaJSNonRetriableError(`Invalid timeout ${timeout}`);
     const merged = merge(topicMessages);
     const topics = merged.map(({ topic }) => topic);
     const started = Promise.all(topics.map((topic) => this.tails.get(topic))).then(async () => {
       const records = await this.place(merged);
-      this.ackTimeoutMs = Math.ceil(ackTimeoutMs);
       return { records, acknowledged: this.send(producer, records) };
     });
     const tail = started.then(
@@ -153,7 +159,7 @@ export class MessageSender {
       ...common,
       deliveryTimeoutMs: Math.max(LEAST_DELIVERY_TIMEOUT_MS, 2 * (common.requestTimeoutMs ?? 0)),
       pace: {
-        ackTimeoutMs: () => this.ackTimeoutMs,
+        timeouts: this.timeouts,
         retryPauseMs: (failures: number) => retryPauseMs(env, retry, failures),
       },
       acks,

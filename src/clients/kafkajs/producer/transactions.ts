@@ -120,7 +120,7 @@ export class Transactions {
       !this.hasSent && compression !== this.codec ? await this.open(compression) : this.producer;
     if (producer === undefined) throw new KafkaJSNonRetriableError('The producer is disconnected');
     this.hasSent = true;
-    return this.given.sender.sendBy(producer, batch);
+    return this.given.sender.sendInTransaction(producer, batch);
   }
 
   private async sendOffsets(offsets: Offsets & { consumerGroupId: string }): Promise<void> {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { oneOf } from '../../../../src/clients/kafka/cluster/cluster-options.ts';
 import { headerOf, received } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
 import {
   type AsyncDeserializer,
@@ -268,11 +267,4 @@ it('a pause for a time ends by itself, unless another has taken its place', () =
     assert.equal(Math.floor((stage.env.clock.monotonicMs() - startMs) / 1000), 3);
     assert.deepEqual(consumer.paused(), [T1]);
     assert.throws(() => consumer.pause([T0], { resumeAfter: 'soon' }), { code: 'INVALID_ARGUMENT' });
-
-    const mistyped = { code: 'INVALID_ARGUMENT', message: /: give / };
-    assert.throws(() => stage.consumer({ isolationLevel: 'read-committed' as never }), mistyped);
-    assert.throws(() => stage.consumer({ onUnparsable: 'SKIP' as never }), mistyped);
-    assert.throws(() => stage.admin.listOffsets([], { isolationLevel: 'READ_COMMITTED' as never }), mistyped);
-    assert.throws(() => stage.admin.electLeaders('unclean' as never), mistyped);
-    assert.equal(oneOf('type', ['PREFERRED', 'UNCLEAN'], 'preferred' as never), 'PREFERRED');
   }));

@@ -1,5 +1,10 @@
 import { KafkaError } from '../../kafka-error.ts';
-import type { AsyncDeserializer, Deserializer, SerdeContext } from '../../serde.ts';
+import {
+  type AsyncDeserializer,
+  type Deserializer,
+  isAsyncDeserializer,
+  type SerdeContext,
+} from '../../serde.ts';
 import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer-record.ts';
 import type { MakeRecord, RawRecord } from './record-decoder.ts';
 
@@ -16,7 +21,7 @@ export interface PromptRules<K, V> extends RecordRules<K, V> {
 }
 
 export function isPrompt<K, V>(rules: RecordRules<K, V>): rules is PromptRules<K, V> {
-  return !('deserializeAsync' in rules.keyDeserializer || 'deserializeAsync' in rules.valueDeserializer);
+  return !isAsyncDeserializer(rules.keyDeserializer) && !isAsyncDeserializer(rules.valueDeserializer);
 }
 
 /** Makes records of a topic out of their bytes, by deserializers and the policy for what these refuse. */

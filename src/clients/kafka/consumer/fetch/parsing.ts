@@ -2,7 +2,13 @@ import { inBackground, type Timer, type Timers } from '../../../../env/timers.ts
 import { backoffMs } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { KafkaError } from '../../kafka-error.ts';
-import { type AsyncDeserializer, type Deserializer, isThenable, mayPass } from '../../serde.ts';
+import {
+  type AsyncDeserializer,
+  type Deserializer,
+  isAsyncDeserializer,
+  isThenable,
+  mayPass,
+} from '../../serde.ts';
 import type { UnparsedRecord } from '../consumer-record.ts';
 import { type RecordRules, refused } from './make-record.ts';
 import type { RawRecord } from './record-decoder.ts';
@@ -105,7 +111,7 @@ export class Parsing<K, V> {
 
   /** What a synchronous deserializer gives is the value, whatever it is. */
   private mustWait(part: 'key' | 'value', result: unknown): result is PromiseLike<unknown> {
-    return isThenable(result) && 'deserializeAsync' in this.rules[DESERIALIZERS[part]];
+    return isThenable(result) && isAsyncDeserializer<unknown>(this.rules[DESERIALIZERS[part]]);
   }
 
   private async await(
@@ -177,7 +183,7 @@ function deserialized(
 ): unknown {
   const { topic, headers, [part]: bytes } = raw;
   if (bytes === null) return null;
-  return 'deserializeAsync' in deserializer
+  return isAsyncDeserializer(deserializer)
     ? deserializer.deserializeAsync(bytes, { topic, part, headers })
     : deserializer.deserialize(bytes, { topic, part });
 }

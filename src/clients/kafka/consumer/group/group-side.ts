@@ -9,6 +9,7 @@ import { ClassicMembership } from './classic-membership.ts';
 import { type Commit, CommittedOffsets } from './committed-offsets.ts';
 import { EpochMembership } from './epoch-membership.ts';
 import type { Goodbye, GroupMembership, MembershipHost } from './group-membership.ts';
+import { HeartbeatWatch } from './heartbeat-watch.ts';
 
 /**
  * So often a member commits again what it has committed: a coordinator that lost power may not have it any more. Who is no
@@ -41,6 +42,7 @@ export class GroupSide implements MembershipHost {
   /** Who this consumer was when it was last given partitions. */
   private assignee: GroupMetadata | undefined;
   private autoCommits: Timer | undefined;
+  private watch: HeartbeatWatch | undefined;
 
   constructor(context: ConsumerContext, groupId: string) {
     this.context = context;
@@ -111,6 +113,10 @@ export class GroupSide implements MembershipHost {
     else {
       const Membership = settings.groupProtocol === 'consumer' ? EpochMembership : ClassicMembership;
       this.membership = new Membership(cluster, { ...settings, groupId: this.groupId }, this);
+      if (settings.heartbeatListener === undefined) return;
+      const watch = new HeartbeatWatch(this.context, this.groupId, settings.heartbeatListener);
+      this.membership.tenure.onAnswered = (heartbeatMs) => watch.answered(heartbeatMs);
+      this.watch = watch;
     }
   }
 
@@ -222,6 +228,7 @@ export class GroupSide implements MembershipHost {
     } finally {
       // Whatever a listener throws, the others are not to wait for this member.
       await this.offsets.idle();
+      this.watch?.stop();
       await membership.leave(reason, goodbye);
       this.membership = undefined;
     }

@@ -7,6 +7,8 @@ export class Tenure {
   confirmedMs = Number.NEGATIVE_INFINITY;
   /** On the monotonic clock. */
   untilMs = Number.NEGATIVE_INFINITY;
+  /** Hears of every heartbeat that the coordinator has taken, with the time between two. */
+  onAnswered: ((heartbeatMs: number) => void) | undefined;
   private readonly rebalanceTimeoutMs: number;
 
   /** A rebalance that the member does not hear of goes on without it after `rebalanceTimeoutMs`. */
@@ -24,6 +26,7 @@ export class Tenure {
     // A shorter time would be over before each heartbeat.
     const rebalanceMs = Math.max(this.rebalanceTimeoutMs, 2 * heartbeatMs);
     this.untilMs = Math.max(this.untilMs, Math.min(askedMs + sessionMs, this.confirmedMs + rebalanceMs));
+    this.onAnswered?.(heartbeatMs);
   }
 
   end(): void {

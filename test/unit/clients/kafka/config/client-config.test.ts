@@ -259,7 +259,7 @@ describe('settings of clients under the names of Apache', () => {
     assert.equal(options.groupId, 'g');
     assert.equal(options.autoOffsetReset, 'earliest');
     assert.deepEqual(options.partitionAssignors, ['roundrobin', 'range']);
-    consumerSettings(options);
+    consumerSettings(options, { warn: (text) => assert.fail(text) });
   });
 
   test('only a group commits by itself', () => {

@@ -1,0 +1,52 @@
+import type { Timer } from '../../../../env/timers.ts';
+import type { ConsumerContext } from '../consumer-ports.ts';
+import type { HeartbeatListener } from './heartbeat-listener.ts';
+
+/** Two in a row are missing then, and the third is late. */
+const HEARTBEATS_TO_A_STALL = 3;
+const LONGEST_TIMER_MS = 0x7fff_ffff;
+
+/** Tells a listener when the heartbeats of one membership stall and resume, from the first answer on. */
+export class HeartbeatWatch {
+  private readonly context: ConsumerContext;
+  private readonly groupId: string;
+  private readonly listener: HeartbeatListener;
+  private timer: Timer | undefined;
+  private answeredMs = 0;
+  private isStalled = false;
+  private isStopped = false;
+
+  constructor(context: ConsumerContext, groupId: string, listener: HeartbeatListener) {
+    this.context = context;
+    this.groupId = groupId;
+    this.listener = listener;
+  }
+
+  answered(heartbeatMs: number): void {
+    if (this.isStopped) return;
+    const { clock, timers } = this.context.cluster.env;
+    const { stalledAfterMs = HEARTBEATS_TO_A_STALL * heartbeatMs } = this.listener;
+    this.timer?.cancel();
+    const afterMs = Math.min(Math.ceil(stalledAfterMs), LONGEST_TIMER_MS);
+    this.timer = timers.after(afterMs, () => void this.tell('onStalled'), { inBackground: true });
+    if (this.isStalled) void this.tell('onResumed');
+    this.answeredMs = clock.monotonicMs();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.timer?.cancel();
+  }
+
+  private async tell(event: 'onStalled' | 'onResumed'): Promise<void> {
+    const { cluster } = this.context;
+    if (cluster.isClosed) return;
+    this.isStalled = event === 'onStalled';
+    const silentMs = Math.round(cluster.env.clock.monotonicMs() - this.answeredMs);
+    try {
+      await this.listener[event]?.({ groupId: this.groupId, silentMs });
+    } catch (error) {
+      this.context.fail(error);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import { requestTimeoutOf } from '../compat-cluster.ts';
+import type { KafkaConfig } from '../types/common.ts';
+
+const DEFAULT_TIMEOUT_MS = 30_000;
+
+export function isTimeout(timeout: number): boolean {
+  return timeout >= 0 && timeout <= 0x7fff_ffff;
+}
+
+/** The greatest of some numbers that come and go. */
+class Greatest {
+  private readonly counts = new Map<number, number>();
+
+  get value(): number | undefined {
+    let greatest: number | undefined;
+    for (const value of this.counts.keys()) greatest = Math.max(value, greatest ?? value);
+    return greatest;
+  }
+
+  change(value: number, by: 1 | -1): void {
+    const count = (this.counts.get(value) ?? 0) + by;
+    if (count === 0) this.counts.delete(value);
+    else this.counts.set(value, count);
+  }
+}
+
+/** Calls share requests, and a request has one time: the longest of the calls under way, so that none fails for another's. */
+export class SendTimeouts {
+  private readonly acks = new Greatest();
+  private readonly answers = new Greatest();
+  private readonly requestTimeoutMs: number;
+  /** The program has said nothing of how long requests may take. */
+  private readonly isDefault: boolean;
+
+  constructor(config: KafkaConfig) {
+    this.requestTimeoutMs = requestTimeoutOf(config);
+    this.isDefault = config.requestTimeout === undefined && config.enforceRequestTimeout !== false;
+  }
+
+  /** How long the leader may wait for its followers. */
+  get ackMs(): number {
+    return this.acks.value ?? DEFAULT_TIMEOUT_MS;
+  }
+
+  /** How long the leader's answer is waited for. */
+  get answerMs(): number {
+    return this.answers.value ?? this.requestTimeoutMs;
+  }
+
+  /** Counts the `timeout` of a call for as long as it sends. */
+  async during<T>(timeout: number | undefined, isTransactional: boolean, send: () => Promise<T>): Promise<T> {
+    const ownMs =
+      timeout === undefined || timeout === null || !isTimeout(timeout) ? undefined : Math.ceil(timeout);
+    const ackMs = ownMs ?? DEFAULT_TIMEOUT_MS;
+    const answerMs =
+      ownMs && this.isDefault && !isTransactional ? ownMs : Math.max(ownMs ?? 0, this.requestTimeoutMs);
+    this.acks.change(ackMs, 1);
+    this.answers.change(answerMs, 1);
+    try {
+      return await send();
+    } finally {
+      this.acks.change(ackMs, -1);
+      this.answers.change(answerMs, -1);
+    }
+  }
+}
