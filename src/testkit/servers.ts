@@ -100,10 +100,17 @@ export class TestBroker extends TestServer {
         controllerId !== id &&
         !nodes.isRunning({ role: 'broker', id: controllerId });
       if (isHeadless && image.broker(controllerId) !== undefined) return undefined;
-      const leads = [...image.topics()].some(({ partitions }) =>
-        [...partitions.values()].some(({ leader }) => leader === id),
-      );
-      return leads || image.broker(id) !== undefined ? 'not all brokers know' : undefined;
+      if (image.broker(id) !== undefined) return 'not all brokers know';
+      const canLead = (each: number) =>
+        image.broker(each) !== undefined && nodes.isRunning({ role: 'broker', id: each });
+      for (const { partitions } of image.topics()) {
+        for (const { topic, partition, leader, isr } of partitions.values()) {
+          // A new controller first tells that there is no leader, and then elects one.
+          if (leader === id || (leader < 0 && isr.some(canLead)))
+            return `no other broker leads ${topic}-${partition}`;
+        }
+      }
+      return undefined;
     };
     await inspector.agreed(`broker ${id} should be missed`, amiss, SERVERS_PATIENCE);
   }

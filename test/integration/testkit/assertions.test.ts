@@ -80,3 +80,13 @@ it('reads up to an open transaction while a broker is dead and not yet missed', 
   await cluster.broker(2).kill({ noticed: false });
   await cluster.topic('orders').shouldHave(['before'], { within: '15 s' });
 });
+
+it('has another leader as soon as the kill of the controller has resolved, however slow the election', async () => {
+  await using cluster = await startCluster({ brokers: 2, topics: { orders: 1 }, logLevel: 'silent' });
+  const orders = cluster.topic('orders');
+  const [controller, other] = cluster.broker(1).isController ? ([1, 2] as const) : ([2, 1] as const);
+  await orders.moveLeader(0, controller);
+  cluster.faults.onZooKeeper({ broker: other, path: /^\/brokers\/topics\/orders\/.*state$/ }).delay(50);
+  await cluster.broker(controller).kill();
+  assert.equal(orders.leaderOf(0), other);
+});
