@@ -14,7 +14,24 @@ export class ClusterStore {
 
   /** Creates the nodes that every broker counts on, in Kafka's order. */
   async ensurePersistentPaths(): Promise<void> {
+    if (await this.#hasPersistentPaths()) return;
     for (const path of persistentPaths) await ensurePath(this.#zk, path);
+  }
+
+  /**
+   * At all starts but the first they are there, and each creation would be refused by a transaction of its own, with a wait for
+   * ZooKeeper's disk (`KafkaZkClient.createTopLevelPaths`, 3.9). A multi is judged by the leader too, where a read may be behind.
+   */
+  async #hasPersistentPaths(): Promise<boolean> {
+    const checks = persistentPaths.map((path) => ({ op: 'check', path, version: -1 }) as const);
+    try {
+      await this.#zk.run((session) => session.multi(checks));
+      return true;
+    } catch (error) {
+      // Whether a broker that may not read one of them is to start is told by the creations.
+      if (isZooKeeperError(error, 'NONODE') || isZooKeeperError(error, 'NOAUTH')) return false;
+      throw error;
+    }
   }
 
   /** Null before the first broker. */
