@@ -7,7 +7,11 @@ import { type Broker, type BrokerOptions, startBroker } from '../kafka/server/br
 import { type BrokerConfig, loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
 import type { ZooKeeperServerOptions } from '../zookeeper/server/config.ts';
 import { serverConfigOf } from '../zookeeper/server/config-file.ts';
-import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
+import {
+  compactZooKeeperData,
+  type RunningZooKeeperServer,
+  startZooKeeperServer,
+} from '../zookeeper/server/start.ts';
 import type { Layout } from './layout.ts';
 import type { MachineName, Machines } from './machines.ts';
 
@@ -52,12 +56,12 @@ export class Blueprint {
       file.close();
       for (const directory of [DATA_DIRECTORY, '/']) await syncDirectoryAsync(env.disk, directory);
     }
-    const read = (): ZooKeeperServerOptions => {
-      const { options, warnings } = serverConfigOf(env.disk, 'zookeeperConfig', this.keeperSettings(id));
-      tell(env.log, warnings, this.layout.zookeeperConfig);
-      return options;
-    };
-    return startZooKeeperServer(env, getOrPut(this.keeperOptions, id, read));
+    return startZooKeeperServer(env, this.keeperOptionsOf(id, env));
+  }
+
+  /** Of a lone server, on a disk on which none runs. */
+  compactZooKeeper(id: number, env: Env): Promise<void> {
+    return compactZooKeeperData(env, this.keeperOptionsOf(id, env));
   }
 
   /** Resolves when it serves. */
@@ -73,6 +77,14 @@ export class Blueprint {
       );
       tell(log, warnings, this.layout.config);
       return config;
+    });
+  }
+
+  private keeperOptionsOf(id: number, env: Env): ZooKeeperServerOptions {
+    return getOrPut(this.keeperOptions, id, () => {
+      const { options, warnings } = serverConfigOf(env.disk, 'zookeeperConfig', this.keeperSettings(id));
+      tell(env.log, warnings, this.layout.zookeeperConfig);
+      return options;
     });
   }
 
@@ -108,6 +120,8 @@ export class Blueprint {
     const { host, port } = places.addressOf({ role: 'zookeeper', id }, 'client');
     return {
       ...localKeeper,
+      // Each start begins a log, and fills up to a megabyte of this with zeros.
+      preAllocSize: '16',
       ...(members.length > 1 && { initLimit: '10', syncLimit: '5', ...Object.fromEntries(members) }),
       ...layout.zookeeperConfig,
       dataDir: DATA_DIRECTORY,

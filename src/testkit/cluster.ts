@@ -75,6 +75,8 @@ export class Snapshot {
     readonly era: number;
     readonly leadMs: number;
   };
+  /** @internal In the place of its disks once it has been restored: a start from these is quicker. */
+  tidiedDisks: Disks | undefined;
 
   /** @internal */
   constructor(content: Snapshot['content']) {
@@ -102,6 +104,8 @@ export class TestCluster implements AsyncDisposable {
   #blueprint: Blueprint | undefined;
   #era: Era | undefined;
   #eraNumber = -1;
+  /** A client that was made meanwhile would write to a cluster half begun, and into what later resets begin with. */
+  #isRenewing = false;
   /** A lone broker starts quicker from this than from nothing. Several would have to catch up and elect leaders. */
   #pristine: Snapshot | undefined;
   /** Starts, resets and the end take their turns. */
@@ -320,22 +324,29 @@ export class TestCluster implements AsyncDisposable {
   async #renew(snapshot: Snapshot | undefined): Promise<void> {
     const machines = this.#machines;
     const blueprint = this.#started();
+    // The snapshot with which a fork opens is used once.
+    const kept = this.#eraNumber < 0 ? undefined : snapshot;
     machines.ports.detain();
+    this.#isRenewing = true;
     try {
       await this.#endEra();
       machines.time.leadMs = snapshot?.content.leadMs ?? 0;
-      machines.replaceDisks(snapshot?.content.disks ?? new Map());
+      machines.replaceDisks(snapshot?.tidiedDisks ?? snapshot?.content.disks ?? new Map());
       this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.era ?? -1) + 1;
-      this.#era = new Era({
+      const era = new Era({
         real: this.#real,
         blueprint,
         machines,
         waiting: this.#waiting,
         hooks: this.#interference,
       });
-      await this.#era.begin(this.#eraNumber, snapshot === undefined);
+      this.#era = era;
+      await era.beginZooKeeper(this.#eraNumber);
+      if (kept !== undefined) kept.tidiedDisks ??= await era.tidiedDisks();
+      await era.beginBrokers(snapshot === undefined);
       if (snapshot === undefined && this.#layout.brokerIds.length === 1) this.#pristine = this.#snapshotNow();
     } finally {
+      this.#isRenewing = false;
       machines.ports.admit();
     }
   }
@@ -367,7 +378,8 @@ export class TestCluster implements AsyncDisposable {
   readonly #now = (): Era => {
     this.#started();
     if (this.#closing !== undefined) throw new Error('the cluster is closed');
-    if (this.#era === undefined) throw new Error('the cluster is being reset: await that first');
+    if (this.#era === undefined || this.#isRenewing)
+      throw new Error('the cluster is being reset: await that first');
     return this.#era;
   };
 

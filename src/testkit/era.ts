@@ -1,12 +1,18 @@
 import type { Env } from '../env/env.ts';
 import type { ClusterImage } from '../kafka/metadata/cluster-image.ts';
 import { endSession } from '../kafka/zk/client-session.ts';
+import { isZooKeeperError } from '../kafka/zk/port.ts';
 import { SessionFile } from '../kafka/zk/session-file.ts';
 import { encodeProducerIdBlock, producerIdBlockPath } from '../kafka/zk/znodes/producer-id-block.ts';
 import { type Blueprint, LOG_DIRECTORY } from './blueprint.ts';
 import { firstTopics } from './first-topics.ts';
 import { Inspector, SERVERS_PATIENCE } from './inspector.ts';
-import type { LoopbackMachines, LoopbackProcess } from './loopback/loopback-machines.ts';
+import {
+  type Disks,
+  diskAmong,
+  type LoopbackMachines,
+  type LoopbackProcess,
+} from './loopback/loopback-machines.ts';
 import { type NodeHooks, Nodes } from './nodes.ts';
 import { ClientMachines } from './time/client-machines.ts';
 import type { MachineOptions } from './time/cluster-time.ts';
@@ -57,10 +63,13 @@ export class Era {
     return client;
   }
 
-  /** Starts all servers on what the disks hold. `number` is above that of all eras that have written to them. */
-  async begin(number: number, isEmpty: boolean): Promise<void> {
-    const { nodes, inspector } = this;
-    const { blueprint, waiting, real } = this.parts;
+  /**
+   * Starts ZooKeeper on what the disks hold, and makes way for the brokers. `number` is above that of all eras that have written
+   * to the disks.
+   */
+  async beginZooKeeper(number: number): Promise<void> {
+    const { nodes } = this;
+    const { blueprint, waiting } = this.parts;
     const { brokerIds, zookeeperIds } = blueprint.layout;
     await nodes.startAll('zookeeper');
     const idle = () => zookeeperIds.find((id) => nodes.modeOf(id) === undefined);
@@ -71,6 +80,24 @@ export class Era {
     );
     // Of all, before one starts: those of a fork would find the brokers of the original registered.
     await Promise.all([this.skipProducerIds(number), ...brokerIds.map((id) => this.endSessionOf(id))]);
+  }
+
+  /** Before the brokers begin: disks from which an era comes to the same, with no session to end and no log of ZooKeeper to replay. */
+  async tidiedDisks(): Promise<Disks> {
+    const { blueprint, machines, real } = this.parts;
+    const disks = machines.copyDisks();
+    const [id, ...others] = blueprint.layout.zookeeperIds;
+    if (id !== undefined && others.length === 0) {
+      const disk = diskAmong(disks, { role: 'zookeeper', id });
+      await blueprint.compactZooKeeper(id, { ...real, disk });
+    }
+    return disks;
+  }
+
+  async beginBrokers(isEmpty: boolean): Promise<void> {
+    const { nodes, inspector } = this;
+    const { blueprint, real } = this.parts;
+    const { brokerIds } = blueprint.layout;
     await nodes.startAll('broker');
     const absent = (image: ClusterImage) => brokerIds.find((id) => image.broker(id) === undefined);
     const amiss = (image: ClusterImage) => absent(image)?.toString().concat(' is not');
@@ -117,9 +144,12 @@ export class Era {
     const last = BigInt(number) * PRODUCER_IDS_PER_ERA - 1n;
     const block = encodeProducerIdBlock({ brokerId: 1, first: last, last });
     await this.inspector.inZooKeeper(async (client) => {
-      if ((await client.exists(producerIdBlockPath)) === null)
+      try {
+        await client.setData(producerIdBlockPath, block);
+      } catch (error) {
+        if (!isZooKeeperError(error, 'NONODE')) throw error;
         await client.create(producerIdBlockPath, block);
-      else await client.setData(producerIdBlockPath, block);
+      }
     });
   }
 

@@ -23,6 +23,12 @@ export interface LoopbackProcess {
 
 const nameOf = ({ role, id }: MachineName): string => `${role}-${id}`;
 
+export function diskAmong(disks: Disks, machine: MachineName): MemoryDisk {
+  const disk = disks.get(nameOf(machine));
+  assert(disk !== undefined, `${nameOf(machine)} has run, and so has a disk`);
+  return disk;
+}
+
 /** Machines within this process: ports of 127.0.0.1, disks in memory, one time for all. */
 export class LoopbackMachines implements Machines {
   readonly ports: HeldPorts;

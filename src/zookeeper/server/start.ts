@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { Env } from '../../env/env.ts';
 import type { Listener } from '../../env/net.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
@@ -81,6 +82,30 @@ export async function startZooKeeperServer(
     await store?.close();
     throw error;
   }
+}
+
+/** Puts one snapshot in the place of all files of a standalone server that is down: its next start has nothing to replay. */
+export async function compactZooKeeperData(env: Env, options: ZooKeeperServerOptions): Promise<void> {
+  const config = completeConfig(options);
+  assert(config.ensemble === undefined, 'the log of a member may have what was never committed');
+  const store = openStore(env, config, {});
+  try {
+    const tree = emptyTree(env, config, {});
+    const { sessions } = await store.recover(tree);
+    await store.replaceBy(tree, sessions);
+  } finally {
+    await store.close();
+  }
+}
+
+function emptyTree(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServerHooks): DataTree {
+  return new DataTree({
+    observer: hooks.observer,
+    extendedTypes: config.extendedTypesEnabled,
+    digest: config.digestEnabled,
+    deletesSubtrees: hooks.guards?.replayDeletesSubtrees ?? true,
+    random: env.random,
+  });
 }
 
 function openStore(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServerHooks): Store {
@@ -182,15 +207,7 @@ interface Started {
 }
 
 async function standalone({ env, config, store, security, hooks, failed }: Parts): Promise<Started> {
-  const { extendedTypesEnabled: extendedTypes, digestEnabled: digest } = config;
-  const deletesSubtrees = hooks.guards?.replayDeletesSubtrees ?? true;
-  const tree = new DataTree({
-    observer: hooks.observer,
-    extendedTypes,
-    digest,
-    deletesSubtrees,
-    random: env.random,
-  });
+  const tree = emptyTree(env, config, hooks);
   const recovered = await store.recover(tree);
   const sessionTimeouts = recovered.sessions;
   const storage = new StoreStorage({ env, config, store, tree, sessionTimeouts });

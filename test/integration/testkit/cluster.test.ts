@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { createProducer } from '../../../src/clients/kafka/index.ts';
 import { KafkaContainer, startCluster, useCluster } from '../../../src/testkit/index.ts';
 
@@ -62,6 +63,40 @@ describe('a cluster for tests', () => {
     await orders.shouldHave(['kept']);
     await cluster.znode('/app').shouldHave({ version: 1 });
     await twin.topic('orders').shouldHave(['kept', 'later', 'twin']);
+  });
+
+  it('restores the same each time, with the sessions and counters of ZooKeeper', async () => {
+    const client = await cluster.zookeeperClient();
+    await client.create('/held', null, { mode: 'ephemeral' });
+    await cluster.znode('/queue').write('q');
+    await client.delete(await client.create('/queue/n-', null, { mode: 'persistentSequential' }));
+    await orders.produce('kept');
+    const statsOf = (asking: typeof client) => Promise.all([asking.exists('/held'), asking.exists('/queue')]);
+    const stats = await statsOf(client);
+    const saved = await cluster.snapshot();
+    for (let round = 0; round < 3; round++) {
+      await cluster.restore(saved);
+      const again = await cluster.zookeeperClient();
+      assert.deepEqual(await statsOf(again), stats);
+      assert.equal(
+        await again.create('/queue/n-', null, { mode: 'persistentSequential' }),
+        '/queue/n-0000000001',
+      );
+      await orders.shouldHave(['kept'], AT_ONCE);
+      await orders.produce('later');
+    }
+    await cluster.advance('1 min');
+    await cluster.znode('/held').shouldBeGone();
+  });
+
+  it('makes no client until a reset is complete', async () => {
+    let isDone = false;
+    const resetting = cluster.reset().finally(() => {
+      isDone = true;
+    });
+    for (await setImmediate(); !isDone; await setImmediate())
+      assert.throws(() => cluster.producer(), /being reset: await that first/);
+    await resetting;
   });
 
   it('says what was there when an assertion fails', async () => {
@@ -143,6 +178,14 @@ describe('a cluster for tests', () => {
   it('is clean after that', async () => {
     await orders.shouldHave([], AT_ONCE);
   });
+});
+
+it('leaves ZooKeeper no log to replay when a snapshot is restored again', async () => {
+  await using cluster = await startCluster({ logLevel: 'silent' });
+  const saved = await cluster.snapshot();
+  await cluster.restore(saved);
+  const files = saved.tidiedDisks?.get('zookeeper-1')?.list('/zookeeper/version-2');
+  assert.match(String(files), /^snapshot\.[0-9a-f]+$/);
 });
 
 it('has brokers and servers of ZooKeeper that go and come back', async () => {
