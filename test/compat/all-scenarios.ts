@@ -52,6 +52,7 @@ import { securedStartScenario } from './scenarios/secured-start.ts';
 import { shareConsoleScenarios } from './scenarios/share-console.ts';
 import { shareFailoverScenario } from './scenarios/share-failover.ts';
 import { shareGroupsToolScenario } from './scenarios/share-groups-tool.ts';
+import { testkitResetScenario } from './scenarios/testkit-reset.ts';
 import { sevenDaysScenario } from './scenarios/testkit-seven-days.ts';
 import { testkitSuiteScenario } from './scenarios/testkit-suite.ts';
 import { tokensMixedScenario } from './scenarios/tokens-mixed.ts';
@@ -131,6 +132,7 @@ export const allScenarios: readonly Scenario[] = [
   ...consoleRecordsScenarios,
   sevenDaysScenario,
   plantedBugsScenario,
+  testkitResetScenario,
   testkitSuiteScenario,
   mainJobScenario,
   ...documentationScenarios,
