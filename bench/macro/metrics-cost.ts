@@ -29,7 +29,7 @@ interface Load {
   /** Of one turn. A shared machine changes its pace several times a second, so turns are short, and many. */
   readonly records: number;
   readonly turns: number;
-  /** Turns that do not count. The first load meets processes that have compiled nothing yet. */
+  /** Turns that do not count, an even number. The first load meets processes that have compiled nothing yet. */
   readonly warmUps: number;
   run(bootstrap: string, topic: string, records: number): Promise<unknown>;
 }
@@ -64,8 +64,10 @@ export const metricsLoads: readonly Load[] = [
   },
 ];
 
-/** A third of what is usual with Prometheus. */
-const SCRAPE_EVERY_MS = 5000;
+/** As in config/prometheus/prometheus.yml. */
+const SCRAPE_EVERY_MS = 15_000;
+/** The code of a scrape is compiled anew in the course of the first ones, once in a broker's life. */
+const FIRST_SCRAPES = 30;
 /** No further pair begins that would end after this much for each round. */
 const ROUND_MS = 44_000;
 const TIMED_SCRAPES = 5;
@@ -125,19 +127,16 @@ async function compare(
     { side: off, spent: outcome.off, topic: await createTopic(off, load.partitions) },
     { side: on, spent: outcome.on, topic: await createTopic(on, load.partitions) },
   ];
-  // The first one loads a library, once in a broker's life.
-  await on.scrape();
   for (let turn = -warmUps; turn < turns; turn++) {
+    if (turn === -warmUps / 2) for (let left = FIRST_SCRAPES; left > 0; left--) await on.scrape();
     // From here to the end, since a broker collects garbage and writes in the other's turns too.
     if (turn === 0) for (const { side, spent } of both) spent.cpuMs = -side.cpuMs();
     for (const { side, spent, topic } of turn % 2 === 0 ? both : both.toReversed()) {
       const isCounted = side === on && turn >= 0;
       const sinceMs = clocks.get(load) ?? SCRAPE_EVERY_MS / 2;
       const isDue = isCounted && sinceMs >= SCRAPE_EVERY_MS;
-      // The first scrapes under load have code compiled anew, once in a broker's life.
-      const warmsUp = turn < 0 && turn % Math.ceil(warmUps / 10) === 0;
       const from = performance.now();
-      await Promise.all([load.run(side.bootstrap, topic, records), (isDue || warmsUp) && side.scrape()]);
+      await Promise.all([load.run(side.bootstrap, topic, records), isDue && side.scrape()]);
       const tookMs = performance.now() - from;
       if (turn >= 0) spent.wallMs += tookMs;
       if (isCounted) clocks.set(load, sinceMs + tookMs - (isDue ? SCRAPE_EVERY_MS : 0));
