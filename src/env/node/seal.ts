@@ -146,7 +146,7 @@ export class Seal {
     return [
       ...all('timer', globalThis, '', ['setTimeout', 'setInterval', 'setImmediate']),
       ...all('timer', AbortSignal, 'AbortSignal.', ['timeout']),
-      ...all('randomness', crypto, 'crypto.', ['randomUUID', 'randomBytes', 'randomInt']),
+      ...all('randomness', crypto, 'crypto.', ['randomUUID', 'randomBytes', 'randomInt', 'randomFillSync']),
       ...all('randomness', globalThis.crypto, 'crypto.', ['randomUUID', 'getRandomValues']),
       ...all('I/O', globalThis, '', ['fetch']),
       [process, 'hrtime', Object.assign(hrtime, { bigint: hrtime })],

@@ -1,4 +1,4 @@
-import type { Check, Rule } from './rules.ts';
+import { type Check, type Evidence, evidenceOf, type Rule } from './rules.ts';
 
 /** What ends a run. */
 export interface Breakage {
@@ -11,11 +11,13 @@ type Checks = (readonly [name: string, check: Check])[];
 
 /** The rules of one run. */
 export class Judge {
+  /** Of the ready-made rules, by their names. */
+  readonly evidence = new Map<string, Evidence>();
   private readonly always: Checks = [];
   private readonly eventually: Checks = [];
 
   constructor(rules: Readonly<Record<string, Rule>>) {
-    if (typeof rules !== 'object' || rules === null || rules instanceof Promise) {
+    if (typeof rules !== 'object' || rules === null || rules instanceof Promise || rules instanceof Map) {
       throw new TypeError('rules has to give an object with a rule under each name');
     }
     for (const [name, rule] of Object.entries(rules)) {
@@ -28,6 +30,10 @@ export class Judge {
       }
       if (rule.always !== undefined) this.always.push([name, rule.always]);
       if (rule.eventually !== undefined) this.eventually.push([name, rule.eventually]);
+    }
+    for (const [name, check] of [...this.always, ...this.eventually]) {
+      const evidence = evidenceOf(check);
+      if (evidence !== undefined) this.evidence.set(name, evidence);
     }
   }
 

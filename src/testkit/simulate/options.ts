@@ -3,7 +3,7 @@ import { type Duration, millisecondsOf } from '../../base/duration.ts';
 import { refuseUnknown, wholeNumber } from '../checks.ts';
 import type { Faults } from '../faults/faults.ts';
 import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from '../layout.ts';
-import { FAULT_KINDS, type FaultKind } from './faults.ts';
+import { FAULT_KINDS, FAULTS, type FaultKind } from './faults.ts';
 import type { Rule } from './rules.ts';
 import type { World } from './world.ts';
 
@@ -79,19 +79,22 @@ export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
   if (inject !== undefined && typeof inject !== 'function')
     throw new TypeError('inject is a function: (faults) => ...');
   checkFaults(faults);
+  if (options.brokers === 0 && faults.length > 0 && faults.every((kind) => FAULTS[kind].aimsAt === 'broker'))
+    throw new TypeError(`no fault would strike: ${faults.join(', ')} needs brokers, and brokers is 0`);
+  const firstSeed = wholeNumber(
+    seed === undefined ? 'firstSeed' : 'seed',
+    seed ?? options.firstSeed ?? 1,
+    0,
+    LAST_SEED,
+  );
   return {
     program,
     inject,
     rules,
     faults: FAULT_KINDS.filter((kind) => faults.includes(kind)),
     layout: simulatedLayout(options),
-    firstSeed: wholeNumber(
-      seed === undefined ? 'firstSeed' : 'seed',
-      seed ?? options.firstSeed ?? 1,
-      0,
-      LAST_SEED,
-    ),
-    seeds: seed === undefined ? wholeNumber('seeds', options.seeds ?? 100, 1, LAST_SEED) : 1,
+    firstSeed,
+    seeds: seed === undefined ? wholeNumber('seeds', options.seeds ?? 100, 1, LAST_SEED - firstSeed + 1) : 1,
     durationMs: withinADay(options.duration ?? '10 s', 'duration'),
     settleWithinMs: withinADay(options.settleWithin ?? '5 min', 'settleWithin'),
     isVerbose: options.verbose === true,

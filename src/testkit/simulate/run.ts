@@ -4,6 +4,7 @@ import { Simulation } from '../../env/sim/simulation.ts';
 import { isDeath } from '../../env/sim/supervised-server.ts';
 import { KIT_CLIENT_ID } from '../inspector.ts';
 import type { Interference } from '../interference.ts';
+import type { Audit } from './audit.ts';
 import type { FaultKind } from './faults.ts';
 import { injectionOf } from './injection.ts';
 import { type Breakage, Judge } from './judge.ts';
@@ -40,12 +41,14 @@ export interface Outcome {
 export interface RunOptions {
   readonly seed: number;
   readonly scrutiny: Scrutiny;
+  readonly audit: Audit;
   readonly echo?: ((line: string) => void) | undefined;
 }
 
 /** One seed: the servers start, the program runs under faults, and then in peace until all has come true. */
 export class Run<S> {
   private readonly plan: Plan<S>;
+  private readonly audit: Audit;
   private readonly sim: Simulation;
   private readonly seal: Seal;
   private readonly injection: Interference | undefined;
@@ -60,11 +63,12 @@ export class Run<S> {
   private beganAtMs = 0;
   private eventsSeen = 0;
 
-  constructor(plan: Plan<S>, template: Template, { seed, scrutiny, echo }: RunOptions) {
+  constructor(plan: Plan<S>, template: Template, { seed, scrutiny, audit, echo }: RunOptions) {
     const sim = new Simulation({ seed, nextRound: (goOn) => this.seal.nextRound(goOn) });
     const story = new Story(() => sim.nowMs - this.beganAtMs, echo);
     const draws = sim.random.branch('Math.random');
     this.plan = plan;
+    this.audit = audit;
     this.sim = sim;
     this.seal = new Seal({
       scrutiny,
@@ -122,6 +126,7 @@ export class Run<S> {
     sim.schedule(0, 'begin', () => void this.play().catch(crash));
     await sim.runUntil(() => this.look(), { withinMs: YEAR_MS }).catch(crash);
     await this.seal.opened();
+    if (this.judge !== undefined) this.audit.end(this.judge.evidence);
     return {
       breakage: this.breakage,
       story: this.ending,
@@ -164,6 +169,7 @@ export class Run<S> {
     patience.cancel();
     if (world.processes.length === 0) throw new TypeError('program has spawned no process');
     this.judge = new Judge(plan.rules(state));
+    this.audit.begin(this.judge.evidence);
     drawSystems(sim);
     if (this.injection !== undefined) plan.inject?.(this.injection.faults, state);
     await this.nemesis.run(plan.faults);

@@ -1,11 +1,12 @@
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { nodeConsole } from '../../env/node/node-console.ts';
 import { ProgressLine } from '../../env/node/progress-line.ts';
+import { Audit } from './audit.ts';
 import type { FaultKind } from './faults.ts';
 import type { Breakage } from './judge.ts';
-import { type Plan, planOf, type SimulateOptions } from './options.ts';
-import { type Outcome, Run, STAYS_INSIDE } from './run.ts';
-import { makeTemplate, type Template } from './servers.ts';
+import { planOf, type SimulateOptions } from './options.ts';
+import { type Outcome, Run, type RunOptions, STAYS_INSIDE } from './run.ts';
+import { makeTemplate } from './servers.ts';
 import { SimulationFailure } from './simulation-failure.ts';
 
 /** Of all seeds together. */
@@ -17,7 +18,11 @@ export interface SimulationReport {
   readonly simulatedMs: number;
   /** Equal where the same has happened in the same order. */
   readonly digest: string;
+  /** The ready-made rules that have held only because their list stayed empty in every seed. */
+  readonly idleRules: readonly string[];
 }
+
+type RunOf = (options: Omit<RunOptions, 'audit'>) => Promise<Outcome>;
 
 const NOT_REPEATED: Breakage = {
   rule: 'the same seed gives the same run',
@@ -34,6 +39,8 @@ export async function simulate<S>(options: SimulateOptions<S>): Promise<Simulati
   const template = await makeTemplate(plan.layout, createNodeEnv({ logLevel: 'warn' }).log);
   const { firstSeed, seeds, isQuiet, isVerbose } = plan;
   const progress = new ProgressLine();
+  const audit = new Audit();
+  const runOf: RunOf = (options) => new Run(plan, template, { audit, ...options }).outcome();
   const echo = isVerbose ? nodeConsole.error : undefined;
   const faults: Partial<Record<FaultKind, number>> = {};
   let [events, simulatedMs, digest] = [0, 0, 0];
@@ -41,9 +48,9 @@ export async function simulate<S>(options: SimulateOptions<S>): Promise<Simulati
     const seed = firstSeed + done;
     if (!isQuiet && !isVerbose) progress.show(`simulate: seed ${seed}, ${done} of ${seeds} have passed`);
     echo?.(`seed ${seed}`);
-    const outcome = await new Run(plan, template, { seed, scrutiny: 'plain', echo }).outcome();
+    const outcome = await runOf({ seed, scrutiny: 'plain', echo });
     const failure =
-      done === 0 || outcome.breakage !== undefined ? await verify(plan, template, seed, outcome) : undefined;
+      done === 0 || outcome.breakage !== undefined ? await verify(runOf, seed, outcome) : undefined;
     if (failure !== undefined) {
       progress.erase();
       if (!isQuiet) nodeConsole.error(failure.message);
@@ -55,18 +62,25 @@ export async function simulate<S>(options: SimulateOptions<S>): Promise<Simulati
     digest = Math.imul(digest ^ outcome.digest, 0x0100_0193) >>> 0;
   }
   progress.erase();
-  return { seeds, faults, events, simulatedMs: Math.round(simulatedMs), digest: digest.toString(16) };
+  const { idleRules } = audit;
+  for (const rule of isQuiet ? [] : idleRules)
+    nodeConsole.error(
+      `simulate: '${rule}' had nothing to judge in any seed. Is its list the one to which the program adds?`,
+    );
+  return {
+    seeds,
+    faults,
+    events,
+    simulatedMs: Math.round(simulatedMs),
+    digest: digest.toString(16),
+    idleRules,
+  };
 }
 
 /** Runs a seed again under closer watch, and with stacks: a seed that is named has to be one that can be repeated. */
-async function verify<S>(
-  plan: Plan<S>,
-  template: Template,
-  seed: number,
-  first: Outcome,
-): Promise<SimulationFailure | undefined> {
+async function verify(runOf: RunOf, seed: number, first: Outcome): Promise<SimulationFailure | undefined> {
   const scrutiny = first.breakage?.rule === STAYS_INSIDE ? 'origins' : 'imports';
-  const again = await new Run(plan, template, { seed, scrutiny }).outcome();
+  const again = await runOf({ seed, scrutiny });
   for (const { breakage, story } of [again, first]) {
     if (breakage?.rule === STAYS_INSIDE) return new SimulationFailure(seed, breakage, story);
   }

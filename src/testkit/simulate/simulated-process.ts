@@ -87,13 +87,6 @@ export function simulatedProcess(stage: Stage, { name, life, env, signal, isAliv
     });
   };
 
-  class Kafka extends CompatKafka {
-    override consumer(config: ConsumerConfig) {
-      noteSession(config?.sessionTimeout ?? SESSION_MS.kafkajs);
-      return super.consumer(config);
-    }
-  }
-
   return {
     name,
     life,
@@ -122,6 +115,12 @@ export function simulatedProcess(stage: Stage, { name, life, env, signal, isAliv
       return client;
     },
     kafkajs(config) {
+      class Kafka extends CompatKafka {
+        override consumer(config: ConsumerConfig) {
+          noteSession(config?.sessionTimeout ?? SESSION_MS.kafkajs);
+          return super.consumer(config);
+        }
+      }
       const { bootstrapServers: brokers, ...rest } = located(config);
       return new Kafka(
         env,

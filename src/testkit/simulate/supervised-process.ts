@@ -26,7 +26,6 @@ function isMistake(error: unknown): boolean {
 export class SupervisedProcess {
   readonly name: string;
   readonly host: SimHost;
-  isDone = false;
   lastCrash: { readonly atMs: number; readonly error: unknown } | undefined;
   private readonly stage: Stage;
   private readonly main: ProcessMain;
@@ -44,7 +43,6 @@ export class SupervisedProcess {
       host: this.host,
       start: (env, life) => this.live(env, life),
       serving: () => {
-        this.isDone = true;
         this.kill();
         stage.story.tell(`${name} is done`);
       },

@@ -81,6 +81,8 @@ export class RunWorld implements World {
       throw new TypeError('spawn takes a name of letters, digits, dots and dashes, and a function');
     }
     refuseUnknown('spawn', options, ['count', 'faults']);
+    if (typeof (options.faults ?? true) !== 'boolean')
+      throw new TypeError('faults of spawn is true or false: kinds are chosen by faults of simulate');
     const count = wholeNumber('count', options.count ?? 1, 1, MOST_PROCESSES);
     for (let number = 1; number <= count; number++) {
       const own = options.count === undefined ? name : `${name}-${number}`;

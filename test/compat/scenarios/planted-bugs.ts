@@ -25,7 +25,9 @@ async function survive(name: string, seeds: number): Promise<number> {
   );
   const counts = outcomes.flatMap(({ code, stdout, stderr }) => {
     assert.equal(code, 0, `${name}, mended: ${stderr}`);
-    return Object.values((JSON.parse(stdout) as SimulationReport).faults);
+    const { faults, idleRules } = JSON.parse(stdout) as SimulationReport;
+    assert.deepEqual(idleRules, [], `${name}, mended, has rules that judged nothing`);
+    return Object.values(faults);
   });
   return counts.reduce((sum, count) => sum + count, 0);
 }
@@ -35,7 +37,7 @@ export const plantedBugsScenario: Scenario = {
   shows:
     'simulate finds five classic mistakes, and their mended forms survive (PLANTED_SEEDS sets how many seeds)',
   fullOnly: true,
-  plan: { minutes: 10 },
+  plan: { minutes: 30 },
   async run({ say }) {
     const seeds = Number(process.env['PLANTED_SEEDS'] ?? DEFAULT_SEEDS);
     assert.ok(Number.isInteger(seeds) && seeds > 0, 'PLANTED_SEEDS has to be a whole number from 1 on');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import { randomFillSync, randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import timers from 'node:timers/promises';
@@ -9,6 +9,7 @@ import {
   type SimulateOptions,
   SimulationFailure,
   simulate,
+  type World,
 } from '../../../src/testkit/index.ts';
 
 const SMALL = { brokers: 0, seeds: 1, quiet: true } as const;
@@ -128,6 +129,7 @@ describe('simulate', () => {
     ['an imported timer', () => timers.setTimeout(1), /a timer of Node is real/],
     ['a file', () => readFile(new URL(import.meta.url)), /a file or a late import is real/],
     ['random ids', () => randomUUID(), /crypto.randomUUID is real.*uuid\(\)/],
+    ['random bytes', () => randomFillSync(Buffer.alloc(8)), /crypto.randomFillSync is real/],
     ['state of former runs', (self) => self.sleep(++runs), /the same seed gives the same run/],
     [
       'a floating rejection',
@@ -144,11 +146,40 @@ describe('simulate', () => {
     });
   }
 
+  it('does not let what a former run has seen make up for losses', async () => {
+    const seen: string[] = [];
+    const rules = () => ({ 'all come': nothingLost(['order'], seen) });
+    const { message } = await failureOf(alone(() => seen.push('order'), { rules }));
+    assert.match(message, /the list of 'all come' has the items of a former run/);
+  });
+
+  it('names the rules that had nothing to judge in any seed', async () => {
+    const { idleRules } = await simulate({
+      ...SMALL,
+      seeds: 2,
+      faults: [],
+      program(world) {
+        const sent: number[] = [];
+        world.spawn('app', () => world.seed === 1 && sent.push(1));
+        return sent;
+      },
+      rules: (sent) => ({
+        'of the list': nothingLost(sent, sent),
+        'of a copy': nothingLost([...sent], sent),
+      }),
+    });
+    assert.deepEqual(idleRules, ['of a copy']);
+  });
+
   it('refuses what it cannot use', async () => {
     const refused: [object, RegExp][] = [
       [{ seads: 3 }, /seads.*seeds/],
       [{ seeds: 0 }, /seeds is 0/],
       [{ faults: ['kill-proces'] }, /kill-proces.*kill-process/],
+      [{ firstSeed: 2 ** 32 - 1, seeds: 2 }, /seeds is 2/],
+      [{ faults: ['kill-broker'] }, /no fault would strike/],
+      [{ program: (world: World) => world.spawn('app', () => {}, { faults: [] as never }) }, /true or false/],
+      [{ rules: () => new Map([['never', { always: () => false }]]) }, /an object with a rule/],
       [{ topics: { orders: 1 } }, /brokers/],
       [{ program: () => {} }, /spawned no process/],
       [{ rules: () => ({ odd: { allways: () => true } }) }, /'odd' is no rule/],

@@ -13,6 +13,27 @@ describe('ready-made rules', () => {
     assert.equal(eventually?.(), true);
   });
 
+  it('tells bytes apart that are no text', () => {
+    const [one, other] = [Buffer.of(0xfe), Buffer.of(0xff)];
+    assert.equal(nothingLost([one, other], [one]).eventually?.(), '1 of 2 never came: ff');
+    assert.equal(noDuplicates([one, other]).always?.(), true);
+  });
+
+  it('refuses ids by which all items are the same', () => {
+    const byNothing = nothingLost(sent, sent.slice(2), { id: () => undefined });
+    assert.throws(() => byNothing.eventually?.(), /cannot tell items apart by undefined/);
+    const sets = nothingLost([new Set([1])], [new Set([2])]);
+    assert.throws(() => sets.eventually?.(), /cannot tell items apart by Set/);
+  });
+
+  it('refuses a list out of which items are taken', () => {
+    const queue = [...sent];
+    const rules = [nothingLost(queue, []), noDuplicates(queue), orderPerKey(queue, [])];
+    queue.shift();
+    for (const { always, eventually } of rules)
+      assert.throws(() => (always ?? eventually)?.(), /may only grow/);
+  });
+
   it('noDuplicates goes by the id', () => {
     const seen = [{ id: 1, attempt: 1 }];
     const { always } = noDuplicates(seen, { id: ({ id }) => id });
