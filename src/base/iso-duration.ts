@@ -1,8 +1,10 @@
+const NUMBER = '([-+]?\\d+)';
+const TIME = `T(?:${NUMBER}H)?(?:${NUMBER}M)?(?:([-+]?)(\\d+)(?:[.,](\\d{0,9}))?S)?`;
+const ISO_DURATION = new RegExp(`^([-+]?)P(?:${NUMBER}D)?(?:${TIME})?$`, 'i');
+
 /** A duration as Java's `Duration.parse` reads it, `P3DT4H5M6.5S`, in ms; undefined for another text. */
 export function isoDurationMs(text: string): number | undefined {
-  const number = '([-+]?\\d+)';
-  const time = `T(?:${number}H)?(?:${number}M)?(?:([-+]?)(\\d+)(?:[.,](\\d{0,9}))?S)?`;
-  const match = new RegExp(`^([-+]?)P(?:${number}D)?(?:${time})?$`, 'i').exec(text);
+  const match = ISO_DURATION.exec(text);
   const [, sign, days, hours, minutes, secondsSign, seconds, fraction] = match ?? [];
   const isEmpty = [days, hours, minutes, seconds].every((part) => part === undefined);
   if (match === null || isEmpty || /T$/i.test(text)) return undefined;

@@ -32,7 +32,17 @@ function copyEntries<F extends TreeFile>(from: Directory<F>, to: Directory<F>, c
 const PLAIN_PATH = /^(?:\/[^/.][^/]*)+$/;
 
 function split(path: string): string[] {
-  if (PLAIN_PATH.test(path)) return path.slice(1).split('/');
+  if (PLAIN_PATH.test(path)) {
+    // By hand: `split` leaves compiled code at each call, which takes longer than the rest of a look-up.
+    const names: string[] = [];
+    let from = 1;
+    for (let to = path.indexOf('/', from); to > 0; to = path.indexOf('/', from)) {
+      names.push(path.slice(from, to));
+      from = to + 1;
+    }
+    names.push(path.slice(from));
+    return names;
+  }
   return posix
     .normalize(`/${path}`)
     .split('/')
@@ -147,8 +157,12 @@ export class FileTree<F extends TreeFile> {
   }
 
   private node(path: string): Directory<F> | F | undefined {
+    return this.walk(split(path));
+  }
+
+  private walk(names: readonly string[]): Directory<F> | F | undefined {
     let node: Directory<F> | F | undefined = this.root;
-    for (const name of split(path)) {
+    for (const name of names) {
       if (!isDirectory(node)) return undefined;
       node = node.entries.get(name);
     }
@@ -157,9 +171,10 @@ export class FileTree<F extends TreeFile> {
 
   /** The directory that holds (or is to hold) `path`, and the last name. */
   private place(path: string): [Directory<F>, string] {
-    const name = split(path).at(-1);
+    const names = split(path);
+    const name = names.pop();
     if (name === undefined) throw new FileSystemError('EINVAL', 'the root cannot be changed');
-    const directory = this.node(parentOf(path));
+    const directory = this.walk(names);
     if (directory === undefined) throw new FileSystemError('ENOENT', `no directory ${parentOf(path)}`);
     if (!isDirectory(directory)) throw new FileSystemError('ENOTDIR', `${parentOf(path)} is no directory`);
     return [directory, name];

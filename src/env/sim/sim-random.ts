@@ -41,7 +41,8 @@ export class SimRandom implements Random {
   }
 
   below(bound: number): number {
-    assert(Number.isSafeInteger(bound) && bound > 0, `bound ${bound} of a random integer must be above 0`);
+    if (!Number.isSafeInteger(bound) || bound <= 0)
+      assert(false, `bound ${bound} of a random integer must be above 0`);
     return Math.floor((((this.next() >>> 5) * 2 ** 26 + (this.next() >>> 6)) / 2 ** 53) * bound);
   }
 

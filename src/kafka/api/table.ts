@@ -4,6 +4,8 @@ import { apiVersionsHandler, type VersionsAnswer, versionsAnswer } from './18-ap
 import { type FinalizedFeatures, noFeatures } from './finalized-features.ts';
 import type { Handler } from './handler.ts';
 
+const API_KEYS = Object.values(ApiKey);
+
 /**
  * Key -> handler. What is in this table is served and advertised; ApiVersions is answered from it and always
  * there. Handlers come from the factories of the files beside this one, `NN-name.ts`, each of which takes the few
@@ -35,11 +37,13 @@ export class HandlerTable {
   }
 
   /** In ascending order of keys, as Apache lists them. */
-  *versions(): Generator<{ apiKey: number; minVersion: number; maxVersion: number }> {
-    for (const apiKey of Object.values(ApiKey)) {
+  versions(): { apiKey: number; minVersion: number; maxVersion: number }[] {
+    const served = [];
+    for (const apiKey of API_KEYS) {
       const handler = this.byKey.get(apiKey);
       if (handler === undefined) continue;
-      yield { apiKey, minVersion: handler.minVersion, maxVersion: handler.maxVersion };
+      served.push({ apiKey, minVersion: handler.minVersion, maxVersion: handler.maxVersion });
     }
+    return served;
   }
 }

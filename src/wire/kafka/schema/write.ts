@@ -92,6 +92,10 @@ type WriteTags = (writer: ByteWriter, struct: Struct) => void;
 function tagWriter(tagged: readonly (Slot & { readonly tag: number })[], place: Place): WriteTags {
   return (writer, struct) => {
     const unknown = struct[unknownTags] as readonly UnknownTag[] | undefined;
+    if (unknown === undefined && tagged.length === 0) {
+      writer.uint8(0);
+      return;
+    }
     const entries: { readonly tag: number; readonly chunks: readonly Buffer[] }[] = [];
     for (const slot of tagged) {
       const value = struct[slot.name];
