@@ -39,7 +39,7 @@ export class ErrorReply {
 
   /** Replies leave in the order of requests: the server is asked something harmless, and its reply takes the error. */
   inPlaceOf(request: Buffer): Buffer {
-    if (this.#sparesOthers) return request;
+    if (this.#sparesOthers || this.#leavesWatch) return request;
     const header = RequestHeader.encode({ xid: request.readInt32BE(0), type: OpCode.exists });
     return Buffer.concat([header, ExistsRequest.encode({ path: '/', watch: false })]);
   }
@@ -61,6 +61,11 @@ export class ErrorReply {
     ReplyHeader.write(writer, { ...header, err: ErrorCode.OK });
     writeMultiResponse(writer, results);
     return Buffer.concat(writer.chunks());
+  }
+
+  /** The one error upon which a client counts on its watch. */
+  get #leavesWatch(): boolean {
+    return this.#seen.operation === 'exists' && this.#code === ErrorCode.NONODE;
   }
 
   /** Reads fail each by itself. */

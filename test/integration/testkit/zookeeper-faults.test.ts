@@ -40,6 +40,19 @@ describe('clients of ZooKeeper', () => {
     );
   });
 
+  test('an exists that is told NONODE has set its watch', async () => {
+    const client = await cluster.zookeeperClient();
+    await client.create('/hidden');
+    faults.onZooKeeper({ operation: 'exists' }).error('NONODE');
+    const heard: string[] = [];
+    for (const path of ['/awaited', '/hidden'])
+      assert.equal(await client.exists(path, () => heard.push(path)), null);
+    await client.create('/awaited');
+    await client.delete('/hidden');
+    await client.sync('/');
+    assert.deepEqual(heard, ['/awaited', '/hidden']);
+  });
+
   for (const [name, set, isDone] of [
     ['lost before', () => faults.onZooKeeper({ operation: 'create' }).disconnect(), false],
     ['lost after', () => faults.onZooKeeper({ operation: 'create' }).disconnect({ when: 'after' }), true],
