@@ -6,6 +6,11 @@ import type { Producer, ProducerConfig } from '../clients/kafkajs/types/producer
 /** kafkajs's `Kafka`, which knows the clients that it has made, so that none outlives a test. */
 export class KeptKafka extends CompatKafka {
   readonly #clients: { disconnect(): Promise<void> }[] = [];
+  #isOver = false;
+
+  get clients(): readonly unknown[] {
+    return this.#clients;
+  }
 
   override producer(config?: ProducerConfig): Producer {
     return this.#kept(super.producer(config));
@@ -20,10 +25,16 @@ export class KeptKafka extends CompatKafka {
   }
 
   disconnectAll(): Promise<unknown> {
-    return Promise.all(this.#clients.splice(0).map((client) => client.disconnect()));
+    this.#isOver = true;
+    return Promise.all(this.#clients.map((client) => client.disconnect()));
   }
 
   #kept<C extends { disconnect(): Promise<void> }>(client: C): C {
+    // It would try in vain to connect.
+    if (this.#isOver)
+      throw new Error(
+        'this Kafka has been killed, or its cluster reset or closed: call cluster.kafkajs() again',
+      );
     this.#clients.push(client);
     return client;
   }

@@ -1,3 +1,4 @@
+import { KeptKafka } from '../kept-kafka.ts';
 import type { TimedMachine } from './cluster-time.ts';
 
 interface Entry {
@@ -14,16 +15,32 @@ export class ClientMachines {
   }
 
   machineOf(client: unknown): TimedMachine {
-    return this.entryOf(client).machine;
+    return this.entryOf(this.ownerOf(client)).machine;
   }
 
   /** It is closed when nobody can hear it any more, so that what waits for it ends. */
   async kill(client: unknown): Promise<void> {
-    const { machine, close } = this.entryOf(client);
+    const owner = this.ownerOf(client);
+    const { machine, close } = this.entryOf(owner);
     machine.cut();
     machine.thaw();
     // That its goodbye fails is the purpose.
-    await Promise.allSettled([close()]);
+    const closed = Promise.allSettled([close()]);
+    // kafkajs's `disconnect` waits for the handler, in the middle of which a test likes to kill.
+    if (!(owner instanceof KeptKafka)) await closed;
+  }
+
+  /** The clients of one `Kafka` share its machine. */
+  private ownerOf(client: unknown): unknown {
+    for (const made of this.entries.keys()) {
+      if (!(made instanceof KeptKafka && made.clients.includes(client))) continue;
+      if (made.clients.length === 1) return made;
+      throw new TypeError(
+        `this is one of ${made.clients.length} clients of one Kafka, which freeze and die together: ` +
+          'give that Kafka to mean them all, or make this one by a cluster.kafkajs() of its own',
+      );
+    }
+    return client;
   }
 
   private entryOf(client: unknown): Entry {
