@@ -2,3 +2,12 @@
 export function hex(value: bigint | number): string {
   return `0x${BigInt.asUintN(64, BigInt(value)).toString(16)}`;
 }
+
+/** Two digits for each byte, with any blanks between. Undefined for another text. */
+export function bytesOfHex(text: string): Uint8Array | undefined {
+  const digits = text.replace(/\s/g, '');
+  if (digits.length % 2 === 1 || /[^0-9a-f]/i.test(digits)) return undefined;
+  return new Uint8Array(digits.length / 2).map((_, at) =>
+    Number.parseInt(digits.slice(2 * at, 2 * at + 2), 16),
+  );
+}

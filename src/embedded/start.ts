@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { addressOf } from '../base/address.ts';
 import type { Env } from '../env/env.ts';
 import { MemoryDisk } from '../env/memory/memory-disk.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
@@ -265,7 +266,7 @@ async function startKafka(
     ...quickGroupsBeside(config),
     listeners: `${protocol}://${host}:${port}`,
     ...(named && {
-      'advertised.listeners': `${protocol}://${named.includes(':') ? `[${named}]` : named}:${port}`,
+      'advertised.listeners': `${protocol}://${addressOf({ host: named, port })}`,
     }),
     'log.dirs': `${directory}/kafka`,
     'zookeeper.connect': zookeeperConnect,

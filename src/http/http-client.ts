@@ -46,19 +46,6 @@ export async function exchange(
   }
 }
 
-/** The wait between two tries, which an abort ends early. */
-export function pause({ timers }: Env, ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      timer.cancel();
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = timers.after(ms, end);
-    signal.addEventListener('abort', end);
-  });
-}
-
 function requestText({ method, url, headers, body }: OutgoingRequest): string {
   return [
     `${method} ${url.pathname}${url.search} HTTP/1.1`,

@@ -1,3 +1,4 @@
+import { addressOf } from '../base/address.ts';
 import type { Env } from '../env/env.ts';
 import type { ProcessFacts } from '../env/process-facts.ts';
 import { HttpServer } from '../http/http-server.ts';
@@ -44,18 +45,13 @@ export async function openMetricsEndpoint(
       (await routes(request)) ?? plainText(404, 'Not Found: here are /metrics, /health and /ready'),
   });
   await server.start();
+  const dialled = host === '0.0.0.0' || host === '::' ? '127.0.0.1' : host;
   return {
     port: server.port,
-    url: `http://${dialled(host)}:${server.port}/metrics`,
+    url: `http://${addressOf({ host: dialled, port: server.port })}/metrics`,
     async close() {
       for (const source of ofProcess) source.close();
       await server.close();
     },
   };
-}
-
-/** As it stands in a URL that works on this machine. */
-function dialled(host: string): string {
-  if (host === '0.0.0.0' || host === '::') return '127.0.0.1';
-  return host.includes(':') ? `[${host}]` : host;
 }

@@ -1,6 +1,6 @@
+import { pause } from '../../base/pause.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { pause } from '../../clients/kafka/cluster/pause.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { nodeClock } from '../../env/node/node-clock.ts';
 import { readTextOrThrow } from '../client-settings.ts';

@@ -1,10 +1,10 @@
 import { getOrPut } from '../../base/get-or-put.ts';
+import { pause } from '../../base/pause.ts';
 import { AdminCall, byTopic } from '../../clients/kafka/admin/admin-call.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { listOffsets, type OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
 import { Cluster } from '../../clients/kafka/cluster/cluster.ts';
 import type { TopicInfo, TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { pause } from '../../clients/kafka/cluster/pause.ts';
 import { BrokerError, KafkaError } from '../../clients/kafka/kafka-error.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { FetchRequest, FetchResponse } from '../../wire/kafka/messages/01-fetch.ts';

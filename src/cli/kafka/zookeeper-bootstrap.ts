@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/address.ts';
 import { BrokerRegistry } from '../../clients/kafka/classic/broker-registry.ts';
 import { openClassicSession } from '../../clients/kafka/classic/classic-session.ts';
 import type { Env } from '../../env/env.ts';
@@ -26,8 +27,7 @@ export async function bootstrapFromZooKeeper(
         `no broker with a PLAINTEXT listener is registered at ${zookeeperConnect}: check the address and its chroot, and that a broker runs`,
       );
     }
-    const bracketed = (host: string) => (host.includes(':') ? `[${host}]` : host);
-    return brokers.map(({ host, port }) => `${bracketed(host)}:${port}`).join(',');
+    return brokers.map(addressOf).join(',');
   } finally {
     await client.close();
   }

@@ -1,5 +1,5 @@
+import { pause } from '../../base/pause.ts';
 import type { Env } from '../../env/env.ts';
-import { pause } from '../kafka/cluster/pause.ts';
 import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from './errors.ts';
 import type { RetryOptions } from './types/common.ts';
 

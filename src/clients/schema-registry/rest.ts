@@ -1,10 +1,11 @@
 import { setMaxListeners } from 'node:events';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { pause } from '../../base/pause.ts';
 import { unlessAborted } from '../../base/unless-aborted.ts';
 import type { Env } from '../../env/env.ts';
 import { TlsError, tlsContext } from '../../env/tls.ts';
 import type { HttpAnswer } from '../../http/http-answer.ts';
-import { exchange, pause, type Route } from '../../http/http-client.ts';
+import { exchange, type Route } from '../../http/http-client.ts';
 import { isObject } from './definitions.ts';
 import { fitsHeader, invalid, type Settings } from './options.ts';
 import { reasonOf, SchemaRegistryError, type SchemaRegistryErrorCode } from './registry-error.ts';
@@ -88,7 +89,8 @@ export class Rest {
         const mayPass = error instanceof SchemaRegistryError && error.code === 'UNAVAILABLE';
         if (!mayPass || tries === retries) throw error;
       }
-      await pause(this.env, Math.min(retryBackoffMs * 2 ** Math.min(tries, 20), MOST_BACKOFF_MS), signal);
+      const waitMs = Math.min(retryBackoffMs * 2 ** Math.min(tries, 20), MOST_BACKOFF_MS);
+      await pause(this.env.timers, waitMs, signal);
     }
   }
 

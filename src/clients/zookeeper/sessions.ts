@@ -1,8 +1,7 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
-import { unlessAborted } from '../../base/unless-aborted.ts';
+import { pause } from '../../base/pause.ts';
 import { watchfulSignal } from '../../base/watchful-signal.ts';
 import type { Env } from '../../env/env.ts';
-import type { Timer } from '../../env/timers.ts';
 import type { ZooKeeperClientOptions } from './client-options.ts';
 import { RecipeError } from './recipes/recipe-error.ts';
 import { isRetriable, withQuorum } from './retry.ts';
@@ -53,7 +52,8 @@ export async function keepSessions(env: Env, options: SessionsOptions, work: Ses
       if (env.clock.monotonicMs() - startMs > retryBackoffMaxMs) backoffMs = retryBackoffMs;
       if (client.state !== 'expired') await endForSure(env, { ...ofClient, session }, signal);
       // Clients that have lost their sessions together do not come back together.
-      await pause(env, Math.min(backoffMs, retryBackoffMaxMs) * (0.8 + 0.2 * env.random.float()), signal);
+      const waitMs = Math.min(backoffMs, retryBackoffMaxMs) * (0.8 + 0.2 * env.random.float());
+      await pause(env.timers, Math.ceil(waitMs), signal);
     }
   } catch (error) {
     if (!isOver() || error !== signal?.reason) throw error;
@@ -135,17 +135,5 @@ async function endForSure(
     for (;;) await (await connected(env, { ...options, onEvent: () => undefined }, signal)).close();
   } catch (error) {
     if (!isZooKeeperError(error, 'SESSIONEXPIRED')) throw error;
-  }
-}
-
-async function pause(env: Env, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
-  let timer: Timer | undefined;
-  const over = new Promise<void>((resolve) => {
-    timer = env.timers.after(Math.ceil(delayMs), resolve);
-  });
-  try {
-    await unlessAborted(over, signal);
-  } finally {
-    timer?.cancel();
   }
 }

@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/address.ts';
 import { BadValue } from '../../base/bad-value.ts';
 
 /** One address of a server in an ensemble. */
@@ -57,8 +58,8 @@ export function parsePeer(id: number, value: string): PeerSpec {
 export function formatPeer(peer: PeerSpec): string {
   const addresses = [...peer.addresses]
     .sort((a, b) => (a.host < b.host ? -1 : a.host > b.host ? 1 : 0))
-    .map(({ host, quorumPort, electionPort }) => `${bracketed(host)}:${quorumPort}:${electionPort}`);
-  const client = peer.client === undefined ? '' : `;${bracketed(peer.client.host)}:${peer.client.port}`;
+    .map(({ host, quorumPort, electionPort }) => `${addressOf({ host, port: quorumPort })}:${electionPort}`);
+  const client = peer.client === undefined ? '' : `;${addressOf(peer.client)}`;
   return `${addresses.join('|')}:${peer.role}${client}`;
 }
 
@@ -78,12 +79,12 @@ function ownAddresses(peer: PeerSpec): string[] {
   ]);
   return [...addresses, ...(peer.client === undefined ? [] : [peer.client])]
     .filter(({ host }) => !/^(localhost|127\..*|0\.0\.0\.0|[0:]+1?)$/i.test(host))
-    .map(formatHostAndPort);
+    .map(addressOf);
 }
 
 /** Where learners find the server when it leads, in a form that can be compared. */
 function quorumAddresses(peer: PeerSpec): string {
-  const addresses = peer.addresses.map(({ host, quorumPort: port }) => formatHostAndPort({ host, port }));
+  const addresses = peer.addresses.map(({ host, quorumPort: port }) => addressOf({ host, port }));
   return addresses.sort().join('|');
 }
 
@@ -96,15 +97,6 @@ export function keepsQuorumAddress(now: PeerSpec | undefined, before: PeerSpec |
 /** `host:port` of every election address, as it stands in the first message of an election connection. */
 export function electionAddressesOf(peer: PeerSpec): { host: string; port: number }[] {
   return peer.addresses.map(({ host, electionPort }) => ({ host, port: electionPort }));
-}
-
-function bracketed(host: string): string {
-  return host.includes(':') ? `[${host}]` : host;
-}
-
-/** `host:port`, with brackets around an IPv6 address. */
-export function formatHostAndPort(address: { readonly host: string; readonly port: number }): string {
-  return `${bracketed(address.host)}:${address.port}`;
 }
 
 function parseAddress(address: string): PeerAddress & { role: PeerRole | undefined } {

@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/address.ts';
 import type { HttpResponse } from '../../http/http-server.ts';
 import { shownValue, withoutSecrets } from '../../security/secret-settings.ts';
 import type { PeerSpec } from '../election/peer-spec.ts';
@@ -64,9 +65,8 @@ function entries<T>(pairs: Iterable<readonly [string, T]>): Record<string, T> {
 
 function connectionInfo(connection: ClientConnection, isBrief: boolean): AdminRecord {
   const { stats, remoteHost } = connection;
-  const host = remoteHost.includes(':') ? `[${remoteHost}]` : remoteHost;
   const brief = {
-    remote_socket_address: `${host}:${connection.remotePort}`,
+    remote_socket_address: address(remoteHost, connection.remotePort),
     interest_ops: connection.interestOps,
     outstanding_requests: connection.outstanding,
     packets_received: stats.packetsReceived,
@@ -163,7 +163,7 @@ function proposalStats(role: ServerRole | undefined): AdminRecord {
 }
 
 function address(host: string, port: number): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return addressOf({ host, port });
 }
 
 function peerView({ addresses, client, role }: PeerSpec): AdminRecord {

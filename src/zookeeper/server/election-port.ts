@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/address.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Connection } from '../../env/net.ts';
@@ -8,7 +9,7 @@ import {
   encodeInitialMessage,
   encodeNotification,
 } from '../../wire/zookeeper/election.ts';
-import { formatHostAndPort, MAX_SERVER_ID, splitHost } from '../election/peer-spec.ts';
+import { MAX_SERVER_ID, splitHost } from '../election/peer-spec.ts';
 import { type Notification, PEER_STATES } from '../election/vote.ts';
 import { connectFirst } from './connect-first.ts';
 import { ElectionLink } from './election-link.ts';
@@ -186,7 +187,7 @@ export class ElectionPort {
   private hello(): Buffer {
     const { announced, multiAddressEnabled = false, serverId } = this.options;
     const protocol = multiAddressEnabled ? ElectionProtocol.V2 : ElectionProtocol.V1;
-    const addresses = (multiAddressEnabled ? announced : announced.slice(0, 1)).map(formatHostAndPort);
+    const addresses = (multiAddressEnabled ? announced : announced.slice(0, 1)).map(addressOf);
     return encodeInitialMessage({ protocol, serverId, addresses: addresses.join('|') });
   }
 

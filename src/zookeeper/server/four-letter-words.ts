@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/address.ts';
 import { hex } from '../../base/hex.ts';
 import type { Env } from '../../env/env.ts';
 import { CONFIG_PATH } from '../tree/path.ts';
@@ -263,8 +264,7 @@ export class FourLetterWords implements OperatorWords {
 }
 
 function address(connection: ClientConnection): string {
-  const host = connection.remoteHost;
-  return `/${host.includes(':') ? `[${host}]` : host}:${connection.remotePort}`;
+  return `/${addressOf({ host: connection.remoteHost, port: connection.remotePort })}`;
 }
 
 /** One line of `stat` and `cons` (ServerCnxn.dumpConnectionInfo). */

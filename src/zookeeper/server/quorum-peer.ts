@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/address.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import {
@@ -8,7 +9,6 @@ import {
 } from '../election/fast-leader-election.ts';
 import {
   electionAddressesOf,
-  formatHostAndPort,
   keepsQuorumAddress,
   type PeerRole,
   type PeerSpec,
@@ -468,5 +468,5 @@ export class QuorumPeer implements ElectionPeer, TermHost {
 }
 
 function electionAddresses(peer: PeerSpec): string {
-  return electionAddressesOf(peer).map(formatHostAndPort).join('|');
+  return electionAddressesOf(peer).map(addressOf).join('|');
 }

@@ -1,3 +1,4 @@
+import { addressOf } from '../../base/address.ts';
 import { assert } from '../../base/assert.ts';
 import type { Env } from '../../env/env.ts';
 import type { Listener } from '../../env/net.ts';
@@ -145,7 +146,7 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
   const { core, listener } = server;
   const { tree } = core;
   const host = reachableHost(listener.host);
-  const address = `${host.includes(':') ? `[${host}]` : host}:${listener.port}`;
+  const address = addressOf({ host, port: listener.port });
   env.log.info('listening for clients', { address, zxid: `0x${tree.lastProcessedZxid.toString(16)}` });
   const securePort = config.secureClientPort === undefined ? undefined : core.securePort.port;
   if (securePort !== undefined) env.log.info('listening for clients by TLS', { port: securePort });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause } from '../../../src/clients/kafka/cluster/pause.ts';
+import { pause } from '../../../src/base/pause.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
 import { znodeHandlers } from '../../../src/console/server/areas/znodes.ts';
 import { Clusters } from '../../../src/console/server/clusters.ts';

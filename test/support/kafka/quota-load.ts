@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { pause } from '../../../src/clients/kafka/cluster/pause.ts';
+import { pause } from '../../../src/base/pause.ts';
 import type { Env } from '../../../src/env/env.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';

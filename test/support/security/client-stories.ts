@@ -1,9 +1,9 @@
 /** What our clients meet at a secured broker: the same at ours in the simulation and at Apache's. */
 import assert from 'node:assert/strict';
+import { pause } from '../../../src/base/pause.ts';
 import type { AclBinding } from '../../../src/clients/kafka/admin/acls.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import type { ClusterOptions } from '../../../src/clients/kafka/cluster/cluster-options.ts';
-import { pause } from '../../../src/clients/kafka/cluster/pause.ts';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';

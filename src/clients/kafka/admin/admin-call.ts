@@ -1,10 +1,10 @@
+import { pause } from '../../../base/pause.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Answered, Cluster, CoordinatorType, Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { pause } from '../cluster/pause.ts';
 import { BrokerError, isKafkaError, KafkaError } from '../kafka-error.ts';
 import type { ApiMessages } from '../network/broker-connection.ts';
 import type { CallOptions } from './call-options.ts';

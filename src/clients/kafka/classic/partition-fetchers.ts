@@ -1,3 +1,4 @@
+import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../wire/kafka/messages/01-fetch.ts';
@@ -8,7 +9,6 @@ import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import { endsSession } from '../../zookeeper/zookeeper-error.ts';
 import type { BrokerPool } from '../cluster/broker-pool.ts';
 import type { BrokerNode } from '../cluster/cluster-metadata.ts';
-import { pause } from '../cluster/pause.ts';
 import { KafkaError } from '../kafka-error.ts';
 import type { BrokerRegistry } from './broker-registry.ts';
 import type { OwnedPartition } from './owned-partition.ts';

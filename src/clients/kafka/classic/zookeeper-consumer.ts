@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { pause } from '../../../base/pause.ts';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
@@ -6,7 +7,6 @@ import type { ZooKeeperClient } from '../../zookeeper/zookeeper-client.ts';
 import { endsSession, ZooKeeperError } from '../../zookeeper/zookeeper-error.ts';
 import type { BrokerPool } from '../cluster/broker-pool.ts';
 import { atLeast } from '../cluster/cluster-options.ts';
-import { pause } from '../cluster/pause.ts';
 import { KafkaError } from '../kafka-error.ts';
 import { classicConnections } from './classic-connections.ts';
 import {

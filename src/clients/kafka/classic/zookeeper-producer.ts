@@ -1,5 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import { getOrPut } from '../../../base/get-or-put.ts';
+import { pause } from '../../../base/pause.ts';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
@@ -11,7 +12,6 @@ import { endsSession } from '../../zookeeper/zookeeper-error.ts';
 import type { BrokerPool } from '../cluster/broker-pool.ts';
 import type { BrokerNode } from '../cluster/cluster-metadata.ts';
 import { atLeast } from '../cluster/cluster-options.ts';
-import { pause } from '../cluster/pause.ts';
 import { BrokerError, isRetriable, KafkaError, throwIfError } from '../kafka-error.ts';
 import { serialized } from '../producer/serialized.ts';
 import type { SerdeContext } from '../serde.ts';

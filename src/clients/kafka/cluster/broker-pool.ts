@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { KafkaError } from '../kafka-error.ts';
@@ -11,7 +12,6 @@ import { backoffMs } from './backoff.ts';
 import type { BrokerNode } from './cluster-metadata.ts';
 import type { Address, ConnectionSettings } from './cluster-options.ts';
 import type { ConnectionTroubles } from './connection-troubles.ts';
-import { pause } from './pause.ts';
 
 /**
  * Requests of one channel share a connection. The coordinator has its own, so that heartbeats do not wait behind

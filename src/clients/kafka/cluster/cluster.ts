@@ -1,3 +1,4 @@
+import { pause } from '../../../base/pause.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
@@ -28,7 +29,6 @@ import { type BrokerNode, ClusterMetadata, type NewLeader, type TopicInfo } from
 import { type ClusterOptions, type ClusterSettings, clusterSettings } from './cluster-options.ts';
 import { ConnectionTroubles } from './connection-troubles.ts';
 import { metadataAfter } from './metadata-after.ts';
-import { pause } from './pause.ts';
 
 export type CoordinatorType = 'group' | 'transaction' | 'share';
 

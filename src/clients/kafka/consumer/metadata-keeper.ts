@@ -1,8 +1,8 @@
+import { pause } from '../../../base/pause.ts';
 import { inBackground, type Timer } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { pause } from '../cluster/pause.ts';
 import { BrokerError, isRetriable } from '../kafka-error.ts';
 import { isRefusal } from '../network/authentication-error.ts';
 import type { Subscription } from './subscription.ts';

@@ -1,5 +1,5 @@
+import { pause } from '../../../base/pause.ts';
 import { backoffMs } from '../cluster/backoff.ts';
-import { pause } from '../cluster/pause.ts';
 import type { AssignedPartition } from '../consumer/assigned-partition.ts';
 import type { ReceivedRecord } from '../consumer/consumer-record.ts';
 import { isRetriable, KafkaError } from '../kafka-error.ts';

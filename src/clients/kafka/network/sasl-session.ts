@@ -1,3 +1,4 @@
+import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import {
   type ClientLogin,
@@ -15,7 +16,6 @@ import {
   SaslAuthenticateResponse,
 } from '../../../wire/kafka/messages/36-sasl-authenticate.ts';
 import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts';
-import { pause } from '../cluster/pause.ts';
 import type { BrokerApiVersions } from './api-versions.ts';
 import { AuthenticationError } from './authentication-error.ts';
 import type { BrokerSecurity, LeadingLogin, SaslExchange } from './broker-security.ts';

@@ -1,3 +1,4 @@
+import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import {
@@ -20,7 +21,6 @@ import {
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { pause } from '../cluster/pause.ts';
 import { BrokerError, KafkaError } from '../kafka-error.ts';
 import type { ProducerIdAndEpoch } from './producer-batch.ts';
 import { NO_PRODUCER } from './producer-batch.ts';

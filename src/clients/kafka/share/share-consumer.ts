@@ -1,3 +1,4 @@
+import { pause } from '../../../base/pause.ts';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
@@ -8,7 +9,6 @@ import {
 } from '../../../wire/kafka/messages/76-share-group-heartbeat.ts';
 import { Bell } from '../cluster/bell.ts';
 import { Cluster } from '../cluster/cluster.ts';
-import { pause } from '../cluster/pause.ts';
 import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { isPrompt } from '../consumer/fetch/make-record.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';

@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
+import { pause } from '../../../base/pause.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { pause } from '../cluster/pause.ts';
 import { BrokerError, KafkaError } from '../kafka-error.ts';
 import type { Acknowledgements } from './acknowledgements.ts';
 import { type AcquiredBatch, ShareBroker, type ShareRequestSettings } from './share-broker.ts';

@@ -1,3 +1,4 @@
+import { pause } from '../../../base/pause.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { CreateTopicsRequest, CreateTopicsResponse } from '../../../wire/kafka/messages/19-create-topics.ts';
 import { DeleteTopicsRequest, DeleteTopicsResponse } from '../../../wire/kafka/messages/20-delete-topics.ts';
@@ -9,7 +10,6 @@ import {
   CreatePartitionsRequest,
   CreatePartitionsResponse,
 } from '../../../wire/kafka/messages/37-create-partitions.ts';
-import { pause } from '../../kafka/cluster/pause.ts';
 import { hasType } from '../error-kinds.ts';
 import { protocolError } from '../error-types.ts';
 import {

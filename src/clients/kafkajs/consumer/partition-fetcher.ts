@@ -1,6 +1,6 @@
+import { pause } from '../../../base/pause.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../wire/kafka/messages/01-fetch.ts';
-import { pause } from '../../kafka/cluster/pause.ts';
 import { hasType } from '../error-kinds.ts';
 import { protocolError } from '../error-types.ts';
 import { KafkaJSConnectionError } from '../errors.ts';

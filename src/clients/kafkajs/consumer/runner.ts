@@ -1,4 +1,4 @@
-import { pause } from '../../kafka/cluster/pause.ts';
+import { pause } from '../../../base/pause.ts';
 import { hasType, isOfMembership, isRebalancing } from '../error-kinds.ts';
 import {
   KafkaJSFetcherRebalanceError,

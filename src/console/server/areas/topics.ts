@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts';
+import { pause } from '../../../base/pause.ts';
 import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
 import type { NewTopic } from '../../../clients/kafka/admin/topics.ts';
-import { pause } from '../../../clients/kafka/cluster/pause.ts';
 import { isKafkaError } from '../../../clients/kafka/kafka-error.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
 import type { TopicRow, topicCalls } from '../../api/topics.ts';

@@ -1,3 +1,4 @@
+import { addressOf } from '../../../base/address.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { encodeJson, type JsonValue, members, ZnodeObject } from '../json.ts';
 
@@ -87,6 +88,5 @@ function endpoints(path: string, json: ZnodeObject): RegisteredEndpoint[] {
 }
 
 function connectionString(endpoint: RegisteredEndpoint): string {
-  const host = endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host;
-  return `${endpoint.listenerName}://${host}:${endpoint.port}`;
+  return `${endpoint.listenerName}://${addressOf(endpoint)}`;
 }

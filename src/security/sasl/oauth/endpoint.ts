@@ -1,9 +1,10 @@
 import { fileURLToPath } from 'node:url';
+import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import { openAsync } from '../../../env/off-thread.ts';
 import type { TlsContext } from '../../../env/tls.ts';
 import type { HttpAnswer } from '../../../http/http-answer.ts';
-import { exchange, type OutgoingRequest, pause } from '../../../http/http-client.ts';
+import { exchange, type OutgoingRequest } from '../../../http/http-client.ts';
 import { textOfFile } from '../../../storage/text-file.ts';
 
 /** Where keys or tokens come from: a file, or an identity provider. */
@@ -68,7 +69,7 @@ export async function fetchText(
       first ??= error;
       const waitMs = Math.min(backoffMs, endMs - env.clock.monotonicMs());
       if (waitMs <= 0 || signal.aborted) throw first;
-      await pause(env, waitMs, signal);
+      await pause(env.timers, waitMs, signal).catch(() => Promise.reject(first));
     }
   }
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { pause } from '../../../../src/clients/kafka/cluster/pause.ts';
+import { pause } from '../../../../src/base/pause.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
 import { deadLetters } from '../../../../src/clients/kafka/handlers/dead-letters.ts';

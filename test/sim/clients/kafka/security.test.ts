@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
+import { pause } from '../../../../src/base/pause.ts';
 import { checkSecurity } from '../../../../src/cli/doctor/security.ts';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
-import { pause } from '../../../../src/clients/kafka/cluster/pause.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { ShareConsumer } from '../../../../src/clients/kafka/share/share-consumer.ts';

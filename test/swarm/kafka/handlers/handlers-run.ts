@@ -1,5 +1,5 @@
 import { getOrPut } from '../../../../src/base/get-or-put.ts';
-import { pause } from '../../../../src/clients/kafka/cluster/pause.ts';
+import { pause } from '../../../../src/base/pause.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
 import { deadLetters } from '../../../../src/clients/kafka/handlers/dead-letters.ts';

@@ -1,9 +1,9 @@
 import { MalformedError } from '../../../../base/malformed-error.ts';
+import { pause } from '../../../../base/pause.ts';
 import { type Timer, together } from '../../../../env/timers.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { backoffMs } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { pause } from '../../cluster/pause.ts';
 import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
 import { isRefusal } from '../../network/authentication-error.ts';
 import type { GroupMetadata } from '../consumer-offsets.ts';

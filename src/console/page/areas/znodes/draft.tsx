@@ -1,3 +1,4 @@
+import { bytesOfHex } from '../../../../base/hex.ts';
 import { fromBase64, hexOf, isJson, utf8Of } from '../../ui/byte-forms.ts';
 import { t } from './texts.ts';
 
@@ -23,10 +24,7 @@ export function draftOf(base64: string | null): Draft {
 }
 
 function bytesOf({ form, typed }: Draft): Uint8Array | undefined {
-  if (form === 'text') return new TextEncoder().encode(typed);
-  const digits = typed.replace(/\s/g, '');
-  if (digits.length % 2 === 1 || /[^0-9a-f]/i.test(digits)) return undefined;
-  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+  return form === 'text' ? new TextEncoder().encode(typed) : bytesOfHex(typed);
 }
 
 export function base64Of(draft: Draft): string {

@@ -1,3 +1,4 @@
+import { bytesOfHex } from '../../../../base/hex.ts';
 import { Producer } from '../../../../clients/kafka/producer/producer.ts';
 import type { ProducerRecord } from '../../../../clients/kafka/producer/producer-record.ts';
 import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
@@ -19,8 +20,8 @@ export async function bytesOf(
   if (content === null) return null;
   if (content.form === 'text') return Buffer.from(content.text);
   if (content.form === 'hex') {
-    const digits = content.text.replace(/\s/g, '');
-    if (digits.length % 2 === 0 && !/[^0-9a-f]/i.test(digits)) return Buffer.from(digits, 'hex');
+    const bytes = bytesOfHex(content.text);
+    if (bytes !== undefined) return Buffer.from(bytes);
     throw new ConsoleError('BAD_INPUT', `${name} is no hex: give two of 0-9 and a-f for each byte`);
   }
   try {

@@ -1,4 +1,4 @@
-import { pause } from '../../../../clients/kafka/cluster/pause.ts';
+import { pause } from '../../../../base/pause.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import { KafkaError } from '../../../../clients/kafka/kafka-error.ts';
 import type { Cursor, ShownRecord, TailStep } from '../../../api/records.ts';

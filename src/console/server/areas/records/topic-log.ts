@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../../base/get-or-put.ts';
+import { pause } from '../../../../base/pause.ts';
 import { Cluster } from '../../../../clients/kafka/cluster/cluster.ts';
 import type { ClusterOptions } from '../../../../clients/kafka/cluster/cluster-options.ts';
-import { pause } from '../../../../clients/kafka/cluster/pause.ts';
 import type { AbortedTransaction } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
 import {
   EARLIEST_TIMESTAMP,

@@ -1,5 +1,5 @@
+import { pause } from '../../../../base/pause.ts';
 import { unlessAborted } from '../../../../base/unless-aborted.ts';
-import { pause } from '../../../../clients/kafka/cluster/pause.ts';
 import { checkPath } from '../../../../clients/zookeeper/path.ts';
 import { watchOnce } from '../../../../clients/zookeeper/recipes/contender.ts';
 import type { ZooKeeperClient } from '../../../../clients/zookeeper/zookeeper-client.ts';

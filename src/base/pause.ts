@@ -1,4 +1,4 @@
-import type { Timers } from '../../../env/timers.ts';
+import type { Timers } from '../env/timers.ts';
 
 /** Resolves after `delayMs`, or rejects with the signal's reason as soon as that is aborted. */
 export function pause(timers: Timers, delayMs: number, signal?: AbortSignal): Promise<void> {
