@@ -100,8 +100,8 @@ export interface ScanReport {
   readonly thrown: { readonly count: number; readonly message: string } | null;
   /** Keys and values that name a schema, and that the filter saw as bytes all the same. */
   readonly undecoded: number;
-  /** Partitions that have no leader, and are left out. */
-  readonly leaderless: number;
+  /** Partitions that have no leader that answers, and are left out. */
+  readonly leaderless: readonly number[];
 }
 
 /** All matching records between two lines, oldest first. It is that while the scan goes on too, which may thus be stopped. */

@@ -97,6 +97,18 @@ it('with a broker dead, lists say what they lack and no change is made by half',
     assert.equal((await call('topics', {})).total, 1);
   }));
 
+it('a page waits some seconds for a leader that is silent, and goes on without it', () =>
+  withConsole({ 'zookeeper.session.timeout.ms': '18000' }, async ({ cluster, call }) => {
+    const { clock } = cluster.host(1).env;
+    cluster.sim.network.isolate('broker-2');
+    const beganMs = clock.monotonicMs();
+    const pages = [];
+    for await (const { records, leaderless } of call('records.page', { topic: 'orders' }))
+      pages.push([records.length, leaderless]);
+    assert.deepEqual(pages, [[3, [1]]]);
+    assert.ok(clock.monotonicMs() - beganMs < 4000);
+  }));
+
 it('a live view outlasts a broker, and shows no old record of a partition that comes back', () =>
   withConsole({ 'zookeeper.session.timeout.ms': '10000' }, async ({ cluster, producer, call }) => {
     const follow = () => {
@@ -107,7 +119,7 @@ it('a live view outlasts a broker, and shows no old record of a partition that c
           const step = await steps.next();
           assert.ok(!step.done);
           places.push(...step.value.records.map(({ partition, offset }) => `${partition}@${offset}`));
-          if (step.value.leaderless === leaderless && places.length >= leastRecords) return places;
+          if (step.value.leaderless.length === leaderless && places.length >= leastRecords) return places;
         }
       };
     };

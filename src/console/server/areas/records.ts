@@ -32,7 +32,7 @@ export function recordsHandlers(parts: AreaParts): Handlers<typeof recordsCalls>
     if (log.leaderless.length > 0)
       throw new ConsoleError(
         'LEADER_NOT_AVAILABLE',
-        `${topic}-${partition} has no leader: try again later`,
+        `${topic}-${partition} has no leader that answers: try again later`,
         409,
       );
     const lanes = (await lanesAt(log, { offset })).map((lane) => ({

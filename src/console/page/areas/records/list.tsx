@@ -101,6 +101,13 @@ function Preview({ shown }: { shown: ShownBytes }) {
   );
 }
 
+const MOST_NAMED = 50;
+
+function named(partitions: readonly number[]): string {
+  const more = partitions.length > MOST_NAMED ? ` … (${count(partitions.length)})` : '';
+  return partitions.slice(0, MOST_NAMED).join(', ') + more;
+}
+
 /** What a scan has left out. */
 export function Remarks({ report: { thrown, undecoded, leaderless } }: { report: ScanReport }) {
   return (
@@ -113,7 +120,7 @@ export function Remarks({ report: { thrown, undecoded, leaderless } }: { report:
         </p>
       )}
       {undecoded > 0 && <p class="notice warn">{t.asBytes(count(undecoded))}</p>}
-      {leaderless > 0 && <p class="notice warn">{t.leaderless(count(leaderless))}</p>}
+      {leaderless.length > 0 && <p class="notice warn">{t.leaderless(named(leaderless))}</p>}
     </>
   );
 }

@@ -61,8 +61,8 @@ export const t = texts({
     (some: string) => `表达式在 ${some} 条消息上抛出错误，这些消息未显示。第一个错误：`,
   ],
   leaderless: [
-    (some: string) => `Partitions left out because they have no leader: ${some}.`,
-    (some: string) => `${some} 个分区没有 leader，未包含在内。`,
+    (some: string) => `Partitions left out because no leader answers for them: ${some}.`,
+    (some: string) => `以下分区没有可用的 leader，未包含在内：${some}。`,
   ],
   asBytes: [
     (some: string) => `Keys and values that could not be decoded, which the filter saw as bytes: ${some}.`,

@@ -3,7 +3,7 @@ import { recordJson, type StoredRecord } from '../../../../clients/kafka/consume
 import type { Cursor, Decoded, Origin } from '../../../api/records.ts';
 import { ConsoleError } from '../../console-error.ts';
 import type { Reading } from './reading.ts';
-import { goesBackwards, type Lane, lanesAt, scan } from './scan.ts';
+import { givenCursor, goesBackwards, type Lane, lanesAt, scan } from './scan.ts';
 
 interface Format {
   readonly contentType: string;
@@ -75,11 +75,12 @@ export async function lanesToExport(
   from: Origin,
   until: Cursor | undefined,
 ): Promise<Lane[]> {
-  if (log.leaderless.length > 0 && until === undefined) {
-    const text = `${log.leaderless.length} partitions have no leader and would be missing: wait, or export the others one by one`;
+  const [starts, ends] = [new Map(givenCursor(log, from)), until && new Map(until)];
+  const missing = log.leaderless.filter((one) => !ends || (ends.get(one) ?? 0) > (starts.get(one) ?? 0));
+  if (missing.length > 0) {
+    const text = `${missing.length} partitions have no leader that answers and would be missing: wait, or export the others one by one`;
     throw new ConsoleError('LEADER_NOT_AVAILABLE', text, 409);
   }
-  const ends = until && new Map(until);
   return (await lanesAt(log, from)).map((lane) => {
     const { partition, start, end, position } = goesBackwards(from)
       ? { ...lane, position: lane.start, end: lane.position }

@@ -21,7 +21,7 @@ export interface Reading {
 export function reportOf({ log, filter }: Reading, lanes: readonly Lane[], isBackwards = false): ScanReport {
   const left = lanes.reduce((sum, lane) => sum + offsetsLeft(lane, isBackwards), 0);
   const { scanned, thrown, undecoded } = filter;
-  return { scanned, thrown, undecoded, leaderless: log.leaderless.length, left };
+  return { scanned, thrown, undecoded, leaderless: log.leaderless, left };
 }
 
 export class Readings {

@@ -8,7 +8,7 @@ import {
   findOffsets,
   LATEST_TIMESTAMP,
 } from '../../../../clients/kafka/consumer/list-offsets.ts';
-import { BrokerError, throwIfError } from '../../../../clients/kafka/kafka-error.ts';
+import { BrokerError, isRetriable, throwIfError } from '../../../../clients/kafka/kafka-error.ts';
 import type { Env } from '../../../../env/env.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../../wire/kafka/messages/01-fetch.ts';
@@ -20,6 +20,8 @@ const API = { request: FetchRequest, response: FetchResponse };
 const VERSIONS = { min: 4, max: 12 };
 /** Of all brokers together. */
 const MOST_FETCH_BYTES = 8 * 1024 * 1024;
+/** A broker that has died stays the leader until its session has run out, and its machine may not even refuse. */
+const CONNECT_MS = 3000;
 
 export interface Want {
   readonly partition: number;
@@ -42,7 +44,7 @@ export class TopicLog {
   private readonly cluster: Cluster;
   private readonly selection: Omit<Selection, 'filter'>;
   partitionCount = 0;
-  /** Those of the selection that have a leader. */
+  /** Those of the selection whose leader answers. */
   partitions: readonly number[] = [];
   leaderless: readonly number[] = [];
 
@@ -51,7 +53,7 @@ export class TopicLog {
     this.topic = selection.topic;
     this.signal = signal;
     this.selection = selection;
-    this.cluster = new Cluster(env, options);
+    this.cluster = new Cluster(env, { ...options, connectTimeoutMs: CONNECT_MS });
   }
 
   close(): void {
@@ -60,7 +62,8 @@ export class TopicLog {
 
   /** Finds out which partitions there are now. */
   async describe(): Promise<void> {
-    const { cluster, topic, signal } = this;
+    const { cluster, topic, signal, env } = this;
+    const beganMs = env.clock.monotonicMs();
     const metadata = await cluster.retry(() => cluster.askMetadata([topic], false), { signal });
     throwIfError(metadata.topicErrors.get(topic) ?? ErrorCode.NONE, `topic ${topic}`);
     const all = metadata.topics.get(topic)?.partitions.map(({ partition }) => partition) ?? [];
@@ -69,9 +72,28 @@ export class TopicLog {
       throw new ConsoleError('NO_PARTITION', `${topic} has the partitions 0 to ${all.length - 1}`, 404);
     const chosen = only === undefined ? all : [only];
     this.partitionCount = all.length;
-    const isLed = (partition: number) => metadata.leaderOf(topic, partition) !== undefined;
+    const leaderOf = (partition: number) => metadata.leaderOf(topic, partition)?.id;
+    // Where a login is slow, the first has been.
+    const patienceMs = CONNECT_MS + env.clock.monotonicMs() - beganMs;
+    const living = await this.living(new Set(chosen.flatMap((one) => leaderOf(one) ?? [])), patienceMs);
+    const isLed = (partition: number) => living.has(leaderOf(partition) ?? -1);
     this.partitions = chosen.filter(isLed);
     this.leaderless = chosen.filter((partition) => !isLed(partition));
+  }
+
+  /** It costs nothing where all live: the connections are those that are read by. */
+  private async living(brokers: ReadonlySet<number>, patienceMs: number): Promise<ReadonlySet<number>> {
+    const living = new Set<number>();
+    const attempts = [...brokers].map((id) =>
+      this.cluster.connectTo(id).then(
+        () => living.add(id),
+        (error: unknown) => isRetriable(error) || Promise.reject(error),
+      ),
+    );
+    const over = new AbortController();
+    const patience = pause(this.env.timers, patienceMs, over.signal);
+    await Promise.race([Promise.all(attempts), patience]).finally(() => over.abort());
+    return living;
   }
 
   starts(partitions = this.partitions): Promise<Offsets> {
