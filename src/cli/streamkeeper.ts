@@ -20,7 +20,7 @@ function createProgram(json: boolean): Command {
     .version(SOFTWARE_VERSION)
     .exitOverride()
     // With --json, what is wrong with the command line is an object, too.
-    .configureOutput({ outputError: (text, write) => (json ? undefined : write(text)) });
+    .configureOutput({ outputError: (text, write) => (json ? undefined : write(withHint(text))) });
   if (!json) program.showHelpAfterError('(--help behind the verb tells what it takes)');
   declareStart(program);
   declareAdminVerbs(program);
@@ -41,14 +41,27 @@ function withDefaultVerb(args: readonly string[]): readonly string[] {
   return isOfStart ? ['start', ...args] : args;
 }
 
+/** `start` has the flags of `console` behind a prefix, which is too far for Commander's own suggestions. */
+function withHint(message: string): string {
+  return message.replace(/(unknown option '--([\w-]+).*')(?:\n\(Did you mean .*)?/, (whole, said, name) => {
+    const isMeant = (flag: string) =>
+      args[0] === 'start' ? flag.endsWith(`-${name}`) : `--${name}` === `--console${flag.slice(1)}`;
+    const options = program.commands.find((verb) => verb.name() === args[0])?.options ?? [];
+    const meant = options.flatMap(({ long, negate }) => (long && !negate && isMeant(long) ? long : []));
+    if (meant.length === 0) return whole;
+    return `${said}\n(Did you mean ${meant.length > 1 ? 'one of ' : ''}${meant.join(', ')}?)`;
+  });
+}
+
 allowClosedOutput(endUnprinted);
-const args = process.argv.slice(2);
+const args = withDefaultVerb(process.argv.slice(2));
 const json = args.includes('--json');
+const program = createProgram(json);
 try {
-  await createProgram(json).parseAsync(withDefaultVerb(args), { from: 'user' });
+  await program.parseAsync(args, { from: 'user' });
 } catch (error) {
   if (!(error instanceof CommanderError)) throw error;
   const isHelp = error.exitCode === 0 || error.code === 'commander.help';
-  if (!isHelp && json) createOutput(true).error('USAGE', error.message.replace(/^error: /, ''));
+  if (!isHelp && json) createOutput(true).error('USAGE', withHint(error.message).replace(/^error: /, ''));
   process.exitCode = isHelp ? error.exitCode && EXIT.usage : EXIT.usage;
 }

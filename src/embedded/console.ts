@@ -1,4 +1,5 @@
 import { isLoopback } from '../base/loopback.ts';
+import { type SchemaRegistryOptions, settingsOf } from '../clients/schema-registry/options.ts';
 import { type RunningConsole, startConsole } from '../console/server/console-server.ts';
 import { DEFAULT_CONSOLE_PORT, makeToken } from '../console/server/guard.ts';
 import type { Env } from '../env/env.ts';
@@ -18,6 +19,16 @@ interface Behind {
 }
 
 const KEEPS_OUT = /ssl|sasl|auth|secur|\.acl/i;
+
+/** The client of the registry is made at the first visit, which is too late to tell of a mistake. */
+export function checkRegistry({ log }: Env, registry: SchemaRegistryOptions): void {
+  if (typeof registry !== 'object') throw new StartError('console.schemaRegistry is an object: { url }');
+  try {
+    settingsOf(registry, log);
+  } catch (error) {
+    throw new StartError(`console.schemaRegistry: ${(error as Error).message}`);
+  }
+}
 
 export async function startOwnConsole(
   env: Env,

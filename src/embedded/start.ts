@@ -101,6 +101,8 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     options.storage === 'memory' ? '/streamkeeper' : resolve(options.storage?.directory ?? 'data');
   const real = createNodeEnv({ logLevel: options.logLevel ?? 'warn' });
   const env: Env = inMemory ? { ...real, disk: new MemoryDisk(real.clock) } : real;
+  const registry = typeof options.console === 'object' && options.console?.schemaRegistry;
+  if (registry) (await import('./console.ts')).checkRegistry(real, registry);
   const host = options.host ?? '127.0.0.1';
   const outside =
     options.zookeeper !== undefined && 'connect' in options.zookeeper ? options.zookeeper : undefined;

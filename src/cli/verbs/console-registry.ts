@@ -22,7 +22,6 @@ export function takeRegistry(
   }
   const url = flag ?? inFile?.split(',')[0]?.trim();
   if (!url) return undefined;
-  // The console of `start` makes its client at the first visit, which is too late to tell.
   if (!/^https?:\/\/[^?#]+$/i.test(url) || !URL.canParse(url))
     throw new UsageError('the address of a schema registry is http(s)://host[:port][/path]');
   const login = process.env[VARIABLE] || userInfo;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { inspect } from 'node:util';
 import { type StartOptions, start } from '../../../src/embedded/index.ts';
 import { Daemon } from '../../../tools/peers/process.ts';
 import { Workspace } from '../../../tools/workspace.ts';
-import { launcher } from '../../support/command.ts';
+import { launcher, runScript } from '../../support/command.ts';
 import { ConsoleCaller } from '../../support/console.ts';
 
 const FREE = { zookeeper: { port: 0 }, kafka: { port: 0 }, storage: 'memory' } satisfies StartOptions;
@@ -29,6 +29,32 @@ it('an embedded console serves its page and the servers beside it', async () => 
 it('a port that was asked for and is taken ends the start', async () => {
   const port = Number(new URL(consoleUrl).port);
   await assert.rejects(start({ ...FREE, console: { port } }), /is taken: choose another with --console-port/);
+});
+
+it("a mistake in the registry's options is refused before anything is started or written", async () => {
+  const storage = { directory: join(workspace.path, 'never') };
+  for (const [schemaRegistry, message] of [
+    [{ url: '127.0.0.1:8081' }, /^console\.schemaRegistry: the URL of a schema registry is http/],
+    [{ url: 'http://127.0.0.1:8081', retries: -1 }, /retries is a whole number/],
+    ['http://127.0.0.1:8081' as never, /is an object: \{ url \}/],
+  ] as const) {
+    const started = start({ ...FREE, storage, console: { schemaRegistry } }).then(({ close }) => close());
+    await assert.rejects(started, { name: 'StartError', message });
+  }
+  assert.ok(!existsSync(storage.directory));
+});
+
+it('a flag of the one verb given to the other is answered with its name there', async () => {
+  for (const [args, hint] of [
+    [['start', '--read-only'], "'--read-only'\n(Did you mean --console-read-only?)\n"],
+    [['--port=0', '--json'], 'one of --zookeeper-port, --kafka-port, --console-port, --metrics-port?'],
+    [['console', '--console-port', '0'], '(Did you mean --port?)'],
+    [['start', '--memry'], '(Did you mean --memory?)'],
+  ] as const) {
+    const { code, stdout, stderr } = await runScript(launcher('streamkeeper'), args);
+    assert.equal(code, 2);
+    assert.ok((stdout + stderr).includes(hint), stdout + stderr);
+  }
 });
 
 it('the console of secured servers acts as admin, for who has its token', async () => {
