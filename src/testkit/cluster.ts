@@ -58,8 +58,8 @@ const CONSUMER_DEFAULTS = { autoOffsetReset: 'earliest', autoCommitIntervalMs: 2
 /** The options of a client, without the address. */
 type Own<Options> = Omit<Options, 'bootstrapServers' | 'connectString'>;
 
-/** What `producer`, `consumer`, `shareConsumer`, `admin` or `zookeeperClient` has made. */
-type Client = { close(): Promise<void> };
+/** What `producer`, `consumer`, `shareConsumer`, `admin`, `zookeeperClient` or `kafkajs` has made, or a client of the last. */
+type Client = { close(): Promise<void> } | { disconnect(): Promise<void> } | Kafka;
 
 /** Who has set a limit wants to see it kept. */
 const pollsOf = (options: { maxPollIntervalMs?: number }) => ({

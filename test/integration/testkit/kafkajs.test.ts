@@ -54,7 +54,7 @@ it('a consumer of kafkajs that is killed within its handler leaves the record to
   const first = await member(kafka, () => new Promise(() => begin()));
   await cluster.topic('orders').produce('one');
   await begun;
-  await cluster.kill(first.consumer as never);
+  await cluster.kill(first.consumer);
   await cluster.group('billing').shouldBeStable({ members: 1 });
   assert.throws(() => kafka.consumer({ groupId: 'billing' }), /call cluster.kafkajs\(\) again/);
   await cluster.advance('1 min');
@@ -68,11 +68,11 @@ it('a consumer of kafkajs that is frozen loses its place, and joins again when i
 }, async () => {
   await using cluster = await startCluster({ topics: { orders: 1 }, patience: '30 s', logLevel: 'silent' });
   const { consumer, values } = await member(cluster.kafkajs());
-  cluster.freeze(consumer as never);
+  cluster.freeze(consumer);
   await cluster.topic('orders').produce('one');
   await cluster.advance('1 min');
   assert.deepEqual([(await cluster.group('billing').describe())?.members, values], [[], []]);
-  cluster.thaw(consumer as never);
+  cluster.thaw(consumer);
   await cluster.advance('10 s');
   await cluster.group('billing').shouldHaveOffsets({ 'orders-0': 1 });
 });
@@ -83,8 +83,8 @@ it('clients of one Kafka are killed together, and not by naming one of them', as
   const producer = kafka.producer();
   await producer.connect();
   await member(kafka);
-  await assert.rejects(cluster.kill(producer as never), /give that Kafka to mean them all/);
-  await cluster.kill(kafka as never);
+  await assert.rejects(cluster.kill(producer), /give that Kafka to mean them all/);
+  await cluster.kill(kafka);
   await assert.rejects(producer.send({ topic: 'orders', messages: [{ value: 'late' }] }));
   await cluster.advance('1 min');
   assert.deepEqual((await cluster.group('billing').describe())?.members, []);
