@@ -63,6 +63,10 @@ export async function makeTemplate(layout: Layout, log: Log): Promise<Template> 
     for (const { name } of topics)
       partitions.set(name, servers.nodes.images()[0]?.topic(name)?.partitions.size ?? 0);
     await servers.stop();
+    // Or each seed replays the log.
+    const [id, ...others] = layout.zookeeperIds;
+    if (id !== undefined && others.length === 0)
+      await blueprint.compactZooKeeper(id, sim.host(hostNameOf({ role: 'zookeeper', id })).restart());
   });
   const disks = new Map([...sim.network.hosts].map(([name, { disk }]) => [name, disk]));
   return { blueprint, disks, partitions };
