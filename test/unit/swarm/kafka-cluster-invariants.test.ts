@@ -84,6 +84,25 @@ const compactedLog = (...records: [offset: number, key: string, value: string][]
   isCompacted: true,
   records: records.map(([offset, key, value]) => ({ offset, key, value, timestamp: 0 })),
 });
+const cleaned = (broker: number, from: number, to: number): Observation => ({
+  kind: 'cleaned',
+  broker,
+  partition: P,
+  from,
+  to,
+});
+/** Broker 1 serves one key at the offsets 3 and 5. */
+const servesKeyTwice = (invokedAt: number): Observation => ({
+  kind: 'fetched',
+  reader: 'reader',
+  broker: 1,
+  partition: P,
+  fetchOffset: 0,
+  highWatermark: 100,
+  isCompacted: true,
+  records: [3, 5].map((offset) => ({ offset, key: 'k', value: `v${offset}`, timestamp: 0 })),
+  invokedAt,
+});
 
 const a = batch(0, 'a');
 const b = batch(1, 'b');
@@ -107,6 +126,7 @@ class Judges {
     rules.replicaHighWatermarkIsMonotone(this.durability),
     rules.acknowledgedIsCommitted(this.logs),
     rules.compactionKeepsLastValues(this.logs),
+    rules.compactedIsNotServed(),
   ];
 
   see(observation: Observation): void {
@@ -225,6 +245,19 @@ const CASES: readonly Case[] = [
       compactedLog(),
     ],
   },
+  ...[
+    [cleaned(1, 0, 5), servesKeyTwice(1)],
+    [cleaned(1, 6, 9), servesKeyTwice(1)],
+    [cleaned(2, 5, 6), servesKeyTwice(1)],
+    // It was asked before.
+    [cleaned(1, 5, 6), servesKeyTwice(0)],
+    // The replica has another log now.
+    [cleaned(1, 5, 6), cleaned(1, 0, 0), servesKeyTwice(2)],
+  ].map((kept) => ({
+    rule: 'what compaction has removed is not served',
+    broken: [cleaned(1, 5, 6), servesKeyTwice(1)],
+    kept,
+  })),
 ];
 
 describe('the rules for clusters of brokers', () => {

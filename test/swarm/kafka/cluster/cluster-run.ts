@@ -252,6 +252,7 @@ class ClusterRun implements SystemRun {
       rules.replicaHighWatermarkIsMonotone(durability),
       rules.acknowledgedIsCommitted(committed),
       rules.compactionKeepsLastValues(committed),
+      rules.compactedIsNotServed(),
       clientRules.noInventions(),
       clientRules.contiguousOffsets(),
       clientRules.equalLogs(),

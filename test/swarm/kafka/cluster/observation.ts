@@ -54,6 +54,8 @@ export type ClusterObservation =
   | ({ kind: 'role'; logEnd: number; highWatermark: number } & ReplicaSight)
   /** The high watermark of a replica moved, past these batches. */
   | ({ kind: 'high watermark'; from: number; to: number; batches: readonly SeenBatch[] } & ReplicaSight)
+  /** The cleaner has been through the keys between two offsets of the log that a replica has now; none when they are equal. */
+  | { kind: 'cleaned'; broker: number; partition: string; from: number; to: number }
   /** A replica's directory failed in the very event that moved its high watermark: nobody sees what that has passed. */
   | ({ kind: 'unreadable' } & BrokerLife & { partition: string; asLeader?: UnseenCommit })
   /** A broker's machine lost power, with records in its page cache only. */

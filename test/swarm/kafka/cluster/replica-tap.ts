@@ -20,6 +20,7 @@ interface Known {
 /** Watches the replicas of one life of a broker from within: looks at each after every event. */
 export class ReplicaTap {
   private readonly known = new Map<string, Known>();
+  private readonly cleaned = new Map<string, { log: UnifiedLog; from: number; to: number }>();
   private readonly named = new Map<Partition, { readonly topicId: string; readonly name: string }>();
   private readonly life: BrokerLife;
   private readonly replicas: ReplicaManager;
@@ -48,6 +49,7 @@ export class ReplicaTap {
       // Until the controller has told its role, a log is only what was found on the disk.
       if (localLog === undefined || partition.leaderEpoch < 0) continue;
       this.lookAt(partition, localLog);
+      this.lookAtCleaning(this.nameOf(partition), localLog);
     }
   }
 
@@ -86,6 +88,16 @@ export class ReplicaTap {
     const name = this.names.of(topicPartition.topic, topicId, topicPartition.partition);
     this.named.set(partition, { topicId, name });
     return name;
+  }
+
+  /** Only cleanings that were seen count: a checkpoint may be of records that a truncation has replaced since. */
+  private lookAtCleaning(partition: string, log: UnifiedLog): void {
+    const to = log.cleanable.cleanedOffset ?? 0;
+    const before = this.cleaned.get(partition);
+    if (before?.log === log && before.to === to) return;
+    const from = before?.log === log ? Math.min(before.from, to) : to;
+    this.cleaned.set(partition, { log, from, to });
+    this.tell({ kind: 'cleaned', broker: this.life.broker, partition, from, to });
   }
 
   private lookAt(partition: Partition, log: UnifiedLog): void {

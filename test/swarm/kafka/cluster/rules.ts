@@ -197,3 +197,37 @@ export function compactionKeepsLastValues(logs: CommittedLogs): ClusterInvariant
     },
   };
 }
+
+/**
+ * A record that a cleaning has been through leaves no earlier one of its key to be fetched from that replica. Each
+ * replica cleans for itself, and a fetch that was under way meanwhile may have been answered before.
+ */
+export function compactedIsNotServed(): ClusterInvariant {
+  const cleanings = new Map<string, { from: number; to: number; at: number }>();
+  let position = 0;
+  return {
+    name: 'what compaction has removed is not served',
+    see(observation) {
+      const at = position++;
+      if (observation.kind !== 'cleaned' && observation.kind !== 'fetched') return undefined;
+      const { broker, partition } = observation;
+      const replica = `${partition} on broker ${broker}`;
+      if (observation.kind === 'cleaned') {
+        cleanings.set(replica, { from: observation.from, to: observation.to, at });
+        return undefined;
+      }
+      const cleaned = cleanings.get(replica);
+      if (cleaned === undefined || observation.invokedAt <= cleaned.at) return undefined;
+      const offsets = new Map<string | null, number>();
+      for (const { key, offset } of observation.records) {
+        if (offset >= cleaned.to) break;
+        const earlier = offsets.get(key);
+        if (earlier !== undefined && offset >= cleaned.from) {
+          return `${replica} is cleaned below offset ${cleaned.to}, and serves ${key} at ${earlier} and at ${offset}`;
+        }
+        offsets.set(key, offset);
+      }
+      return undefined;
+    },
+  };
+}
