@@ -209,4 +209,11 @@ export const regressions: readonly Regression[] = [
     story:
       'a power loss took a batch that was never acknowledged from a compacted log and kept the empty segment behind it; the simulation allows that hole now, as the broker and Apache do',
   },
+  {
+    system: 'kafka-cluster',
+    seed: 459,
+    steps: 10_000,
+    story:
+      'a follower came back with a high watermark among records that it had compacted away, and the simulation took that for the end of its log',
+  },
 ];

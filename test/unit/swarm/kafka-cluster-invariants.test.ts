@@ -268,6 +268,17 @@ describe('the rules for clusters of brokers', () => {
     });
   }
 
+  it('a compacted replica may lack the records right below its high watermark only when it has later ones', () => {
+    const c = batch(2, 'c');
+    const committed = leads(1, 0, a, b, c).highWatermark(0);
+    const comesBackWith = (...log: SeenBatch[]) =>
+      ({ ...follows(2, 0, ...log).highWatermark(0, 2), isCompacted: true }) as Observation;
+
+    assert.deepEqual(judge([committed, comesBackWith(a, c)]), []);
+    assert.deepEqual(judge([committed, comesBackWith(a)]), [MATCHING]);
+    assert.deepEqual(judge([committed, comesBackWith(a, otherB, c)]), [MATCHING]);
+  });
+
   it('replicas are equal in the end: broken and kept', () => {
     const logs = new Map([
       [1, [a, b]],

@@ -151,6 +151,9 @@ export class CommittedLogs {
     );
     const at = firstDifference(due, batches, isCompacted);
     if (at === undefined) return undefined;
+    // A high watermark from a checkpoint may lie among records that have made way for later ones.
+    if (isCompacted && at >= endOf(batches) && move.read(to, this.endOf(partition))?.length !== 0)
+      return undefined;
     const whose = isLeader ? `broker ${broker}, its leader,` : `broker ${broker}`;
     const text = `${partition} has at offset ${at} on ${whose} ${show(find(batches, at))}, committed is ${show(find(log.batches, at))}`;
     return { rule, text };
