@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { addressOf } from '../../base/address.ts';
 import type { Env } from '../../env/env.ts';
 import type { ZkStores } from '../zk/stores.ts';
 import type { BrokerRegistration } from '../zk/znodes/broker-id.ts';
@@ -35,9 +36,7 @@ export class BrokerPresence {
   }
 
   get bootstrapServers(): string {
-    return this.registration()
-      .endpoints.map(({ host, port }) => `${host}:${port}`)
-      .join(',');
+    return this.registration().endpoints.map(addressOf).join(',');
   }
 
   /** Resolves when no other process is registered under this broker's id. */

@@ -107,3 +107,13 @@ describe('an embedded start that cannot be', () => {
     });
   });
 });
+
+it('an address of IPv6 stands in brackets among the bootstrap servers', async () => {
+  const config = {
+    listeners: 'PLAINTEXT://127.0.0.1:0,SIX://127.0.0.1:0',
+    'advertised.listeners': 'PLAINTEXT://127.0.0.1:0,SIX://[::1]:19092',
+    'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,SIX:PLAINTEXT',
+  };
+  await using servers = await start({ ...quiet, zookeeper: { port: 0 }, kafka: { config } });
+  assert.match(servers.bootstrapServers, /^127\.0\.0\.1:\d+,\[::1\]:19092$/);
+});
