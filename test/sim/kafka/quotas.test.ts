@@ -100,7 +100,8 @@ describe('rates stay within 5 % of', () => {
         load.fetch('one', 'read'),
         load.fetch('other', 'read'),
         load.mutations('grower', TOPIC, 1, 1),
-        load.connections(),
+        // One alone is held for up to a second when it is refused, and misses turns that the quota would give it.
+        load.connections(undefined, 3),
       ]);
       assertWithinQuota(written, 10_000);
       assertWithinQuota({ ...one, perSecond: one.perSecond + other.perSecond }, 10_000);
