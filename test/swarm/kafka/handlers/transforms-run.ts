@@ -1,5 +1,6 @@
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
+import { isKafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { SimulatedSystem, SystemRun } from '../../system.ts';
@@ -106,6 +107,9 @@ class TransformsRun implements SystemRun {
     try {
       const retry = { attempts: Number.POSITIVE_INFINITY, backoff: 20 };
       await producer.transform(consumer, copy, { size: 1 + random.below(20), retry, signal: endOf(life) });
+    } catch (error) {
+      // Who is told to end does not wait for the outcome of a commit, and says that it is open.
+      if (!(life.isEnding && isKafkaError(error, 'TIMED_OUT'))) throw error;
     } finally {
       await Promise.allSettled([consumer.close({ timeoutMs: 1000 }), producer.close({ timeoutMs: 1000 })]);
     }
