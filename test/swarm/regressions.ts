@@ -216,4 +216,11 @@ export const regressions: readonly Regression[] = [
     story:
       'a follower came back with a high watermark among records that it had compacted away, and the simulation took that for the end of its log',
   },
+  {
+    system: 'kafka-handlers',
+    seed: 199,
+    steps: 3000,
+    story:
+      'a member of KIP-848 was removed for not saying in time that it had given a partition up, and went on with those that it had kept',
+  },
 ];

@@ -37,7 +37,7 @@ export const plantedBugsScenario: Scenario = {
   shows:
     'simulate finds five classic mistakes, and their mended forms survive (PLANTED_SEEDS sets how many seeds)',
   fullOnly: true,
-  plan: { minutes: 30 },
+  plan: { minutes: 15 },
   async run({ say }) {
     const seeds = Number(process.env['PLANTED_SEEDS'] ?? DEFAULT_SEEDS);
     assert.ok(Number.isInteger(seeds) && seeds > 0, 'PLANTED_SEEDS has to be a whole number from 1 on');

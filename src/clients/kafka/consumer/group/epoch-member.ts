@@ -138,18 +138,15 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
     return body;
   }
 
-  accepted({ memberEpoch, assignment }: EpochAnswer): void {
+  accepted(answer: EpochAnswer): void {
+    const { memberEpoch } = answer;
     // An answer to what was said before it left, or lost its place.
     if (!this.isMember || memberEpoch < 0) return;
     this.memberEpoch = memberEpoch;
     if (this.state === 'joining') this.state = 'stable';
-    if (assignment !== null) {
-      this.target = new Map(
-        assignment.topicPartitions.map(({ topicId, partitions }) => [
-          topicId,
-          partitions.toSorted((a, b) => a - b),
-        ]),
-      );
+    const target = assignmentOf(answer);
+    if (target !== undefined) {
+      this.target = target;
       if (!this.isReconciled) this.state = 'reconciling';
       else if (this.state === 'reconciling') this.state = 'stable';
     }
@@ -232,6 +229,17 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
     this.current = undefined;
     this.told = {};
   }
+}
+
+/** Undefined where it is as it was said before. */
+export function assignmentOf({ assignment }: EpochAnswer): AssignedPartitions | undefined {
+  if (assignment === null) return undefined;
+  return new Map(
+    assignment.topicPartitions.map(({ topicId, partitions }) => [
+      topicId,
+      partitions.toSorted((a, b) => a - b),
+    ]),
+  );
 }
 
 function same(a: AssignedPartitions, b: AssignedPartitions): boolean {

@@ -11,7 +11,13 @@ import { Heartbeats } from '../../heartbeat/heartbeats.ts';
 import { newMemberId } from '../../heartbeat/member-id.ts';
 import { BrokerError, isKafkaError, isRetriable, KafkaError, throwIfError } from '../../kafka-error.ts';
 import type { GroupMetadata } from '../consumer-offsets.ts';
-import { type EpochAnswer, type EpochHeartbeat, EpochMember, type Wanted } from './epoch-member.ts';
+import {
+  assignmentOf,
+  type EpochAnswer,
+  type EpochHeartbeat,
+  EpochMember,
+  type Wanted,
+} from './epoch-member.ts';
 import type { Goodbye, GroupMembership, MembershipHost } from './group-membership.ts';
 import { Tenure } from './tenure.ts';
 
@@ -258,11 +264,16 @@ export class EpochMembership implements GroupMembership {
     const askedMs = this.cluster.env.clock.monotonicMs();
     // It says goodbye, for want of polls.
     if (!this.member.isMember) this.changed();
+    const { owned, toReconcile } = this.member;
     const answer = await this.ask(body);
     if (answer.errorCode === ErrorCode.NONE && this.member.isMember) {
       const { heartbeatIntervalMs } = answer;
-      const sessionMs = Math.min(LEAST_SESSION_MS, HEARTBEATS_IN_A_SESSION * heartbeatIntervalMs);
-      this.tenure.confirm(askedMs, Math.max(sessionMs, 2 * heartbeatIntervalMs), heartbeatIntervalMs);
+      const usualMs = Math.min(LEAST_SESSION_MS, HEARTBEATS_IN_A_SESSION * heartbeatIntervalMs);
+      const sessionMs = Math.max(usualMs, 2 * heartbeatIntervalMs);
+      const target = assignmentOf(answer) ?? toReconcile ?? owned;
+      // Who does not say in time that it has given partitions up loses all of them, however often it beats.
+      if (takesAway(target, owned)) this.tenure.prolong(askedMs, sessionMs, heartbeatIntervalMs);
+      else this.tenure.confirm(askedMs, sessionMs, heartbeatIntervalMs);
     }
     return answer;
   }
@@ -288,6 +299,14 @@ export class EpochMembership implements GroupMembership {
       throw new KafkaError('UNSUPPORTED', `${error.message}: ${remedy}`, { cause: error });
     }
   }
+}
+
+function takesAway(target: AssignedPartitions, owned: AssignedPartitions): boolean {
+  if (target === owned) return false;
+  return [...owned].some(([topicId, partitions]) => {
+    const kept = new Set(target.get(topicId));
+    return partitions.some((partition) => !kept.has(partition));
+  });
 }
 
 function keyOf({ topics, pattern }: Wanted): string {
