@@ -9,13 +9,17 @@ export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 /** Samples that are rendered in one go, and what each takes. */
 const SLICE = 256;
 const SAMPLE_US = 3;
+/** A broker with few partitions is told of in one piece. */
+const PIECE_CHARACTERS = 64 * 1024;
+/** Without them the library makes some for each sample, and keeps them all in a weak map. */
+const NO_SHARED_LABELS = {};
 
 /** Prometheus' text format of what `sources` tell, in pieces. Others have their turns while a long one is made. */
 export async function renderMetrics(
   timers: Pick<Timers, 'soon'>,
   sources: readonly MetricSource[],
 ): Promise<Buffer[]> {
-  const { Registry } = await import('prom-client');
+  const { default: Registry } = await import('prom-client/lib/registry.js');
   await Promise.all(sources.map((source) => source.prepareMetrics?.()));
   const byName = new Map<string, MetricFamily[]>();
   for (const source of sources) {
@@ -24,17 +28,22 @@ export async function renderMetrics(
   const registry = new Registry();
   const pace = new Pace(timers);
   const pieces: Buffer[] = [];
+  let piece = '';
   for (const families of byName.values()) {
     let isFirst = true;
     for (const { family, samples } of slices(families)) {
       const text = await render(registry, family, samples);
-      pieces.push(Buffer.from(`${isFirst ? text : withoutHead(text)}\n`));
+      piece += `${isFirst ? text : withoutHead(text)}\n`;
       isFirst = false;
+      if (piece.length >= PIECE_CHARACTERS) {
+        pieces.push(Buffer.from(piece));
+        piece = '';
+      }
       pace.spend(samples.length * SAMPLE_US);
       if (pace.isSpent) await pace.nextTurn();
     }
   }
-  return pieces;
+  return [...pieces, Buffer.from(piece)];
 }
 
 function* slices(families: readonly MetricFamily[]): Iterable<{ family: MetricFamily; samples: Sample[] }> {
@@ -57,6 +66,7 @@ function render(registry: Registry, { name, help, type }: MetricFamily, samples:
   const values = samples.map(({ value, labels, suffix }) => ({
     value,
     labels,
+    sharedLabels: NO_SHARED_LABELS,
     metricName: suffix === undefined ? name : name + suffix,
   }));
   const metric = { name, get: () => ({ name, help, type, values }) };

@@ -1,6 +1,6 @@
 import type { Summary } from '../base/summary.ts';
 
-export type Labels = Readonly<Record<string, string>>;
+export type Labels = Readonly<Record<string, string | number>>;
 
 /** One line of an exposition. */
 export interface Sample {

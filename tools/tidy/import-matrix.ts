@@ -134,7 +134,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
 /** Packages that src may use, and where. */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   pino: ['env/node'],
-  'prom-client': ['metrics/exposition.ts'],
+  'prom-client': ['metrics/exposition.ts', 'metrics/prom-client.d.ts'],
   commander: ['cli'],
   preact: ['console/page'],
   valibot: ['console/api', 'console/server'],

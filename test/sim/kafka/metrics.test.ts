@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, it } from 'node:test';
+import { renderMetrics } from '../../../src/metrics/exposition.ts';
 import type { Observed } from '../../../src/metrics/routes.ts';
 import { Exposition } from '../../support/exposition.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
@@ -17,7 +18,7 @@ const BATCH = testBatch({ count: 5 });
 
 // Simulated time would run on while modules are read from the real disk.
 before(async () => {
-  await import('prom-client');
+  await renderMetrics({ soon: setImmediate }, []);
   await import('../../../src/metrics/endpoint.ts');
   await import('../../../src/kafka/server/metrics/serving-metrics.ts');
 });

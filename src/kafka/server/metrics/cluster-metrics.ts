@@ -30,7 +30,7 @@ export function* clusterMetrics(image: ClusterImage): Iterable<MetricFamily> {
       image.brokers.values(),
       ({ id, endpoints: [first] }) => ({
         address: first ? `${first.host}:${first.port}` : '',
-        id: String(id),
+        id,
       }),
       () => 1,
     ),

@@ -114,11 +114,7 @@ function* ofPartitions(progress: readonly Progress[], which: 'offset' | 'lag'): 
   for (const { labels, partitions } of progress) {
     yield* each(
       partitions,
-      ({ partition }) => ({
-        consumergroup: labels.consumergroup,
-        partition: String(partition),
-        topic: labels.topic,
-      }),
+      ({ partition }) => ({ consumergroup: labels.consumergroup, partition, topic: labels.topic }),
       (one) => one[which],
     );
   }

@@ -18,8 +18,12 @@ export function* each<T>(
   }
 }
 
+/**
+ * The number stays one. The engine knows objects by the names of their fields, and once it has seen a `{ topic, partition }`
+ * with text in the second, it compiles every request's path anew, and slower.
+ */
 export function partitionLabels({ topic, partition }: TopicPartition): Labels {
-  return { topic, partition: String(partition) };
+  return { topic, partition };
 }
 
 export function countOf<T>(things: Iterable<T>, counts: (thing: T) => boolean): number {
