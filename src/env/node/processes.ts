@@ -1,3 +1,4 @@
+import { executionAsyncResource } from 'node:async_hooks';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import {
   closeSync,
@@ -157,6 +158,12 @@ export function closeOnSignal(close: () => Promise<void>, onError: (error: unkno
 }
 
 /**
+ * Full collections that find no tick alive make the engine forget the shape of ticks, and `process.nextTick` then takes
+ * five times as long for the rest of the process' life. Every answer leaves by a tick.
+ */
+const keptTicks: object[] = [];
+
+/**
  * For a process that is a server and nothing else: lets the heap grow to a multiple before the next full
  * collection. A server's heap is small and its buffers, which the engine counts too, come and go by the hundred
  * megabytes: by the engine's own measure it would collect everything every 25 MB of network traffic.
@@ -165,6 +172,7 @@ export function tuneEngineForServer(): void {
   setFlagsFromString('--heap-growing-percent=300');
   // Node 20 has no compiler between the quickest and the best one, which would come after some 10,000 requests.
   if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=16000');
+  process.nextTick(() => keptTicks.push(executionAsyncResource()));
 }
 
 /**
