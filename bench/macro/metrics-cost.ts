@@ -13,6 +13,7 @@ import type { Workspace } from '../../tools/workspace.ts';
 import { createTopic } from './kafka-loads.ts';
 import { latency } from './light/latency.ts';
 import { produce } from './light/produce.ts';
+import { onOwnCores } from './own-cores.ts';
 import { format } from './table.ts';
 
 interface Job {
@@ -80,11 +81,11 @@ interface Spent {
 /** A broker, with an endpoint or without. */
 class Side {
   readonly bootstrap: string;
-  private readonly daemon: Daemon;
+  readonly pid: number;
   private readonly url: string | undefined;
 
   constructor(daemon: Daemon, port: number, url: string | undefined) {
-    this.daemon = daemon;
+    this.pid = daemon.pid;
     this.bootstrap = `127.0.0.1:${port}`;
     this.url = url;
   }
@@ -97,7 +98,7 @@ class Side {
 
   /** From the scheduler, in nanoseconds: ticks of 10 ms are too coarse for a turn. */
   cpuMs(): number {
-    const tasks = `/proc/${this.daemon.pid}/task`;
+    const tasks = `/proc/${this.pid}/task`;
     const ofTask = (task: string) => Number.parseInt(readFileSync(`${tasks}/${task}/schedstat`, 'utf8'), 10);
     return readdirSync(tasks).reduce((sum, task) => sum + ofTask(task), 0) / 1e6;
   }
@@ -207,9 +208,11 @@ async function measurePair(
     const early = isOnFirst ? await start(onPort, `127.0.0.1:${metricsPort}`) : undefined;
     const off = await start(offPort, '');
     const on = early ?? (await start(onPort, `127.0.0.1:${metricsPort}`));
-    const outcomes: Outcome[] = [];
-    for (const load of loads) outcomes.push(await compare(off, on, load, job.quick, clocks));
-    return { outcomes, scrapeMs: await cpuOfScrape(on) };
+    return await onOwnCores([off.pid, on.pid], async () => {
+      const outcomes: Outcome[] = [];
+      for (const load of loads) outcomes.push(await compare(off, on, load, job.quick, clocks));
+      return { outcomes, scrapeMs: await cpuOfScrape(on) };
+    });
   } finally {
     await Promise.all(daemons.map((daemon) => daemon.stop('SIGKILL')));
     rmSync(workspace.dir(home), { recursive: true });
