@@ -32,7 +32,8 @@ interface Load {
   readonly turns: number;
   /** Turns that do not count, an even number. The first load meets processes that have compiled nothing yet. */
   readonly warmUps: number;
-  run(bootstrap: string, topic: string, records: number): Promise<unknown>;
+  /** `before`: the records of earlier turns. */
+  run(bootstrap: string, topic: string, records: number, before: number): Promise<unknown>;
 }
 
 export const metricsLoads: readonly Load[] = [
@@ -51,7 +52,8 @@ export const metricsLoads: readonly Load[] = [
     records: 100,
     turns: 80,
     warmUps: 40,
-    run: (bootstrap, topic, records) => latency(bootstrap, topic, { records, warmUp: 0 }),
+    run: (bootstrap, topic, records, endOffset) =>
+      latency(bootstrap, topic, { records, warmUp: 0, endOffset }),
   },
   // The last, for the system writes its gigabyte back while the next one would run.
   {
@@ -132,12 +134,13 @@ async function compare(
     if (turn === -warmUps / 2) for (let left = FIRST_SCRAPES; left > 0; left--) await on.scrape();
     // From here to the end, since a broker collects garbage and writes in the other's turns too.
     if (turn === 0) for (const { side, spent } of both) spent.cpuMs = -side.cpuMs();
+    const before = (warmUps + turn) * records;
     for (const { side, spent, topic } of turn % 2 === 0 ? both : both.toReversed()) {
       const isCounted = side === on && turn >= 0;
       const sinceMs = clocks.get(load) ?? SCRAPE_EVERY_MS / 2;
       const isDue = isCounted && sinceMs >= SCRAPE_EVERY_MS;
       const from = performance.now();
-      await Promise.all([load.run(side.bootstrap, topic, records), isDue && side.scrape()]);
+      await Promise.all([load.run(side.bootstrap, topic, records, before), isDue && side.scrape()]);
       const tookMs = performance.now() - from;
       if (turn >= 0) spent.wallMs += tookMs;
       if (isCounted) clocks.set(load, sinceMs + tookMs - (isDue ? SCRAPE_EVERY_MS : 0));

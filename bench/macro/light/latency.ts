@@ -8,6 +8,8 @@ export interface LatencyLoad {
   readonly records: number;
   /** Records before those, which are not timed. */
   readonly warmUp?: number;
+  /** Where the partition ends. A reader that began before that would stay behind, and never wait. */
+  readonly endOffset?: number;
 }
 
 export interface Latencies {
@@ -35,7 +37,7 @@ export async function latency(bootstrap: string, topic: string, load: LatencyLoa
   });
   const times: number[] = [];
   const { warmUp = WARM_UP } = load;
-  let offset = 0;
+  let offset = load.endOffset ?? 0;
   for (let count = 0; count < warmUp + load.records; count++) {
     const sent = new Promise<void>((resolve) => {
       tellSent = resolve;
