@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setMaxListeners } from 'node:events';
 import { test } from 'node:test';
 import { pause } from '../../../src/base/pause.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
@@ -14,6 +15,7 @@ async function stage(zk: ZkSimulation) {
   let server = await zk.start();
   const clusters = new Clusters(env, options);
   const closing = new AbortController();
+  setMaxListeners(0, closing.signal);
   const handlers = znodeHandlers({ env, options, clusters, closing: closing.signal });
   const writer = await ZooKeeperClient.connect(env, { connectString });
   await writer.create('/a');
@@ -121,6 +123,27 @@ story('a page is told of a lost connection and of an expired session, and goes o
   await on.writer.create('/a/later');
   assert.equal((await one.next()).marks[0]?.numChildren, 1);
   await one.leave();
+});
+
+story('the pages of a large node are in one order, whether it has been sorted or not', async (on) => {
+  const names = Array.from({ length: 3000 }, (_, at) => `${at % 2 ? 'N' : 'm'}${(at * 7919) % 3001}`);
+  await on.writer.multi(names.map((name) => ({ op: 'create', path: `/a/${name}` })));
+  names.sort();
+  // The page at 2,900 has all sorted.
+  for (const from of [0, 1, 450, 950, 2900, 0, 450])
+    for (const [filter, passing] of [
+      ['', names],
+      ['n1', names.filter((name) => name.startsWith('N1'))],
+    ] as const) {
+      const { total, children } = await on.handlers.znodeChildren(
+        { path: '/a', filter, from, size: 50 },
+        on.signal,
+      );
+      assert.deepEqual(
+        [total, children.map(({ name }) => name)],
+        [passing.length, passing.slice(from, from + 50)],
+      );
+    }
 });
 
 story('a large node is listed again only after a rest, and says so until then', async (on) => {

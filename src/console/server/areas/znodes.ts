@@ -34,17 +34,19 @@ export function znodeHandlers(parts: AreaParts): Handlers<typeof znodeCalls> {
     async znodeChildren({ path, filter, from, size }, signal) {
       const { names, ...listing } = await listings.of(await clusters.zookeeper(), path);
       const { zk } = await treeFor(signal);
-      const wanted = filter.toLowerCase();
-      const passing = wanted === '' ? names : names.filter((name) => name.toLowerCase().includes(wanted));
-      const children = passing.slice(from, from + size).map(async (name): Promise<ZnodeChild[]> => {
+      const page = names.page(filter, from, size);
+      const children = page.names.map(async (name): Promise<ZnodeChild[]> => {
         const stat = await orMissing(zk.exists(childOf(path, name)));
         return stat === 'absent' ? [] : [{ name, stat: stat === 'denied' ? null : shownStat(stat) }];
       });
-      return { total: passing.length, children: (await Promise.all(children)).flat(), ...listing };
+      return { total: page.total, children: (await Promise.all(children)).flat(), ...listing };
     },
     async znodeContest({ path }, signal) {
       const { names, ...listing } = await listings.of(await clusters.zookeeper(), path);
-      return { ...(await contestAt(await treeFor(signal), path, names, CONTENDERS_SHOWN)), ...listing };
+      return {
+        ...(await contestAt(await treeFor(signal), path, names.inAnyOrder, CONTENDERS_SHOWN)),
+        ...listing,
+      };
     },
     znodeDescendants: async ({ path }, signal) => (await treeFor(signal)).zk.getAllChildrenNumber(path),
     znodesClusterId: async () => (await clusters.admin().describeCluster()).clusterId,

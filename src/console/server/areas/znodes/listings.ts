@@ -4,10 +4,9 @@ import type { Env } from '../../../../env/env.ts';
 import type { Timer } from '../../../../env/timers.ts';
 import type { FromListing } from '../../../api/znodes.ts';
 import { ConsoleError } from '../../console-error.ts';
+import { LARGE, Names } from './names.ts';
 import { stampOf } from './nodes.ts';
 
-/** From here on a listing is worth keeping, and too dear to sort by the numbers in its names. */
-const LARGE = 2000;
 /** With names of usual length these fill the 64 MiB that the client takes in one answer. */
 export const MOST_CHILDREN = 1_000_000;
 const MOST_KEPT_BYTES = 96 * 1024 * 1024;
@@ -17,14 +16,8 @@ const KEPT_MS = 60_000;
 const DUTY = 1 / 10;
 const LEAST_REST_MS = 1000;
 
-const byNumbers = new Intl.Collator('en', { numeric: true }).compare;
-
-export function sorted(names: string[]): string[] {
-  return names.length < LARGE ? names.sort(byNumbers) : names.sort();
-}
-
 interface Kept {
-  readonly names: Promise<readonly string[]>;
+  readonly names: Promise<Names>;
   readonly expiry: Timer;
   /** These are known once the names are. */
   pzxid?: number | bigint;
@@ -42,13 +35,13 @@ export class Listings {
   }
 
   /** `zk` is without a call's signal, for others may wait for the same listing. */
-  async of(zk: ZooKeeperOperations, path: string): Promise<FromListing & { names: readonly string[] }> {
+  async of(zk: ZooKeeperOperations, path: string): Promise<FromListing & { names: Names }> {
     const stat = await zk.exists(path);
-    if (stat === null) return { names: [], stamp: stampOf('absent'), isBehind: false };
+    if (stat === null) return { names: new Names([]), stamp: stampOf('absent'), isBehind: false };
     const stamp = stampOf(stat);
     if (stat.numChildren > MOST_CHILDREN) throw tooLarge(path, stat.numChildren);
     if (stat.numChildren < LARGE)
-      return { names: sorted(await zk.getChildren(path)), stamp, isBehind: false };
+      return { names: new Names(await zk.getChildren(path)), stamp, isBehind: false };
     const known = this.kept.get(path);
     const willDo = known && (known.pzxid === stat.pzxid || this.env.clock.monotonicMs() < known.restsUntilMs);
     const listing = willDo ? known : this.list(zk, path, stat.numChildren);
@@ -61,13 +54,12 @@ export class Listings {
     const beganMs = clock.monotonicMs();
     const names = zk.getChildren2(path).then(
       ({ children, stat }) => {
-        sorted(children);
         listing.pzxid = stat.pzxid;
         listing.bytes = children.reduce((sum, name) => sum + name.length + BYTES_PER_STRING, 0);
         const nowMs = clock.monotonicMs();
         listing.restsUntilMs = nowMs + Math.max(LEAST_REST_MS, (nowMs - beganMs) / DUTY);
         this.makeRoom(listing);
-        return children;
+        return new Names(children);
       },
       (error: unknown) => {
         // An answer that is too large costs the connection, which all pages share: that failure is kept too.

@@ -1,6 +1,7 @@
 import { childOf } from '../../../../clients/zookeeper/retry.ts';
 import type { Stat } from '../../../../wire/zookeeper/data.ts';
-import { MOST_CHILDREN, sorted } from './listings.ts';
+import { MOST_CHILDREN } from './listings.ts';
+import { sorted } from './names.ts';
 import { orMissing, type Tree } from './nodes.ts';
 
 /** Nodes that are read at a time, each of up to a megabyte. */
