@@ -36,7 +36,7 @@ export class Clusters {
     const { kafka } = this.addresses;
     if (kafka === undefined)
       throw new ConsoleError('NO_KAFKA', 'this console knows no brokers: start it with -b');
-    return { clientId: 'streamkeeper-console', apiTimeoutMs: PATIENCE_MS, ...kafka };
+    return { clientId: 'streamkeeper-console', apiTimeoutMs: PATIENCE_MS, isImpatient: true, ...kafka };
   }
 
   admin(): Admin {

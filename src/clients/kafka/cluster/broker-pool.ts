@@ -1,10 +1,10 @@
-import { assert } from '../../../base/assert.ts';
+import { getOrPut } from '../../../base/get-or-put.ts';
 import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
+import { ApiVersionsRequest, ApiVersionsResponse } from '../../../wire/kafka/messages/18-api-versions.ts';
 import { KafkaError } from '../kafka-error.ts';
-import type { BrokerApiVersions } from '../network/api-versions.ts';
-import { AuthenticationError } from '../network/authentication-error.ts';
+import { askForVersions, type BrokerApiVersions } from '../network/api-versions.ts';
 import { BrokerConnection } from '../network/broker-connection.ts';
 import { NetworkError } from '../network/network-error.ts';
 import type { SecuritySource } from '../security/security-source.ts';
@@ -50,6 +50,7 @@ export class BrokerPool {
   private readonly slots = new Map<string, Slot>();
   /** Of connections that are being made: a handshake or a login would keep the process. */
   private readonly attempts = new Set<AbortController>();
+  private readonly probes = new Map<OpenConnection, Promise<unknown>>();
   private readonly sweep: Timer;
   private closed = false;
   /** The newest that a broker told when it was connected to. */
@@ -70,6 +71,12 @@ export class BrokerPool {
 
   toBootstrap(address: Address): Promise<OpenConnection> {
     return this.to(`${address.host} ${address.port}`, address);
+  }
+
+  /** Resolves when the broker has answered once more: a connection stays open to one that has frozen. */
+  async answering(open: OpenConnection): Promise<OpenConnection> {
+    await getOrPut(this.probes, open, () => probe(open).finally(() => this.probes.delete(open)));
+    return open;
   }
 
   /** Levels of the cluster's features, as far as brokers that were connected to have told. */
@@ -190,33 +197,12 @@ export class BrokerPool {
   }
 }
 
+function probe({ connection, versions }: OpenConnection): Promise<unknown> {
+  const version = versions.highest(ApiVersionsRequest);
+  const messages = { request: ApiVersionsRequest, response: ApiVersionsResponse };
+  return connection.request(messages, version, askForVersions(version));
+}
+
 function closedError(): KafkaError {
   return new KafkaError('CLOSED', 'the client is closed');
-}
-
-/** Whether another broker is worth a try. After a refused login none is, as with Apache's clients. */
-export function isOfOneBroker(error: unknown): error is NetworkError {
-  return error instanceof NetworkError && !(error instanceof AuthenticationError);
-}
-
-/** The first address that answers, from a random one on. Rejects with why the last did not. */
-export async function firstReachable(
-  env: Env,
-  pool: BrokerPool,
-  addresses: readonly Address[],
-): Promise<OpenConnection> {
-  assert(addresses.length > 0, 'no bootstrap address');
-  const start = env.random.below(addresses.length);
-  const failures: string[] = [];
-  for (let index = 0; index < addresses.length; index++) {
-    const address = addresses[(start + index) % addresses.length];
-    assert(address !== undefined, 'an index within');
-    try {
-      return await pool.toBootstrap(address);
-    } catch (error) {
-      if (!isOfOneBroker(error)) throw error;
-      failures.push(error.message);
-    }
-  }
-  throw new NetworkError('unreachable', `no broker of bootstrapServers answers: ${failures.join('; ')}`);
 }

@@ -35,6 +35,11 @@ export interface ClusterOptions extends ClientSecurity {
   observer?: RequestObserver | undefined;
   /** @internal Hears, in the place of the log, of brokers that refuse this client or seem to speak another security protocol. */
   onConnectionTrouble?: ((error: NetworkError) => void) | undefined;
+  /**
+   * @internal For who has a person waiting. What any broker can answer goes to the first that gives a sign of life, at the price
+   * of a round trip and of further logins; and the time of a request to one broker also bounds the wait for its connection.
+   */
+  isImpatient?: boolean | undefined;
 }
 
 export const CLUSTER_OPTIONS: OptionNames<ClusterOptions> = {
@@ -54,6 +59,7 @@ export const CLUSTER_OPTIONS: OptionNames<ClusterOptions> = {
   securityConfig: true,
   observer: true,
   onConnectionTrouble: true,
+  isImpatient: true,
 };
 
 export interface Address {
@@ -65,6 +71,7 @@ type NoSetting =
   | 'bootstrapServers'
   | 'observer'
   | 'onConnectionTrouble'
+  | 'isImpatient'
   | 'securityConfig'
   | keyof ClientSecurity;
 

@@ -18,16 +18,11 @@ import type { ApiMessages } from '../network/broker-connection.ts';
 import { NetworkError } from '../network/network-error.ts';
 import { securitySource } from '../security/security-source.ts';
 import { backoffMs } from './backoff.ts';
-import {
-  BrokerPool,
-  type Channel,
-  firstReachable,
-  isOfOneBroker,
-  type OpenConnection,
-} from './broker-pool.ts';
+import { BrokerPool, type Channel, type OpenConnection } from './broker-pool.ts';
 import { type BrokerNode, ClusterMetadata, type NewLeader, type TopicInfo } from './cluster-metadata.ts';
 import { type ClusterOptions, type ClusterSettings, clusterSettings } from './cluster-options.ts';
 import { ConnectionTroubles } from './connection-troubles.ts';
+import { firstReachable, type Way } from './first-reachable.ts';
 import { metadataAfter } from './metadata-after.ts';
 
 export type CoordinatorType = 'group' | 'transaction' | 'share';
@@ -40,6 +35,9 @@ const COORDINATOR_KEY_TYPES: Readonly<Record<CoordinatorType, number>> = {
 
 /** When as many brokers have been told of for so long, no more are coming. */
 const BROKERS_SETTLED_MS = 5000;
+
+/** How long a client that `isImpatient` waits for one broker alone where any would do. */
+const HEAD_START_MS = 250;
 
 /** Errors that say: this broker does not coordinate the key, or not any more. */
 const COORDINATOR_MOVED: ReadonlySet<number> = new Set([
@@ -98,6 +96,7 @@ export class Cluster {
   readonly settings: ClusterSettings;
   private readonly pool: BrokerPool;
   private readonly troubles: ConnectionTroubles;
+  private readonly isImpatient: boolean;
   private known = ClusterMetadata.EMPTY;
   /** Topics that every refresh asks for; `undefined` for all of the cluster. */
   private tracked: Set<string> | undefined = new Set();
@@ -115,6 +114,7 @@ export class Cluster {
   constructor(env: Env, options: ClusterOptions) {
     this.env = env;
     this.settings = clusterSettings(options);
+    this.isImpatient = options.isImpatient === true;
     // Callers hear of what is not retriable.
     const warn = (error: NetworkError) => (error.retriable ? env.log.warn(error.message) : undefined);
     this.troubles = new ConnectionTroubles(options.onConnectionTrouble ?? warn);
@@ -236,7 +236,8 @@ export class Cluster {
     const nodeId = await unlessAborted(this.nodeOf(target), signal);
     const channel = options.channel ?? (typeof target === 'object' ? 'coordinator' : 'data');
     try {
-      const { connection, versions } = await unlessAborted(this.connect(nodeId, channel), signal);
+      const connecting = this.connectInTime(nodeId, channel, timeoutMs);
+      const { connection, versions } = await unlessAborted(connecting, signal);
       const version = versions.highest(messages.request, options.versions);
       const draft = typeof body === 'function' ? (body as (version: number) => Draft<Q>)(version) : body;
       const answer = connection.request(
@@ -381,6 +382,22 @@ export class Cluster {
     throw new BrokerError(ErrorCode.NOT_CONTROLLER, 'the cluster has no controller at the moment');
   }
 
+  /** Connecting goes on after the time is over, so that a slow login serves a later request. */
+  private connectInTime(nodeId: number | undefined, channel: Channel, timeoutMs: number | undefined) {
+    const connecting = this.connect(nodeId, channel);
+    if (!this.isImpatient || nodeId === undefined || timeoutMs === undefined) return connecting;
+    // A refusal says more than a timeout, and is heard only after the pause between attempts.
+    const node = this.known.brokers.get(nodeId);
+    const isPausing = node !== undefined && this.pool.isBackingOff(node);
+    const withinMs = Math.max(timeoutMs, isPausing ? 2 * this.settings.reconnectBackoffMaxMs : 0);
+    return new Promise<OpenConnection>((resolve, reject) => {
+      const timer = this.env.timers.after(withinMs, () =>
+        reject(new NetworkError('timed-out', `broker ${nodeId} has not answered within ${withinMs} ms`)),
+      );
+      connecting.finally(() => timer.cancel()).then(resolve, reject);
+    });
+  }
+
   private async connect(nodeId: number | undefined, channel: Channel): Promise<OpenConnection> {
     if (this.closed) throw new KafkaError('CLOSED', 'the client is closed');
     if (nodeId === undefined) return this.connectToAny();
@@ -395,25 +412,33 @@ export class Cluster {
     throw Object.assign(gone, { retriable: true });
   }
 
-  /** The least busy broker that is connected; else one that may be connected to; else the bootstrap servers again. */
-  private async connectToAny(): Promise<OpenConnection> {
+  private connectToAny(): Promise<OpenConnection> {
+    return firstReachable(this.env.timers, this.waysIn(), this.isImpatient ? HEAD_START_MS : undefined);
+  }
+
+  /** Brokers that are connected, the least busy first; those that may be connected to; the bootstrap servers again. */
+  private *waysIn(): Generator<Way, void> {
+    const { pool, isImpatient } = this;
+    const { random } = this.env;
+    const way = (isBootstrap: boolean, connect: Way['connect']): Way => ({
+      isBootstrap,
+      connect: isImpatient ? async () => pool.answering(await connect()) : connect,
+    });
     const nodes = [...this.known.brokers.values()];
     const connected = nodes
-      .map((node) => ({ node, load: this.pool.loadOf(node) }))
+      .map((node) => ({ node, load: pool.loadOf(node) }))
       .filter((entry): entry is { node: BrokerNode; load: number } => entry.load !== undefined)
-      .sort((a, b) => a.load - b.load)[0];
-    if (connected !== undefined) return this.pool.toBroker(connected.node, 'data');
-    const candidates = nodes.filter((node) => !this.pool.isBackingOff(node));
-    while (candidates.length > 0) {
-      const [node] = candidates.splice(this.env.random.below(candidates.length), 1);
-      if (node === undefined) break;
-      try {
-        return await this.pool.toBroker(node, 'data');
-      } catch (error) {
-        if (!isOfOneBroker(error)) throw error;
-      }
-    }
-    return firstReachable(this.env, this.pool, this.settings.bootstrap);
+      .sort((a, b) => a.load - b.load)
+      .map(({ node }) => node);
+    for (const node of connected) yield way(false, () => pool.toBroker(node, 'data'));
+    const others = nodes.filter((node) => !connected.includes(node) && !pool.isBackingOff(node));
+    while (others.length > 0)
+      for (const node of others.splice(random.below(others.length), 1))
+        yield way(false, () => pool.toBroker(node, 'data'));
+    const { bootstrap } = this.settings;
+    const start = random.below(bootstrap.length);
+    for (const address of [...bootstrap.slice(start), ...bootstrap.slice(0, start)])
+      yield way(true, () => pool.toBootstrap(address));
   }
 
   private tellListeners(): void {

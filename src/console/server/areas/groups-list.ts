@@ -8,7 +8,7 @@ import type { GroupRow, groupCalls, PositionRow } from '../../api/groups.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
 import { told } from '../console-error.ts';
 import { describeGroups, type Group, lagOf, positionsOf } from './groups-facts.ts';
-import { unlessFailed } from './topics-facts.ts';
+import { FIGURES_WITHIN_MS, unlessFailed } from './topics-facts.ts';
 
 const GROUPS_AT_ONCE = 500;
 
@@ -20,7 +20,7 @@ export async function listGroups(
   signal: AbortSignal,
 ): Promise<Given<ListCall>> {
   const [listings, unserved] = await Promise.all([
-    admin.listGroups({ signal }).settled(),
+    admin.listGroups({ signal, timeoutMs: FIGURES_WITHIN_MS }).settled(),
     withoutCoordinator(admin, signal),
   ]);
   const byBroker = [...listings.values()];
