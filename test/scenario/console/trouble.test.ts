@@ -12,6 +12,7 @@ import type { Handlers } from '../../../src/console/server/handlers.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 
 const kafka = { bootstrapServers: 'broker-1:9092' };
+const BOTH = { bootstrapServers: 'broker-1:9092,broker-2:9092' };
 
 /** Two brokers, and `orders` with a partition on each, which has three records. */
 async function withConsole(
@@ -38,9 +39,9 @@ async function withConsole(
   });
 }
 
-function stageOn(cluster: ClusterSimulation) {
+function stageOn(cluster: ClusterSimulation, ofConsole = kafka) {
   const { env } = cluster.sim.host('console');
-  const options = { host: '127.0.0.1', port: 0, kafka };
+  const options = { host: '127.0.0.1', port: 0, kafka: ofConsole };
   const clusters = new Clusters(env, options);
   const closing = new AbortController();
   setMaxListeners(0, closing.signal);
@@ -108,6 +109,102 @@ it('a page waits some seconds for a leader that is silent, and goes on without i
     assert.deepEqual(pages, [[3, [1]]]);
     assert.ok(clock.monotonicMs() - beganMs < 4000);
   }));
+
+type Stage = ReturnType<typeof stageOn>;
+
+async function tookMs(cluster: ClusterSimulation, work: () => Promise<unknown>): Promise<number> {
+  const { clock } = cluster.host(1).env;
+  const beganMs = clock.monotonicMs();
+  await work();
+  return clock.monotonicMs() - beganMs;
+}
+
+it('pages come from the brokers that answer, whichever address is tried first and whenever one freezes', () =>
+  withConsole({ 'zookeeper.session.timeout.ms': '10000' }, async ({ cluster }) => {
+    for (let round = 0; round < 16; round++) {
+      const stage = stageOn(cluster, BOTH);
+      const { call } = stage;
+      const wasOpenBefore = round % 4 >= 2;
+      if (wasOpenBefore) await call('topics', {});
+      const frozen = 1 + (round % 2);
+      const thaw = cluster.host(frozen).suspend();
+      const within = async (mostMs: number, look: () => Promise<unknown>) => {
+        const ms = await tookMs(cluster, look);
+        assert.ok(ms < mostMs, `${look} took ${ms} ms in round ${round}`);
+      };
+      for (let look = 0; look < 2; look++) await within(700, () => call('overview', {}));
+      await Promise.all([
+        within(4000, async () => {
+          const { rows } = await call('topicPartitions', { name: 'orders' });
+          assert.deepEqual(
+            rows.map(({ end }) => end),
+            frozen === 1 ? [null, 3] : [3, null],
+          );
+        }),
+        within(4000, async () => assert.equal((await call('groups', {})).failure?.code, 'TIMED_OUT')),
+        within(4000, async () => {
+          for await (const { records, leaderless } of call('records.page', { topic: 'orders' }))
+            assert.deepEqual([records.length, leaderless], [3, [frozen - 1]]);
+        }),
+      ]);
+      thaw();
+      await stage.close();
+      await cluster.sim.advance(10_000);
+    }
+  }));
+
+const LOSSES: readonly [string, number, (stage: Stage) => unknown][] = [
+  ['is killed', 600, ({ cluster }) => cluster.kill(2)],
+  ['freezes', 3600, ({ cluster }) => cluster.host(2).suspend()],
+  ['is cut off', 3600, ({ cluster }) => cluster.sim.network.isolate('broker-2')],
+];
+
+for (const [what, noticedWithinMs, lose] of LOSSES)
+  it(`a live view names the partition whose leader ${what}, goes on with the others, and follows the next leader at once`, () =>
+    withConsole({ 'zookeeper.session.timeout.ms': '10000' }, async (stage) => {
+      const { cluster, admin, producer, call } = stage;
+      const topic = 'copied';
+      await admin.createTopics([
+        {
+          name: topic,
+          assignments: [
+            [1, 2],
+            [2, 1],
+          ],
+        },
+      ]);
+      await cluster.sim.advance(1000);
+      const steps = call('records.tail', { topic })[Symbol.asyncIterator]();
+      const places: string[] = [];
+      const until = (holds: (leaderless: readonly number[]) => boolean | Promise<boolean>) =>
+        tookMs(cluster, async () => {
+          for (;;) {
+            const step = await steps.next();
+            assert.ok(!step.done);
+            places.push(...step.value.records.map(({ partition, offset }) => `${partition}@${offset}`));
+            if (await holds(step.value.leaderless)) return;
+          }
+        });
+      await until(() => true);
+      await producer.send({ topic, partition: 0, value: 'before' });
+      lose(stage);
+      assert.ok((await until((leaderless) => `${leaderless}` === '1')) < noticedWithinMs);
+      for (let count = 2; count <= 6; count++) {
+        await producer.send({ topic, partition: 0, value: 'meanwhile' });
+        assert.ok((await until(() => places.length === count)) < 700);
+      }
+      await until(async (leaderless) => {
+        const isElected = (await cluster.partitions(topic, 1))[1]?.leader === 1;
+        assert.ok(isElected || `${leaderless}` === '1');
+        return isElected;
+      });
+      assert.ok((await until((leaderless) => leaderless.length === 0)) < 1200);
+      const late = stageOn(cluster);
+      await late.call('records.produce', { topic, partition: 1, key: null, value: null });
+      await late.close();
+      await until(() => places.length === 7);
+      assert.deepEqual(places, ['0@0', '0@1', '0@2', '0@3', '0@4', '0@5', '1@0']);
+    }));
 
 it('a live view outlasts a broker, and shows no old record of a partition that comes back', () =>
   withConsole({ 'zookeeper.session.timeout.ms': '10000' }, async ({ cluster, producer, call }) => {

@@ -3,7 +3,7 @@ import { toInt64 } from '../../../base/int64.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../../wire/kafka/messages/02-list-offsets.ts';
 import type { CallOptions } from '../admin/call-options.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import type { Cluster, RequestOptions } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { BrokerError, isRetriable } from '../kafka-error.ts';
 import { timestampFields } from '../timestamp-fields.ts';
@@ -24,6 +24,8 @@ export interface OffsetQuery extends TopicPartition {
   readonly timestamp: number | bigint;
 }
 
+type Asking = Pick<RequestOptions, 'signal' | 'timeoutMs'>;
+
 /**
  * Asks the leaders of partitions for offsets, once. Partitions that have no leader now, or whose leader fails, get the
  * error instead; metadata is to be refreshed then.
@@ -32,7 +34,7 @@ export async function listOffsets(
   cluster: Cluster,
   queries: readonly OffsetQuery[],
   isolationLevel: IsolationLevel,
-  signal?: AbortSignal | undefined,
+  options: Asking = {},
 ): Promise<{ found: FoundOffset[]; failed: { query: OffsetQuery; error: unknown }[] }> {
   const found: FoundOffset[] = [];
   const failed: { query: OffsetQuery; error: unknown }[] = [];
@@ -48,7 +50,7 @@ export async function listOffsets(
   await Promise.all(
     [...byLeader].map(async ([nodeId, group]) => {
       try {
-        const answers = await askLeader(cluster, nodeId, group, isolationLevel, signal);
+        const answers = await askLeader(cluster, nodeId, group, isolationLevel, options);
         for (const query of group) {
           const answer = answers.get(`${query.topic}-${query.partition}`);
           if (answer !== undefined && answer.errorCode === ErrorCode.NONE) {
@@ -83,7 +85,7 @@ export async function findOffsets(
       left.map(({ topic }) => topic).filter((topic) => !cluster.metadata.topics.has(topic)),
     );
     if (unknown.size > 0) await cluster.askMetadata([...unknown], false);
-    const { found, failed } = await listOffsets(cluster, left, isolationLevel, options.signal);
+    const { found, failed } = await listOffsets(cluster, left, isolationLevel, { signal: options.signal });
     all.push(...found);
     left = failed.map(({ query }) => query);
     const worst = failed.find(({ error }) => !isRetriable(error)) ?? failed[0];
@@ -99,7 +101,7 @@ async function askLeader(
   nodeId: number,
   queries: readonly OffsetQuery[],
   isolationLevel: IsolationLevel,
-  signal: AbortSignal | undefined,
+  options: Asking,
 ) {
   const topics = new Map<string, OffsetQuery[]>();
   for (const query of queries) getOrPut(topics, query.topic, () => []).push(query);
@@ -120,7 +122,7 @@ async function askLeader(
       timeoutMs: cluster.settings.requestTimeoutMs,
     }),
     {
-      signal,
+      ...options,
       versions: {
         min: committed ? FIRST_WITH_ISOLATION : FIRST_VERSION,
         max: ListOffsetsRequest.versions.max,

@@ -109,7 +109,8 @@ function named(partitions: readonly number[]): string {
 }
 
 /** What a scan has left out. */
-export function Remarks({ report: { thrown, undecoded, leaderless } }: { report: ScanReport }) {
+export function Remarks({ report, isLive = false }: { report: ScanReport; isLive?: boolean }) {
+  const { thrown, undecoded, leaderless } = report;
   return (
     <>
       {thrown && (
@@ -120,7 +121,9 @@ export function Remarks({ report: { thrown, undecoded, leaderless } }: { report:
         </p>
       )}
       {undecoded > 0 && <p class="notice warn">{t.asBytes(count(undecoded))}</p>}
-      {leaderless.length > 0 && <p class="notice warn">{t.leaderless(named(leaderless))}</p>}
+      {leaderless.length > 0 && (
+        <p class="notice warn">{(isLive ? t.awaitsLeader : t.leaderless)(named(leaderless))}</p>
+      )}
     </>
   );
 }

@@ -68,7 +68,7 @@ export function Tail({ selection, buttons, onBrowse, onWritten }: TailProps) {
         </div>
       </div>
       <Trouble failure={failure} />
-      {last && <Remarks report={last} />}
+      {last && <Remarks report={last} isLive={isRunning} />}
       {(last !== undefined || isRunning) && (
         <RecordList
           topic={selection.topic}

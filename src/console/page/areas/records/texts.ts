@@ -64,6 +64,11 @@ export const t = texts({
     (some: string) => `Partitions left out because no leader answers for them: ${some}.`,
     (some: string) => `以下分区没有可用的 leader，未包含在内：${some}。`,
   ],
+  awaitsLeader: [
+    (some: string) =>
+      `Partitions without a leader that answers: ${some}. They go on as soon as they have one.`,
+    (some: string) => `以下分区暂无可用的 leader：${some}。leader 恢复后将继续读取。`,
+  ],
   asBytes: [
     (some: string) => `Keys and values that could not be decoded, which the filter saw as bytes: ${some}.`,
     (some: string) => `有 ${some} 个键或值未能解码，筛选时按原始字节处理。`,

@@ -1,12 +1,14 @@
 import { getOrPut } from '../../../../base/get-or-put.ts';
 import { pause } from '../../../../base/pause.ts';
 import { Cluster } from '../../../../clients/kafka/cluster/cluster.ts';
+import type { ClusterMetadata } from '../../../../clients/kafka/cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../../../../clients/kafka/cluster/cluster-options.ts';
 import type { AbortedTransaction } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
 import {
   EARLIEST_TIMESTAMP,
   findOffsets,
   LATEST_TIMESTAMP,
+  listOffsets,
 } from '../../../../clients/kafka/consumer/list-offsets.ts';
 import { BrokerError, isRetriable, throwIfError } from '../../../../clients/kafka/kafka-error.ts';
 import type { Env } from '../../../../env/env.ts';
@@ -22,6 +24,10 @@ const VERSIONS = { min: 4, max: 12 };
 const MOST_FETCH_BYTES = 8 * 1024 * 1024;
 /** A broker that has died stays the leader until its session has run out, and its machine may not even refuse. */
 const CONNECT_MS = 3000;
+/** For a new connection while other partitions wait. One that takes longer is there at the next look. */
+const RECONNECT_MS = 250;
+/** The most that a fetch grows by from one to the next. */
+const GROWTH = 4;
 
 export interface Want {
   readonly partition: number;
@@ -36,6 +42,25 @@ export type Fetched =
 
 export type Offsets = ReadonlyMap<number, number>;
 
+/** How long answers of one kind are waited for: some seconds, and longer where the last were slow, as over a thin line. */
+class Patience {
+  private readonly cluster: Cluster;
+  private lastTookMs = 0;
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster;
+  }
+
+  async with<T>(ask: (timeoutMs: number) => Promise<T>): Promise<T> {
+    const { env, settings } = this.cluster;
+    const beganMs = env.clock.monotonicMs();
+    const timeoutMs = Math.min(settings.requestTimeoutMs, Math.max(CONNECT_MS, GROWTH * this.lastTookMs));
+    const answer = await ask(Math.ceil(timeoutMs));
+    this.lastTookMs = env.clock.monotonicMs() - beganMs;
+    return answer;
+  }
+}
+
 /** Reads a topic at any offsets, for one call. A consumer reads ahead, and forwards alone. */
 export class TopicLog {
   readonly env: Env;
@@ -43,6 +68,7 @@ export class TopicLog {
   readonly signal: AbortSignal;
   private readonly cluster: Cluster;
   private readonly selection: Omit<Selection, 'filter'>;
+  private following: { readonly offsets: Patience; readonly fetches: Patience } | undefined;
   partitionCount = 0;
   /** Those of the selection whose leader answers. */
   partitions: readonly number[] = [];
@@ -60,12 +86,28 @@ export class TopicLog {
     this.cluster.close();
   }
 
+  /**
+   * From now on leaders are asked once, so that none holds up the others: partitions for which one fails are `leaderless` until
+   * they are described again.
+   */
+  follow(): void {
+    this.following = { offsets: new Patience(this.cluster), fetches: new Patience(this.cluster) };
+  }
+
   /** Finds out which partitions there are now. */
   async describe(): Promise<void> {
     const { cluster, topic, signal, env } = this;
     const beganMs = env.clock.monotonicMs();
-    const metadata = await cluster.retry(() => cluster.askMetadata([topic], false), { signal });
-    throwIfError(metadata.topicErrors.get(topic) ?? ErrorCode.NONE, `topic ${topic}`);
+    const check = ({ topicErrors }: ClusterMetadata) =>
+      throwIfError(topicErrors.get(topic) ?? ErrorCode.NONE, `topic ${topic}`);
+    const ask = async () => {
+      const answer = await cluster.askMetadata([topic], false);
+      // A broker that has just come back knows no topic yet.
+      if (this.following) check(answer);
+      return answer;
+    };
+    const metadata = await cluster.retry(ask, { signal });
+    check(metadata);
     const all = metadata.topics.get(topic)?.partitions.map(({ partition }) => partition) ?? [];
     const only = this.selection.partition;
     if (only !== undefined && only >= all.length)
@@ -74,7 +116,7 @@ export class TopicLog {
     this.partitionCount = all.length;
     const leaderOf = (partition: number) => metadata.leaderOf(topic, partition)?.id;
     // Where a login is slow, the first has been.
-    const patienceMs = CONNECT_MS + env.clock.monotonicMs() - beganMs;
+    const patienceMs = this.following ? RECONNECT_MS : CONNECT_MS + env.clock.monotonicMs() - beganMs;
     const living = await this.living(new Set(chosen.flatMap((one) => leaderOf(one) ?? [])), patienceMs);
     const isLed = (partition: number) => living.has(leaderOf(partition) ?? -1);
     this.partitions = chosen.filter(isLed);
@@ -96,6 +138,14 @@ export class TopicLog {
     return living;
   }
 
+  /** Throws an error that will not pass. */
+  private leaveOut(partitions: readonly number[], error: unknown): void {
+    if (!isRetriable(error)) throw error;
+    const out = new Set([...this.leaderless, ...partitions]);
+    this.partitions = this.partitions.filter((partition) => !out.has(partition));
+    this.leaderless = [...out].sort((a, b) => a - b);
+  }
+
   starts(partitions = this.partitions): Promise<Offsets> {
     return this.offsetsAt(EARLIEST_TIMESTAMP, partitions);
   }
@@ -109,34 +159,62 @@ export class TopicLog {
     const { cluster, topic, signal } = this;
     const queries = partitions.map((partition) => ({ topic, partition, timestamp }));
     const isolation = uncommitted ? 'read_uncommitted' : 'read_committed';
-    const found = await findOffsets(cluster, queries, isolation, { signal });
+    const once = async (timeoutMs: number) => {
+      const { found, failed } = await listOffsets(cluster, queries, isolation, { signal, timeoutMs });
+      const worst = failed.find(({ error }) => !isRetriable(error)) ?? failed[0];
+      if (worst)
+        this.leaveOut(
+          failed.map(({ query }) => query.partition),
+          worst.error,
+        );
+      return found;
+    };
+    const found = await (this.following?.offsets.with(once) ??
+      findOffsets(cluster, queries, isolation, { signal }));
     return new Map(found.map(({ partition, offset }) => [partition, offset]));
   }
 
   /** The first partition of each leader gets a whole batch; others may get a part of one, or nothing. */
   fetch(wants: readonly Want[]): Promise<ReadonlyMap<number, Fetched>> {
-    const { cluster, topic, signal } = this;
+    const { cluster, topic, signal, following } = this;
+    if (following) return following.fetches.with((timeoutMs) => this.fetchOnce(wants, timeoutMs));
     let isRepeated = false;
     const attempt = async () => {
       const mayHaveMoved = isRepeated;
       isRepeated = true;
       if (mayHaveMoved) await cluster.askMetadata([topic], false);
-      const byLeader = new Map<number, Want[]>();
-      for (const want of wants) {
-        const leader = cluster.metadata.leaderOf(topic, want.partition);
-        if (leader === undefined)
-          throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, `${topic}-${want.partition}`);
-        getOrPut(byLeader, leader.id, () => []).push(want);
-      }
-      const maxBytes = Math.ceil(MOST_FETCH_BYTES / byLeader.size);
-      const parts = await Promise.all([...byLeader].map(([id, own]) => this.fetchFrom(id, own, maxBytes)));
-      return new Map(parts.flat());
+      return this.fetchOnce(wants, cluster.settings.requestTimeoutMs);
     };
     return cluster.retry(attempt, { signal });
   }
 
-  private async fetchFrom(leader: number, wants: readonly Want[], maxBytes: number) {
+  private async fetchOnce(wants: readonly Want[], timeoutMs: number): Promise<ReadonlyMap<number, Fetched>> {
+    const byLeader = new Map<number | undefined, Want[]>();
+    for (const want of wants)
+      getOrPut(byLeader, this.cluster.metadata.leaderOf(this.topic, want.partition)?.id, () => []).push(want);
+    const maxBytes = Math.ceil(MOST_FETCH_BYTES / byLeader.size);
+    const parts = [...byLeader].map(([leader, own]) =>
+      this.fetchFrom(leader, own, maxBytes, timeoutMs).catch((error: unknown) => {
+        if (!this.following) throw error;
+        this.leaveOut(
+          own.map(({ partition }) => partition),
+          error,
+        );
+        return [];
+      }),
+    );
+    return new Map((await Promise.all(parts)).flat());
+  }
+
+  private async fetchFrom(
+    leader: number | undefined,
+    wants: readonly Want[],
+    maxBytes: number,
+    timeoutMs: number,
+  ) {
     const { cluster, topic, signal } = this;
+    if (leader === undefined)
+      throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, `${topic}-${wants[0]?.partition}`);
     const { uncommitted } = this.selection;
     const partitions = wants.map(({ partition, offset, maxBytes }) => ({
       partition,
@@ -148,7 +226,7 @@ export class TopicLog {
       leader,
       API,
       { topics: [{ topic, partitions }], ...request },
-      { signal, versions: VERSIONS },
+      { signal, timeoutMs, versions: VERSIONS },
     );
     throwIfError(response.errorCode, `fetch of ${topic}`);
     const isThrottled = response.throttleTimeMs > 0;
@@ -157,12 +235,16 @@ export class TopicLog {
     const hasNothing = !isThrottled && answers.every(({ records }) => (records?.length ?? 0) === 0);
     const offsets = new Map(wants.map(({ partition, offset }) => [partition, offset]));
     const outside = answers.filter(({ errorCode }) => errorCode === ErrorCode.OFFSET_OUT_OF_RANGE);
-    const starts = await this.starts(outside.map(({ partitionIndex }) => partitionIndex));
+    const starts =
+      outside.length === 0
+        ? undefined
+        : await this.starts(outside.map(({ partitionIndex }) => partitionIndex));
     return answers.map((answer): [number, Fetched] => {
       const { partitionIndex: partition, records, abortedTransactions } = answer;
       const offset = offsets.get(partition) ?? 0;
       const what = `${topic}-${partition} at offset ${offset}`;
-      const start = starts.get(partition) ?? 0;
+      const start = answer.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE ? starts?.get(partition) : 0;
+      if (start === undefined) throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, what);
       // Retention has been faster.
       if (start > offset) return [partition, { emptyUntil: start }];
       throwIfError(answer.errorCode, what);
