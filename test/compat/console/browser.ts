@@ -11,6 +11,9 @@ const PATIENCE_MS = 60_000;
 /** What a browser says of an answer that is a refusal, which the page shows itself. */
 const REFUSAL = /^Failed to load resource: the server responded with a status of 4/;
 
+const ALL_TEXT = `[document.title, document.body.textContent,
+  ...[...document.querySelectorAll('input, textarea, datalist option')].map(({ value }) => value)].join()`;
+
 export interface Visit {
   readonly page: Page;
   readonly url: string;
@@ -55,6 +58,11 @@ export async function visitConsole<T>(
         assert.ok(width <= viewport.width, `${name} is ${width} wide in a window of ${viewport.width}`);
       }
       assert.equal(await page.locator('#planted, main img, main script').count(), 0, `markup in ${name}`);
+      assert.doesNotMatch(
+        String(await page.evaluate(ALL_TEXT)),
+        /[\u200b\u202e\u2066]/,
+        `hidden marks in ${name}`,
+      );
       assert.deepEqual(errors, []);
     };
     const open = async (address: string) => void (await page.goto(`${url}#/${address}`));

@@ -7,6 +7,8 @@ import type { Tour } from './tour.ts';
 const topic = 'toured-records';
 const EXACT = '{"id":12345678901234567890,"id":2,"tags":[],"note":"a, \\"b\\": {c}"}';
 
+const IS_UNCHANGED = `key === ${JSON.stringify(HOSTILE.bidirectional)} && value === key && headers[key] === key`;
+
 export const recordsTour: Tour = {
   name: 'records',
   async run({ page, bootstrapServers, open, look }) {
@@ -81,5 +83,14 @@ export const recordsTour: Tour = {
     await button('Stop').click();
     await button('Browse back from here').click();
     await row('order-59').waitFor();
+
+    await open(`topic?name=${topic}&tab=records&text=invoice`);
+    await row('U+202E').click();
+    await button('Edit and send').click();
+    await look('record-hostile-edit');
+    await button('Send').click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await open(`topic?name=${topic}&tab=records&js=${encodeURIComponent(IS_UNCHANGED)}`);
+    await page.getByText('2 found in 71 read').waitFor();
   },
 };

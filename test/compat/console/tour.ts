@@ -9,7 +9,7 @@ export interface Stage {
   readonly zookeeperConnect: string | undefined;
   /** Goes to what stands behind `#/`. */
   open(address: string): Promise<void>;
-  /** Saves a picture, and fails where markup of users has got into the page or the page is wider than its window. */
+  /** Saves a picture, and fails where markup or marks of direction of users have got into the page or a field, or the page is wider than its window. */
   look(name: string): Promise<void>;
 }
 

@@ -42,6 +42,21 @@ async function browseAndEdit({ page, open, look }: Stage, zk: ZooKeeperClient): 
   await button('Text').click();
   await page.getByRole('region', { name: 'Data' }).getByText('<script>alert(1)').waitFor();
   await look('znodes-hostile');
+  const path = page.getByLabel('Path', { exact: true });
+  const marked = `/shop/${HOSTILE.bidirectional}<img src=x id=planted>`;
+  assert.match(await path.inputValue(), /^\/shop\/invoice‹U\+202E›gpj\.exe‹U\+2066›/);
+  const alike = `${HOSTILE.bidirectional}\n\t‹U+202E› ‹U+2039›U+0041› ‹\u202e› \ufeff\u{e0041}`;
+  await zk.create(`${marked}/below`, alike);
+  await path.fill(`${await path.inputValue()}/below`);
+  await path.press('Enter');
+  await page.getByRole('heading', { name: /below/ }).waitFor();
+  await button('Edit data').click();
+  await look('znodes-hostile-edit');
+  await typed.press('Control+End');
+  await typed.pressSequentially('!‹U+200B›?');
+  await submit('Save');
+  assert.equal(`${(await zk.getData(`${marked}/below`)).data}`, `${alike}!\u200b?`);
+  await zk.delete(`${marked}/below`);
 
   await page.getByRole('treeitem', { name: 'binary' }).click();
   await page.getByRole('heading', { name: /binary/ }).waitFor();

@@ -4,6 +4,7 @@ import { holds } from '../../api/lists.ts';
 import { call, type Input } from '../calls.ts';
 import { useRead } from '../hooks.ts';
 import { texts } from '../language.ts';
+import { fromCodes, withCodes } from './codes.ts';
 import { NONE } from './format.ts';
 import { ChangeButton, Field } from './forms.tsx';
 import { Loaded } from './notices.tsx';
@@ -72,7 +73,7 @@ export function Configs({ type, name }: Input<'configs'>) {
         label={t.edit}
         title={<Text>{row.name}</Text>}
         verb={t.save}
-        onSubmit={({ value = '' }) => set(row.name, value)}
+        onSubmit={({ value = '' }) => set(row.name, row.isSensitive ? value : fromCodes(value))}
       >
         <Field label={t.value} hint={row.documentation ?? ''}>
           <input
@@ -80,7 +81,7 @@ export function Configs({ type, name }: Input<'configs'>) {
             {...(row.isSensitive ? { type: 'password' } : { type: 'text' })}
             autocomplete="off"
             required={row.isSensitive}
-            defaultValue={row.value ?? ''}
+            defaultValue={withCodes(row.value ?? '')}
           />
         </Field>
       </ChangeButton>

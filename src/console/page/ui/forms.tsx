@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useAbout, useAction } from '../hooks.ts';
 import { texts } from '../language.ts';
+import { fromCodes, withCodes } from './codes.ts';
 import { Trouble } from './notices.tsx';
 
 const t = texts({ cancel: ['Cancel', '取消'] });
@@ -23,6 +24,39 @@ export function Field({
       {hint && <small>{hint}</small>}
     </label>
   );
+}
+
+interface Stored {
+  readonly 'aria-label': string;
+  readonly placeholder?: string;
+  readonly text: string;
+  onText(text: string): void;
+}
+
+/** What is being typed stays as it is typed: else the caret would jump. */
+function useCodes(text: string, onText: Stored['onText'], lines: boolean) {
+  const last = useRef<{ typed: string; text: string }>(undefined);
+  return {
+    value: last.current?.text === text ? last.current.typed : withCodes(text, lines),
+    onInput({ currentTarget: { value } }: { currentTarget: { value: string } }) {
+      last.current = { typed: value, text: fromCodes(value) };
+      onText(last.current.text);
+    },
+  };
+}
+
+/** A field that may be filled with what users have stored: it shows hidden characters as codes, and gives them back as they were. */
+export function TextInput({
+  text,
+  onText,
+  ...rest
+}: Stored & { list?: string; required?: boolean; size?: number }) {
+  return <input type="text" {...rest} {...useCodes(text, onText, false)} />;
+}
+
+/** As {@link TextInput}, with lines. */
+export function TextArea({ text, onText, ...rest }: Stored & { rows: number; autofocus?: boolean }) {
+  return <textarea spellcheck={false} {...rest} {...useCodes(text, onText, true)} />;
 }
 
 export interface FormProps {

@@ -1,12 +1,11 @@
-/** What would be invisible, or turn the text around it: controls, marks of direction, characters without width. */
-const HIDDEN = /([^\P{Cc}\n\t]|[^\P{Cf}\u200d]|[\p{Zl}\p{Zp}\p{Cs}])/u;
-const HIDDEN_IN_LINE = /([\p{Cc}\p{Zl}\p{Zp}\p{Cs}]|[^\P{Cf}\u200d])/u;
+import { codeOf, splitAtHidden } from './codes.ts';
+
 /** Beyond so many, marks are plain text: an element for each would stall the page. */
 const MOST_MARKS = 500;
 
 /** Whatever a user wrote. Nothing in it is markup, and nothing is hidden. With `lines`, line ends and tabs are such. */
 export function Text({ children, lines = false }: { children: string; lines?: boolean }) {
-  const parts = children.split(lines ? HIDDEN : HIDDEN_IN_LINE);
+  const parts = splitAtHidden(children, lines);
   const shown = parts.map((part, at) => (at % 2 === 0 ? part : nameOf(part)));
   if (parts.length > 2 * MOST_MARKS) return <bdi class="text">{shown.join('')}</bdi>;
   return (
@@ -27,5 +26,5 @@ export function Text({ children, lines = false }: { children: string; lines?: bo
 const SHORT_NAMES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 function nameOf(char: string): string {
-  return SHORT_NAMES[char] ?? `U+${(char.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`;
+  return SHORT_NAMES[char] ?? codeOf(char);
 }

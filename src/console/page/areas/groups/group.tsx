@@ -4,6 +4,7 @@ import { type Address, go, href } from '../../address.ts';
 import { call } from '../../calls.ts';
 import { useAbout, useRead } from '../../hooks.ts';
 import { Chart } from '../../ui/chart.tsx';
+import { withCodes } from '../../ui/codes.ts';
 import { count, NONE } from '../../ui/format.ts';
 import { ChangeButton, Field } from '../../ui/forms.tsx';
 import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
@@ -115,7 +116,9 @@ function Deletions({ group, onChange }: { group: GroupDetails; onChange(): void 
           <Field label={t.topic} hint={t.deleteOffsetsHint}>
             <select name="topic">
               {topicNames.map((name) => (
-                <option key={name}>{name}</option>
+                <option key={name} value={name}>
+                  {withCodes(name)}
+                </option>
               ))}
             </select>
           </Field>

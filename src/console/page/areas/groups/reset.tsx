@@ -3,6 +3,7 @@ import type { GroupDetails, ResetRow } from '../../../api/groups.ts';
 import { PAGE_ROWS } from '../../../api/lists.ts';
 import { call, type Input } from '../../calls.ts';
 import { useAction } from '../../hooks.ts';
+import { fromCodes, withCodes } from '../../ui/codes.ts';
 import { count } from '../../ui/format.ts';
 import { Field } from '../../ui/forms.tsx';
 import { Trouble } from '../../ui/notices.tsx';
@@ -19,7 +20,7 @@ function questionOf(id: string, to: Target, form: FormData): Input<'previewReset
   );
   return {
     id,
-    topic: topic || undefined,
+    topic: topic ? fromCodes(topic) : undefined,
     partitions: partitions?.match(/\d+/g)?.map(Number),
     target:
       to === 'earliest' || to === 'latest'
@@ -81,7 +82,7 @@ export function Reset({ group, onEnd }: { group: GroupDetails; onEnd(): void }) 
       </div>
       <datalist id="group-topics">
         {group.topicNames.map((name) => (
-          <option key={name} value={name} />
+          <option key={name} value={withCodes(name)} />
         ))}
       </datalist>
       {rows && <Preview rows={rows} />}

@@ -3,7 +3,8 @@ import type { Content, ShownBytes, ShownRecord } from '../../../api/records.ts';
 import { call } from '../../calls.ts';
 import { useRead } from '../../hooks.ts';
 import { fromBase64, hexOf, utf8Of } from '../../ui/byte-forms.ts';
-import { Field, FormDialog } from '../../ui/forms.tsx';
+import { withCodes } from '../../ui/codes.ts';
+import { Field, FormDialog, TextArea, TextInput } from '../../ui/forms.tsx';
 import { Trouble } from '../../ui/notices.tsx';
 import type { Place } from './choice.ts';
 import { t } from './texts.ts';
@@ -114,7 +115,7 @@ export function ProduceDialog({ topic, like, onWritten, onClose }: ProduceProps)
       />
       <datalist id="subjects">
         {subjects.data?.map((subject) => (
-          <option key={subject} value={subject} />
+          <option key={subject} value={withCodes(subject)} />
         ))}
       </datalist>
       {(key.form === 'schema' || value.form === 'schema') && <Trouble failure={subjects.failure} />}
@@ -123,17 +124,17 @@ export function ProduceDialog({ topic, like, onWritten, onClose }: ProduceProps)
         const setDraft = (draft: Draft) => setHeaders(headers.with(at, { ...header, value: draft }));
         return (
           <div key={at} class="row header-draft">
-            <input
+            <TextInput
               aria-label={`${name}: ${t.name}`}
               placeholder={t.name}
-              value={header.key}
-              onInput={(event) => setHeaders(headers.with(at, { ...header, key: event.currentTarget.value }))}
+              text={header.key}
+              onText={(text) => setHeaders(headers.with(at, { ...header, key: text }))}
             />
-            <input
+            <TextInput
               aria-label={`${name}: ${t.value}`}
               placeholder={t.value}
-              value={header.value.text}
-              onInput={(event) => setDraft(typed(header.value, event.currentTarget.value))}
+              text={header.value.text}
+              onText={(text) => setDraft(typed(header.value, text))}
             />
             <FormChooser
               name={name}
@@ -202,33 +203,32 @@ function DraftEditor({
         <div class="row">
           {draft.form === 'schema' && (
             <>
-              <input
+              <TextInput
                 aria-label={t.subjectOf(name)}
                 list="subjects"
                 required
-                value={draft.subject}
-                onInput={(event) => onChange({ ...draft, subject: event.currentTarget.value })}
+                text={draft.subject ?? ''}
+                onText={(subject) => onChange({ ...draft, subject })}
               />
-              <input
+              <TextInput
                 aria-label={`${name}: ${t.message}`}
                 placeholder={t.message}
                 size={15}
-                value={draft.message ?? ''}
-                onInput={(event) => onChange({ ...draft, message: event.currentTarget.value })}
+                text={draft.message ?? ''}
+                onText={(message) => onChange({ ...draft, message })}
               />
             </>
           )}
           <FormChooser {...props} />
         </div>
       </div>
-      <textarea
+      <TextArea
         aria-label={name}
         rows={rows}
         autofocus={hasFocus}
-        spellcheck={false}
         placeholder={draft.form === 'none' ? none : ''}
-        value={draft.text}
-        onInput={(event) => onChange(typed(draft, event.currentTarget.value))}
+        text={draft.text}
+        onText={(text) => onChange(typed(draft, text))}
       />
     </div>
   );

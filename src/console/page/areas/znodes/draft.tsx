@@ -1,5 +1,6 @@
 import { bytesOfHex } from '../../../../base/hex.ts';
 import { fromBase64, hexOf, isJson, utf8Of } from '../../ui/byte-forms.ts';
+import { TextArea } from '../../ui/forms.tsx';
 import { t } from './texts.ts';
 
 /** Data while it is typed. */
@@ -62,13 +63,7 @@ export function DraftField({ draft, onChange }: { draft: Draft; onChange(draft: 
           {t.hex}
         </button>
       </div>
-      <textarea
-        aria-label={t.data}
-        rows={8}
-        spellcheck={false}
-        value={typed}
-        onInput={(event) => onChange({ form, typed: event.currentTarget.value })}
-      />
+      <TextArea aria-label={t.data} rows={8} text={typed} onText={(now) => onChange({ form, typed: now })} />
       <small class="warn">{hint}</small>
     </div>
   );

@@ -2,6 +2,7 @@ import { useRef } from 'preact/hooks';
 import type { Znode } from '../../../api/znodes.ts';
 import { type Address, go } from '../../address.ts';
 import type { Reading } from '../../hooks.ts';
+import { fromCodes, withCodes } from '../../ui/codes.ts';
 import { count } from '../../ui/format.ts';
 import { Tabs } from '../../ui/layout.tsx';
 import { Loaded } from '../../ui/notices.tsx';
@@ -39,7 +40,7 @@ function Znodes({ query }: Pick<Address, 'query'>) {
         <form
           onSubmit={(event) => {
             event.preventDefault();
-            go(nodeHref(tidyPath(`${new FormData(event.currentTarget).get('path')}`)));
+            go(nodeHref(tidyPath(fromCodes(`${new FormData(event.currentTarget).get('path')}`))));
           }}
         >
           <input
@@ -48,7 +49,7 @@ function Znodes({ query }: Pick<Address, 'query'>) {
             class="mono"
             aria-label={t.path}
             aria-keyshortcuts="/"
-            defaultValue={path}
+            defaultValue={withCodes(path)}
             spellcheck={false}
             autocomplete="off"
           />
