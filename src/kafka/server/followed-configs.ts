@@ -11,6 +11,7 @@ import {
   decodeConfigChange,
 } from '../zk/znodes/config-change.ts';
 import { desanitize, groupEntity } from '../zk/znodes/entity-config.ts';
+import type { StoredSettings } from './dynamic-config.ts';
 import { type EntityConfigs, type FollowedEntityType, followedEntityTypes } from './entity-configs.ts';
 import type { GroupConfigs } from './group-configs.ts';
 
@@ -19,10 +20,7 @@ export interface ConfigListener {
   /** Nobody can make sense of what stands there for a topic. */
   topicUnreadable(topic: string, reason: string): void;
   /** Settings of all brokers (`<default>`) or of this one have changed. */
-  brokerChanged(
-    dynamicDefault: ReadonlyMap<string, string>,
-    dynamicBroker: ReadonlyMap<string, string>,
-  ): Promise<void>;
+  brokerChanged(dynamicDefault: StoredSettings, dynamicBroker: StoredSettings): Promise<void>;
   /** Of users, clients and addresses. */
   readonly entities: EntityConfigs;
   /** Undefined where groups have no configuration. */
@@ -32,11 +30,6 @@ export interface ConfigListener {
 const BROKER_DEFAULT = '<default>';
 /** Stands for the settings of all brokers and those of this one. */
 const BROKER: ConfigChange = { type: 'brokers', entity: BROKER_DEFAULT };
-/** In place of settings of brokers that nobody can read: what they were to keep is not removed by a default. */
-const KEEP_RECORDS: ReadonlyMap<string, string> = new Map([
-  ['log.retention.ms', '-1'],
-  ['log.retention.bytes', '-1'],
-]);
 
 /** Dynamic configuration in ZooKeeper, for a `ChangeFollower` to keep the broker up with. */
 export class FollowedConfigs implements Followed<ConfigChange> {
@@ -138,16 +131,12 @@ export class FollowedConfigs implements Followed<ConfigChange> {
     await this.listener.brokerChanged(forAll, forThis);
   }
 
-  private async readBroker(entity: string): Promise<ReadonlyMap<string, string>> {
+  private async readBroker(entity: string): Promise<StoredSettings> {
     try {
       return await this.configs.get('brokers', entity);
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      this.log.error(
-        'the configuration of brokers cannot be read: nothing is removed by retention until it is written anew',
-        { entity, reason: error.message },
-      );
-      return KEEP_RECORDS;
+      return error;
     }
   }
 }

@@ -4,6 +4,14 @@ import type { BrokerConfig } from './config/broker-config.ts';
 import { securityDefs } from './config/broker-defs/security.ts';
 import { listenerPrefix, listenerSettings } from './config/listener-settings.ts';
 
+/** Whether it is to keep anybody out. */
+export function isSecured({ resolvedListeners, authorizerClassName }: BrokerConfig): boolean {
+  const hasGuard = resolvedListeners.endpoints.some(
+    ({ securityProtocol }) => securityProtocol !== 'PLAINTEXT',
+  );
+  return hasGuard || authorizerClassName !== '';
+}
+
 /**
  * Refuses settings that keep somebody out and cannot here. To ignore them would leave a door open that the
  * operator believes shut.

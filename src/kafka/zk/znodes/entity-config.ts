@@ -41,11 +41,16 @@ export function encodeEntityConfig(config: ReadonlyMap<string, string>): Buffer 
   );
 }
 
-/** A node without data, or without `config`, is an empty configuration. */
+/**
+ * A node without data is an empty configuration. So is one without `config`, unless it is of brokers, whose file would take
+ * the place of what has been lost there.
+ */
 export function decodeEntityConfig(path: string, data: Buffer | null): Map<string, string> {
   if (data === null) return new Map();
   try {
-    return ZnodeObject.parse(path, data).optionalObject('config')?.textMembers() ?? new Map();
+    const json = ZnodeObject.parse(path, data);
+    const isOfBrokers = path.startsWith(entityConfigPath('brokers', ''));
+    return isOfBrokers || json.has('config') ? json.object('config').textMembers() : new Map();
   } catch (error) {
     if (!(error instanceof MalformedError) || !holdsSecrets(path)) throw error;
     // Without the error's words, which quote the node.
