@@ -1,11 +1,14 @@
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
+import javax.security.sasl.SaslClient;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.client.ZooKeeperSaslClient;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
 
@@ -38,7 +41,8 @@ public class ZooKeeperLogins {
         try {
             client.exists("/", false);
         } catch (KeeperException e) {
-            return e.code().toString();
+            boolean isRefused = e.code() == KeeperException.Code.CONNECTIONLOSS && hasReadRefusal(client);
+            return (isRefused ? KeeperException.Code.AUTHFAILED : e.code()).toString();
         }
         TreeSet<String> identities = new TreeSet<>();
         client.whoAmI().forEach(info -> identities.add(info.getAuthScheme() + ":" + info.getUser()));
@@ -55,6 +59,25 @@ public class ZooKeeperLogins {
             }
         }
         return outcome.toString();
+    }
+
+    /**
+     * Over TLS the client (3.9.5) reads answers on Netty's thread and acts on them on its SendThread, and in two races it reports a
+     * refusal that it has read as a lost connection. ClientCnxnSocketNetty.doTransport looks for the close before anybody looks at the
+     * login: one time in five at Apache's server, which closes right behind the refusal. And ZooKeeperSaslClient.initialize sets its
+     * state after it has sent, over the failure if that has come meanwhile: so only the private fields tell. Where no refusal has
+     * been read, a lost connection stays what it is.
+     */
+    private static boolean hasReadRefusal(ZooKeeper client) throws ReflectiveOperationException {
+        ZooKeeperSaslClient login = client.getSaslClient();
+        if (login == null || !(Boolean) field(login, "gotLastPacket")) return false;
+        return !((SaslClient) field(login, "saslClient")).isComplete();
+    }
+
+    private static Object field(ZooKeeperSaslClient login, String name) throws ReflectiveOperationException {
+        Field field = ZooKeeperSaslClient.class.getDeclaredField(name);
+        field.setAccessible(true);
+        return field.get(login);
     }
 
     private static void close(ZooKeeper client) {

@@ -98,6 +98,15 @@ const VARIANTS: Readonly<Record<string, Settings>> = {
 /** One that is slower by more has waited for a timeout. */
 const SAME_TIME_MS = 5000;
 
+/**
+ * Java's client over TLS, having found its login failed, waits once more for news from the server before it fails its calls
+ * (`ClientCnxn.SendThread`, `ClientCnxnSocketNetty.doTransport`, 3.9.5). A server that lets it stay sends none, so that takes
+ * two thirds of the session's 30 s, unless a wake-up is left over from an earlier answer: one time in ten, at either server.
+ */
+function stallOfJavaMs(variant: Settings, { shows, user }: Attempt): number {
+  return variant.allowSaslFailedClients === 'true' && shows !== undefined && user === 'wrong' ? 20_000 : 0;
+}
+
 class Trial {
   readonly workspace = new Workspace('zookeeper-security');
   readonly pki = new Pki(env);
@@ -197,7 +206,12 @@ async function answerToWrongLogin(port: number): Promise<string> {
 }
 
 /** Has a client make every attempt at Apache's server and then at ours; says how many got in. */
-function compare(what: string, attempts: readonly Attempt[], printed: string): number {
+function compare(
+  what: string,
+  attempts: readonly Attempt[],
+  printed: string,
+  stallMs = (_attempt: Attempt) => 0,
+): number {
   const outcomes = [...printed.matchAll(/^OUTCOME\t(.*)\t(\d+)$/gm)].map(([, end, ms]) => ({
     end,
     ms: Number(ms),
@@ -208,11 +222,11 @@ function compare(what: string, attempts: readonly Attempt[], printed: string): n
       (attempt, i) => `${what}, ${Object.values(attempt).join(' ')}: ${outcomes[2 * i + server]?.end}`,
     );
   assert.deepEqual(ends(1), ends(0));
-  for (const [i, attempt] of ends(0).entries()) {
+  for (const [i, attempt] of attempts.entries()) {
     const [apache = 0, ours = 0] = outcomes.slice(2 * i, 2 * i + 2).map(({ ms }) => ms);
     assert.ok(
-      ours < apache + SAME_TIME_MS,
-      `${attempt} takes ${ours} ms, and ${apache} with Apache's server`,
+      ours < apache + SAME_TIME_MS + stallMs(attempt),
+      `${ends(0)[i]} takes ${ours} ms, and ${apache} with Apache's server`,
     );
   }
   const admitted = ends(0).filter((end) => end.includes('x509:') || end.includes('sasl:')).length;
@@ -240,14 +254,13 @@ async function story(context: Context): Promise<string> {
         servers.map(({ clientPort }) => answerToWrongLogin(clientPort)),
       );
       assert.equal(ofOurs, ofApache);
-      // Of that answer Java's client makes AUTHFAILED or CONNECTIONLOSS, by whether it notices the close behind it first.
-      const isRace = ofApache === 'SESSIONCLOSEDREQUIRESASLAUTH';
-      const ofJava = ATTEMPTS.filter(({ user }) => !isRace || (user !== 'wrong' && user !== 'unknown'));
       // kazoo has no word for versions of TLS.
       const ofKazoo = ATTEMPTS.filter(({ twist }) => twist !== 'speaks TLS 1.2');
-      admitted += compare(`${name}, Java`, ofJava, await trial.byJava(atBoth(ofJava)));
+      admitted += compare(`${name}, Java`, ATTEMPTS, await trial.byJava(atBoth(ATTEMPTS)), (attempt) =>
+        stallOfJavaMs(variant, attempt),
+      );
       admitted += compare(`${name}, kazoo`, ofKazoo, await trial.byKazoo(atBoth(ofKazoo)));
-      made += ofJava.length + ofKazoo.length;
+      made += ATTEMPTS.length + ofKazoo.length;
       context.say(`${name}: the same`);
       for (const daemon of daemons.splice(0)) await daemon.stop('SIGKILL');
     }

@@ -131,6 +131,17 @@ describe('TLS for the clients of a ZooKeeper server', () => {
     },
   );
 
+  story('ends a connection a while after refusing its login, and serves nothing meanwhile', async (zk) => {
+    await zk.boot({ ...TLS, ...SASL });
+    const client = await zk.session(zk.pki.client());
+    assert.equal(await logIn(zk.clientHost.env, client, 'ann', 'wrong-secret'), 'AUTHFAILED');
+    const { clock } = zk.clientHost.env;
+    const refusedAtMs = clock.monotonicMs();
+    await assert.rejects(read(client, '/'), /closed the connection/);
+    const lingeredMs = clock.monotonicMs() - refusedAtMs;
+    assert.ok(lingeredMs > 100 && lingeredMs < 300, `${lingeredMs} ms`);
+  });
+
   story('believes no client without a trust store', async (zk) => {
     await zk.boot({ ...TLS, 'ssl.trustStore.location': '' });
     await assert.rejects(zk.session(zk.pki.client()));
