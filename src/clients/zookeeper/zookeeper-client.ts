@@ -26,6 +26,7 @@ import {
   toMultiOp,
   toMultiReadOp,
 } from './multi-operations.ts';
+import type { Operation } from './operation.ts';
 import { Chroot, checkPath } from './path.ts';
 import { Session, type SessionEvent, type SessionState } from './session.ts';
 import { SessionCounts, type ZooKeeperClientMetrics } from './session-counts.ts';
@@ -39,18 +40,6 @@ const CONFIG_PATH = '/zookeeper/config';
 export interface NodeData {
   data: Buffer | null;
   stat: Stat;
-}
-
-/** One operation: what is sent, and what its answer means. */
-interface Operation<T> {
-  type: number;
-  write?: (writer: ByteWriter) => void;
-  /** Reads the answer; a ZooKeeperError that it throws is the outcome. */
-  read: (body: ByteReader) => T;
-  /** The outcome when there is no such node, where that is no failure. */
-  absent?: { value: T };
-  /** Runs with the answer, before any event that follows it; `errorCode` 0 for success. */
-  onReply?: (errorCode: number) => void;
 }
 
 const nothing = (): void => undefined;
@@ -310,15 +299,21 @@ export class ZooKeeperClient {
 
   /** As {@link getChildren}, with the node's stat. */
   getChildren2(path: string, watch?: Watch): Promise<{ children: string[]; stat: Stat }> {
+    const read = (body: ByteReader) => {
+      const { children, stat } = protocol.GetChildren2Response.read(body);
+      return { children: namesOf(children), stat };
+    };
+    return this.readChildren(path, read, watch);
+  }
+
+  /** @internal As {@link getChildren2}, for who reads the answer itself. */
+  readChildren<T>(path: string, read: (body: ByteReader) => T, watch?: Watch): Promise<T> {
     return this.call(path, () => {
       const request = { path: this.serverPath(path), watch: watch !== undefined };
       return {
         type: OpCode.getChildren2,
         write: (writer) => protocol.GetChildren2Request.write(writer, request),
-        read: (body) => {
-          const { children, stat } = protocol.GetChildren2Response.read(body);
-          return { children: namesOf(children), stat };
-        },
+        read,
         onReply: this.watchOnSuccess('child', path, watch),
       };
     });

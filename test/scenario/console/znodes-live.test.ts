@@ -126,24 +126,44 @@ story('a page is told of a lost connection and of an expired session, and goes o
 });
 
 story('the pages of a large node are in one order, whether it has been sorted or not', async (on) => {
-  const names = Array.from({ length: 3000 }, (_, at) => `${at % 2 ? 'N' : 'm'}${(at * 7919) % 3001}`);
+  const firsts = ['N', 'm', 'ä', '中', '\uff21'];
+  const names = Array.from({ length: 2500 }, (_, at) => `${firsts[at % 5]}${(at * 7919) % 2503}`);
   await on.writer.multi(names.map((name) => ({ op: 'create', path: `/a/${name}` })));
   names.sort();
-  // The page at 2,900 has all sorted.
-  for (const from of [0, 1, 450, 950, 2900, 0, 450])
-    for (const [filter, passing] of [
-      ['', names],
-      ['n1', names.filter((name) => name.startsWith('N1'))],
-    ] as const) {
-      const { total, children } = await on.handlers.znodeChildren(
-        { path: '/a', filter, from, size: 50 },
-        on.signal,
-      );
-      assert.deepEqual(
-        [total, children.map(({ name }) => name)],
-        [passing.length, passing.slice(from, from + 50)],
-      );
-    }
+  const check = async (filter: string, from: number, passing = names) => {
+    const { total, children } = await on.handlers.znodeChildren(
+      { path: '/a', filter, from, size: 50 },
+      on.signal,
+    );
+    assert.deepEqual(
+      [total, children.map(({ name }) => name)],
+      [passing.length, passing.slice(from, from + 50)],
+    );
+  };
+  // The page at 2,480 has all sorted.
+  for (const from of [0, 1, 480, 950, 2480, 0, 950]) await check('', from);
+  await check(
+    'n1',
+    10,
+    names.filter((name) => name.startsWith('N1')),
+  );
+});
+
+story("the contenders among a node's children are found, of whichever library", async (on) => {
+  const digits = '0123456789abcdef'.repeat(2);
+  const contenders = [
+    '_c_1f-lock-0000000001',
+    '_c_01234567-89ab-cdef-0123-456789abcdef-lock-0000000002',
+    `${digits}__lock__0000000003`,
+    `${digits}__rlock__0000000004`,
+  ];
+  const names = [...contenders, '_', '_7', digits, 'job-0000000005'];
+  await on.writer.multi(names.map((name) => ({ op: 'create', path: `/a/${name}` })));
+  const contest = await on.handlers.znodeContest({ path: '/a' }, on.signal);
+  assert.deepEqual(
+    contest.contenders.map(({ name }) => name),
+    contenders,
+  );
 });
 
 story('a large node is listed again only after a rest, and says so until then', async (on) => {

@@ -10,7 +10,6 @@ const WANTS = new Map(Object.entries(CLAIMS).map(([wants, { label }]) => [label,
 
 /** Curator has a UUID in front, kazoo 32 digits; both order by the number alone, as we do. */
 const FOREIGN_NAME = /^(?:_c_[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-|[0-9a-f]{32})(\D+)(\d{10})$/;
-const MAY_CONTEND = /^(?:_c_|[0-9a-f]{32})/;
 const FOREIGN_CLAIMS = new Map<string, Claim>([
   ['lock-', LOCK],
   ['latch-', LEADERSHIP],
@@ -21,6 +20,9 @@ const FOREIGN_CLAIMS = new Map<string, Claim>([
   ['__rlock__', READ],
 ]);
 
+const UNDERSCORE = 0x5f;
+const KAZOO_DIGITS = 32;
+
 export interface Standing {
   readonly name: string;
   readonly wants: Want;
@@ -28,13 +30,18 @@ export interface Standing {
   readonly holds: boolean | null;
 }
 
+/** By three bytes of a name, for who has very many: a contender's ends in a digit, and has `_` first or behind kazoo's digits. */
+export function mayContend(bytes: Buffer, start: number, length: number): boolean {
+  const last = bytes[start + length - 1] ?? 0;
+  if (last < 0x30 || last > 0x39) return false;
+  return bytes[start] === UNDERSCORE || (length > KAZOO_DIGITS && bytes[start + KAZOO_DIGITS] === UNDERSCORE);
+}
+
 /** Who holds and who waits, for an onlooker: the first `most` contenders among the names of a node's children. */
 export function standingsAmong(names: readonly string[], most: number): { total: number; first: Standing[] } {
-  // One quick look at each: most nodes with very many children have no contender.
-  const likely = names.filter((name) => MAY_CONTEND.test(name));
   const places = [
-    ...placesAmong(likely).filter(({ label }) => WANTS.has(label)),
-    ...likely.flatMap(foreignPlace),
+    ...placesAmong(names).filter(({ label }) => WANTS.has(label)),
+    ...names.flatMap(foreignPlace),
   ];
   const front = places.sort((a, b) => a.sequence - b.sequence).slice(0, most);
   // kazoo has one name for a lock and for the writer of one that is shared.

@@ -44,7 +44,7 @@ export function znodeHandlers(parts: AreaParts): Handlers<typeof znodeCalls> {
     async znodeContest({ path }, signal) {
       const { names, ...listing } = await listings.of(await clusters.zookeeper(), path);
       return {
-        ...(await contestAt(await treeFor(signal), path, names.inAnyOrder, CONTENDERS_SHOWN)),
+        ...(await contestAt(await treeFor(signal), path, names.contending, CONTENDERS_SHOWN)),
         ...listing,
       };
     },

@@ -1,7 +1,9 @@
+import type { ByteReader } from '../../../../base/byte-reader.ts';
 import type { ZooKeeperOperations } from '../../../../clients/zookeeper/zookeeper-client.ts';
 import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
 import type { Env } from '../../../../env/env.ts';
 import type { Timer } from '../../../../env/timers.ts';
+import { Stat } from '../../../../wire/zookeeper/data.ts';
 import type { FromListing } from '../../../api/znodes.ts';
 import { ConsoleError } from '../../console-error.ts';
 import { LARGE, Names } from './names.ts';
@@ -10,7 +12,6 @@ import { stampOf } from './nodes.ts';
 /** With names of usual length these fill the 64 MiB that the client takes in one answer. */
 export const MOST_CHILDREN = 1_000_000;
 const MOST_KEPT_BYTES = 96 * 1024 * 1024;
-const BYTES_PER_STRING = 32;
 const KEPT_MS = 60_000;
 /** A node whose children come and go is listed for at most this share of the time. */
 const DUTY = 1 / 10;
@@ -37,11 +38,11 @@ export class Listings {
   /** `zk` is without a call's signal, for others may wait for the same listing. */
   async of(zk: ZooKeeperOperations, path: string): Promise<FromListing & { names: Names }> {
     const stat = await zk.exists(path);
-    if (stat === null) return { names: new Names([]), stamp: stampOf('absent'), isBehind: false };
+    if (stat === null) return { names: Names.none(), stamp: stampOf('absent'), isBehind: false };
     const stamp = stampOf(stat);
     if (stat.numChildren > MOST_CHILDREN) throw tooLarge(path, stat.numChildren);
     if (stat.numChildren < LARGE)
-      return { names: new Names(await zk.getChildren(path)), stamp, isBehind: false };
+      return { names: (await zk.readChildren(path, readListing)).children, stamp, isBehind: false };
     const known = this.kept.get(path);
     const willDo = known && (known.pzxid === stat.pzxid || this.env.clock.monotonicMs() < known.restsUntilMs);
     const listing = willDo ? known : this.list(zk, path, stat.numChildren);
@@ -52,14 +53,14 @@ export class Listings {
   private list(zk: ZooKeeperOperations, path: string, numChildren: number): Kept {
     const { clock, timers } = this.env;
     const beganMs = clock.monotonicMs();
-    const names = zk.getChildren2(path).then(
+    const names = zk.readChildren(path, readListing).then(
       ({ children, stat }) => {
         listing.pzxid = stat.pzxid;
-        listing.bytes = children.reduce((sum, name) => sum + name.length + BYTES_PER_STRING, 0);
+        listing.bytes = children.sizeBytes;
         const nowMs = clock.monotonicMs();
         listing.restsUntilMs = nowMs + Math.max(LEAST_REST_MS, (nowMs - beganMs) / DUTY);
         this.makeRoom(listing);
-        return new Names(children);
+        return children;
       },
       (error: unknown) => {
         // An answer that is too large costs the connection, which all pages share: that failure is kept too.
@@ -92,6 +93,10 @@ export class Listings {
     listing?.expiry.cancel();
     if (this.kept.get(path) === listing) this.kept.delete(path);
   }
+}
+
+function readListing(body: ByteReader) {
+  return { children: new Names(body), stat: Stat.read(body) };
 }
 
 function tooLarge(path: string, numChildren: number): ConsoleError {
