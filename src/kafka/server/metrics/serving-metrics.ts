@@ -14,6 +14,7 @@ import { BrokerLinks } from '../transactions/broker-links.ts';
 import { clusterMetrics, leaderMetrics } from './cluster-metrics.ts';
 import { controllerMetrics } from './controller-metrics.ts';
 import { type GroupCensus, groupMetrics, takeCensus } from './group-metrics.ts';
+import { IdleShare } from './idle-share.ts';
 import { logMetrics } from './log-metrics.ts';
 import { replicaMetrics } from './replica-metrics.ts';
 import type { RequestCounts } from './request-counts.ts';
@@ -44,9 +45,8 @@ export class ServingMetrics implements MetricSource {
   private readonly requests: RequestCounts;
   private readonly process: ProcessFacts | undefined;
   private readonly links: BrokerLinks;
+  private readonly idleShare = new IdleShare();
   private census: GroupCensus | undefined;
-  /** At the last scrape; before the first, when the process began, which is where the real clock counts from. */
-  private before = { atMs: 0, idleSeconds: 0 };
 
   constructor(env: Env, parts: ServingParts, requests: RequestCounts, process: ProcessFacts | undefined) {
     this.env = env;
@@ -98,10 +98,8 @@ export class ServingMetrics implements MetricSource {
   private *idleMetrics(): Iterable<MetricFamily> {
     const idleSeconds = this.process?.idleSeconds?.();
     if (idleSeconds === undefined) return;
-    const { before } = this;
-    this.before = { atMs: this.env.clock.monotonicMs(), idleSeconds };
-    const share = Math.min(1, ((idleSeconds - before.idleSeconds) * 1000) / (this.before.atMs - before.atMs));
-    const help = 'Share of the time since the last scrape in which the event loop was idle, from 0 to 1.';
+    const share = this.idleShare.at(this.env.clock.monotonicMs(), idleSeconds);
+    const help = 'Share of the latest time in which the event loop was idle, from 0 to 1.';
     yield gauge('kafka_network_socketserver_networkprocessoravgidlepercent', help, share);
     // As Strimzi's rules spell them.
     yield gauge('kafka_network_socketserver_networkprocessoravgidle_percent', help, share);
