@@ -22,7 +22,6 @@ const NEVER_OBSERVED = [
   'commit_commit_proc_req_queued',
   'concurrent_request_processing_in_commit_processor',
   'dead_watchers_cleaner_latency',
-  'learner_handler_qp_size',
   'local_write_committed_time_ms',
   'om_commit_process_time_ms',
   'om_proposal_process_time_ms',
@@ -37,7 +36,7 @@ const NEVER_OBSERVED = [
 
 /** A server for the routes `/metrics` and `/ready`. */
 export function observedServer(monitored: Monitored): Observed {
-  const source = { metrics: () => families([...metricsOf(monitored), ...ofAbsentParts()]) };
+  const source = { metrics: () => families([...metricsOf(monitored), ...ofAbsentParts(monitored)]) };
   return {
     sources: () => [source],
     whyNotReady() {
@@ -49,10 +48,16 @@ export function observedServer(monitored: Monitored): Observed {
   };
 }
 
-function ofAbsentParts(): Metric[] {
+function ofAbsentParts({ core }: Monitored): Metric[] {
+  const never = new Summary();
   return [
     ...NEVER_COUNTED.map((name): Metric => ({ kind: 'counter', name, value: 0 })),
-    ...NEVER_OBSERVED.map((name): Metric => ({ kind: 'summary', name, summary: new Summary() })),
+    ...NEVER_OBSERVED.map((name): Metric => ({ kind: 'summary', name, summary: never })),
+    // Apache's leader has one for each learner, and legends name it. Here these are the servers that have acknowledged.
+    ...Array.from(
+      core.stats.zab.ackMs.entries(),
+      ([key]): Metric => ({ kind: 'summary', name: 'learner_handler_qp_size', key, summary: never }),
+    ),
   ];
 }
 

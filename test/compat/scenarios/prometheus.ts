@@ -15,12 +15,11 @@ import {
   CONFIG,
   dashboardQueries,
   ownDashboards,
-  publicDashboards,
-  publicQueries,
   type Query,
-  selectorsOf,
 } from '../../support/dashboards.ts';
 import { MeasuredLoad, SHARE_SETTINGS } from '../../support/measured-load.ts';
+import { documentedRules, publicDashboards, publicQueries } from '../../support/public-dashboards.ts';
+import { needOf, promqlOf, selectorsOf } from '../../support/query-needs.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
 const SAMPLE = join(CONFIG, 'prometheus/prometheus.yml');
@@ -35,12 +34,14 @@ async function metricsPortOf({ daemon }: { daemon: Daemon | undefined }): Promis
   return port ?? Number(new URL(url).port);
 }
 
-/** The sample with these targets, and with seconds in the place of minutes. */
+/** The sample with these targets and the rules for public dashboards, and with seconds in the place of minutes. */
 function configure({ workspace }: KafkaCluster, ports: Readonly<Record<string, readonly number[]>>): string {
   type Job = { job_name: string; static_configs: { targets: string[] }[] };
   const sample = parse(readFileSync(SAMPLE, 'utf8')) as { scrape_configs: Job[] };
-  for (const { job_name: job, static_configs: lists } of sample.scrape_configs) {
-    for (const list of lists) list.targets = (ports[job] ?? []).map((port) => `127.0.0.1:${port}`);
+  for (const job of sample.scrape_configs) {
+    const targets = (ports[job.job_name] ?? []).map((port) => `127.0.0.1:${port}`);
+    for (const list of job.static_configs) list.targets = targets;
+    Object.assign(job, documentedRules(job.job_name));
   }
   const rules = readFileSync(join(CONFIG, 'prometheus/alerts.yml'), 'utf8');
   workspace.file('alerts.yml', rules.replace(/for: (\d+)m/g, 'for: $1s'));
@@ -113,12 +114,16 @@ async function watch(context: Context, cluster: KafkaCluster, program: string): 
     prometheus = new Daemon(program, flags, { logFile: join(workspace.path, 'prometheus.log') });
     await prometheus.shows(/Server is ready/, 30_000);
     const own = ownDashboards().flatMap(dashboardQueries);
-    const others = publicDashboards().flatMap(publicQueries);
     // An alert has no result while all is well; what it looks at has.
     const ofAlerts = alertQueries().flatMap(({ where, expr }) =>
-      selectorsOf(expr).map(({ text }) => ({ where, expr: text })),
+      selectorsOf(needOf(expr)).map((selector) => ({ where, expr: promqlOf(selector) })),
     );
-    await Promise.race([awaitResults(port, [...own, ...others, ...ofAlerts]), loading]);
+    await Promise.race([awaitResults(port, [...own, ...ofAlerts]), loading]);
+    const stored = (await evaluate(port, '{job!=""}')).map(({ metric }) => metric);
+    const others = publicDashboards()
+      .flatMap((dashboard) => publicQueries(dashboard, stored))
+      .filter(({ foreign }) => foreign === undefined);
+    await Promise.race([awaitResults(port, others), loading]);
     // The others depend on how busy this machine is.
     const isOfFailure = (name: string) =>
       /Down|Controller|Offline|MinIsr|Replicated|Leader|Missing/.test(name);
@@ -136,7 +141,7 @@ async function watch(context: Context, cluster: KafkaCluster, program: string): 
       },
       { everyMs: 500 },
     );
-    return `${own.length} queries of ours and ${others.length} metrics of public dashboards have results; after a kill: ${alerts.join(', ')}`;
+    return `${own.length} queries of ours and ${others.length} of public dashboards have results; after a kill: ${alerts.join(', ')}`;
   } finally {
     isLoaded = false;
     await Promise.all([prometheus?.stop(), endpoint.close(), load.close()]);

@@ -6,55 +6,60 @@ import { start } from '../../../src/embedded/start.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
 import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { renderMetrics } from '../../../src/metrics/exposition.ts';
+import { alertQueries, dashboardQueries, ownDashboards, type Query } from '../../support/dashboards.ts';
+import { MeasuredLoad, SHARE_SETTINGS } from '../../support/measured-load.ts';
 import {
-  alertQueries,
-  dashboardQueries,
-  ownDashboards,
+  documentedRules,
   publicDashboards,
   publicQueries,
-  type Query,
-  type Selector,
-  selectorsOf,
-} from '../../support/dashboards.ts';
-import { MeasuredLoad, SHARE_SETTINGS } from '../../support/measured-load.ts';
+  type Relabelling,
+} from '../../support/public-dashboards.ts';
+import { answerTo, needOf, type Series } from '../../support/query-needs.ts';
 import { ZkEnsemble } from '../../support/zk-ensemble.ts';
 
-type Series = Readonly<Record<string, string>>;
-
-/** What Prometheus adds by config/prometheus/prometheus.yml. */
-const OF_SCRAPER = { job: 'kafka', instance: 'host:9404', cluster: 'local' };
-
-function seriesOf(text: string): Series[] {
-  return Array.from(text.matchAll(/^(\w+)(?:\{(.*)\})? \S+$/gm), ([, name, labels = '']) => ({
-    ...Object.fromEntries(Array.from(labels.matchAll(/(\w+)="([^"]*)"/g), ([, key, value]) => [key, value])),
-    ...OF_SCRAPER,
-    __name__: name,
-  }));
+/** A job of config/prometheus/prometheus.yml, an address, and what is served there. */
+interface Target {
+  readonly job: string;
+  readonly address: string;
+  readonly text: string;
 }
 
-function matches({ name, matchers, groupedBy }: Selector, series: Series): boolean {
-  return (
-    (name === '' || series['__name__'] === name) &&
-    groupedBy.every((label) => label in series) &&
-    matchers.every(({ label, op, value }) => {
-      const own = series[label];
-      // `.*` would match a label that is not there, and a variable would choose nothing.
-      if (own === undefined) return op === '=' && value === '';
-      const isSame = op.endsWith('~') ? new RegExp(`^(?:${value})$`).test(own) : own === value;
-      return isSame !== op.startsWith('!');
-    })
-  );
+function relabelled(series: Series, rules: readonly Relabelling[] = []): Series {
+  const labels = { ...series };
+  for (const rule of rules) {
+    const { source_labels: sources = [], separator = ';', regex = '(.*)', replacement = '$1' } = rule;
+    const source = sources.map((label) => labels[label] ?? '').join(separator);
+    const whole = new RegExp(`^(?:${regex})$`);
+    if (whole.test(source)) labels[rule.target_label] = source.replace(whole, replacement);
+  }
+  return labels;
+}
+
+/** What Prometheus stores of a target, with the rules for public dashboards or without. */
+function scraped({ job, address, text }: Target, hasRules: boolean): Series[] {
+  const rules = hasRules ? documentedRules(job) : undefined;
+  const given = { job, cluster: 'local', __address__: address };
+  const { __address__: instance = '', ...ofTarget } = relabelled(given, rules?.relabel_configs);
+  return Array.from(`${text}up 1\n`.matchAll(/^(\w+)(?:\{(.*)\})? \S+$/gm), ([, name = '', labels = '']) => {
+    const own = Array.from(labels.matchAll(/(\w+)="([^"]*)"/g), ([, key, value]) => [key, value]);
+    const series = { __name__: name, ...Object.fromEntries(own), ...ofTarget, instance };
+    return relabelled(series, rules?.metric_relabel_configs);
+  });
 }
 
 /** Three servers of ZooKeeper, two brokers and every kind of client, in virtual time. */
-async function ofCluster(): Promise<string> {
+async function ofCluster(): Promise<Target[]> {
   const ensemble = new ZkEnsemble();
   const { sim } = ensemble;
-  let text = '';
+  const targets: Target[] = [];
   await sim.run(async () => {
     await ensemble.startAll();
     const connectString = 'zk1:2181,zk2:2181,zk3:2181';
-    const all = Array.from(ensemble.servers.values(), ({ observed }) => observed);
+    const all = Array.from(ensemble.servers, ([id, { observed }]) => ({
+      job: 'zookeeper',
+      address: `zk${id}:7000`,
+      sources: () => observed.sources(),
+    }));
     for (const id of [1, 2]) {
       const properties = {
         'broker.id': `${id}`,
@@ -67,7 +72,8 @@ async function ofCluster(): Promise<string> {
       };
       const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the test' }));
       await startBroker(sim.host(`broker-${id}`).env, loadBrokerConfig(given).config, {
-        onObserved: (broker) => all.push(broker),
+        onObserved: (broker) =>
+          all.push({ job: 'kafka', address: `broker-${id}:9404`, sources: () => broker.sources() }),
       });
     }
     const { env } = ensemble.clientHost;
@@ -78,11 +84,12 @@ async function ofCluster(): Promise<string> {
       replicas: 2,
     });
     await load.round();
-    const sources = [...all.flatMap((server) => server.sources()), clients];
-    text = Buffer.concat(await renderMetrics(env.timers, sources)).toString();
+    all.push({ job: 'clients', address: 'client:9404', sources: () => [clients] });
+    for (const { sources, ...target } of all)
+      targets.push({ ...target, text: Buffer.concat(await renderMetrics(env.timers, sources())).toString() });
     for (const name of ['client', 'broker-1', 'broker-2', 'zk1', 'zk2', 'zk3']) sim.host(name).kill();
   });
-  return text;
+  return targets;
 }
 
 /** A real process, for what is told of one. */
@@ -97,21 +104,24 @@ async function ofStart(): Promise<string> {
 
 describe('dashboards and alerts', () => {
   let embedded = '';
-  let all: Series[] = [];
+  let plain: Series[] = [];
+  let withRules: Series[] = [];
   before(async () => {
     // First: it loads the modules of metrics, for which simulated time would not wait.
     embedded = await ofStart();
-    all = seriesOf(`${embedded}${await ofCluster()}up 1\n`);
+    // A target of both jobs, as it is both servers.
+    const real = ['kafka', 'zookeeper'].map((job) => ({ job, address: 'localhost:9404', text: embedded }));
+    const targets = [...real, ...(await ofCluster())];
+    plain = targets.flatMap((target) => scraped(target, false));
+    withRules = targets.flatMap((target) => scraped(target, true));
   });
 
+  const isAnswered = ({ expr, legend = [] }: Query, all: readonly Series[]) =>
+    answerTo(needOf(expr), all).some((series) => legend.every((label) => label in series));
+
+  /** The rules for public dashboards must not take anything from ours. */
   const unresolved = (queries: readonly Query[]) =>
-    queries.flatMap(({ where, expr }) => {
-      const selectors = selectorsOf(expr);
-      assert.ok(selectors.length > 0, expr);
-      return selectors
-        .filter((one) => !all.some((series) => matches(one, series)))
-        .map(({ text }) => `${where}: ${text}`);
-    });
+    queries.filter((query) => !isAnswered(query, plain) || !isAnswered(query, withRules));
 
   it('find broker, ZooKeeper and clients at the one endpoint of a start', () => {
     assert.match(embedded, /^kafka_server_replicamanager_leadercount 1$/m);
@@ -119,15 +129,25 @@ describe('dashboards and alerts', () => {
     assert.match(embedded, /^kafka_producer_producer_metrics_record_send_total\{client_id=".*"\} 1$/m);
   });
 
-  it('are not resolved by a wrong name, label or value', () => {
-    const wrong = [
+  it('are not resolved by a wrong name, label, value, join or legend', () => {
+    const wrong: Query[] = [
       'znodes',
+      '{__name__=~"znodes.*"}',
       'znode_count{topic=~".*"}',
       'fsynctime{quantile="0.7"}',
       'sum by (key) (znode_count)',
-    ];
-    assert.equal(unresolved(wrong.map((expr) => ({ where: '', expr }))).length, wrong.length);
-    assert.throws(() => selectorsOf('sum(znode_count'), /no PromQL/);
+      'fsynctime / fsynctime_count',
+      'sum(fsynctime_sum) / fsynctime_count',
+      'znode_count and on (topic) watch_count',
+      'leader_uptime and on (instance) kafka_brokers',
+    ].map((expr) => ({ where: '', expr }));
+    wrong.push({ where: '', expr: 'max(znode_count)', legend: ['instance'] });
+    assert.deepEqual(
+      wrong.filter((query) => isAnswered(query, plain)),
+      [],
+    );
+    assert.throws(() => needOf('sum(znode_count'), /no PromQL/);
+    assert.throws(() => needOf('sum without (job) (znode_count)'), /has to learn Without/);
   });
 
   for (const dashboard of ownDashboards()) {
@@ -139,8 +159,29 @@ describe('dashboards and alerts', () => {
 
   it('every alert asks for what is there', () => assert.deepEqual(unresolved(alertQueries()), []));
 
+  const COUNTS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+    'Kafka Exporter Overview': { answered: 8 },
+    'Strimzi Kafka': { answered: 32, JVM: 4, Kubernetes: 3 },
+    'ZooKeeper by Prometheus': { answered: 132, JVM: 7 },
+  };
+
   for (const dashboard of publicDashboards()) {
-    it(`${dashboard.title} finds what it needs`, () =>
-      assert.deepEqual(unresolved(publicQueries(dashboard)), []));
+    it(`${dashboard.title} has an answer to every query about our servers`, () => {
+      const queries = publicQueries(dashboard, withRules);
+      assert.deepEqual(
+        queries.filter((query) => !isAnswered(query, withRules)),
+        queries.filter(({ foreign }) => foreign !== undefined),
+      );
+      const counts: Record<string, number> = {};
+      for (const { foreign = 'answered' } of queries) counts[foreign] = (counts[foreign] ?? 0) + 1;
+      assert.deepEqual(counts, COUNTS[dashboard.title]);
+    });
   }
+
+  it('the documented rules make one exporter of all brokers, and keep their series apart', () => {
+    const offsets = answerTo(needOf('kafka_topic_partition_current_offset{topic="orders"}'), withRules);
+    const distinct = (label: string) => [...new Set(offsets.map((series) => series[label]))].sort();
+    assert.deepEqual(distinct('instance'), ['local']);
+    assert.deepEqual(distinct('broker'), ['broker-1:9404', 'broker-2:9404']);
+  });
 });
