@@ -4,20 +4,28 @@
 //
 // Plain JavaScript: it runs before there is anything compiled.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { run } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const GROUPS = ['unit', 'golden', 'fuzz', 'scenario', 'sim', 'integration'];
-const PROCESS_TIMEOUT_MS = 10 * 60_000;
 /**
- * Groups whose tests live in virtual time or none, with how many files share a process: loading the sources takes longer
- * than most of them.
+ * The groups, with how many files share a process: loading the sources and optimising them anew takes longer than most
+ * files do. Long processes stand early, so that short ones are left to fill the cores in the end.
  */
-const FILES_TOGETHER = { unit: 12, golden: 6, scenario: 8, sim: 6 };
+const FILES_TOGETHER = { unit: 64, sim: 28, golden: 18, scenario: 32, fuzz: 3, integration: 6 };
+const PROCESS_TIMEOUT_MS = 10 * 60_000;
+/** By these a test file shows that it cannot share a process. */
+const OWN_PROCESS_SIGNS = [
+  // Hooks and servers outside of a suite would be there for the neighbours too.
+  /^(?:(?:const .* = )?await |(?:before|after)(?:Each)?\()/m,
+  // So would what is put in the place of Node's own.
+  /mock\.timers|syncBuiltinESMExports/,
+  // Their garbage would spoil a measure of the heap.
+  /\/memory-left\.js/,
+];
 /** Its tests wait for real timers and for other processes half of the time. */
 const WAITING_GROUP = 'integration';
 /** Take longest: they begin first, or all others wait for them in the end. */
@@ -49,15 +57,30 @@ function testFiles(group) {
     .sort();
 }
 
-/** Files that import so many of the given ones each. The heavy ones are neighbours in the alphabet: they are dealt out. */
-function together(group, files, count) {
+function needsOwnProcess(file) {
+  const text = readFileSync(file, 'utf8');
+  return OWN_PROCESS_SIGNS.some((sign) => sign.test(text));
+}
+
+/** The files of each process. The heavy ones are neighbours in the alphabet: they are dealt out. */
+function deal(files, count) {
+  const first = files.filter((file) => FIRST.test(file));
+  const others = files.filter((file) => !first.includes(file));
+  const alone = others.filter(needsOwnProcess);
+  const sharing = others.filter((file) => !alone.includes(file));
+  const batches = Array.from({ length: Math.ceil(sharing.length / count) }, () => []);
+  for (const [index, file] of sharing.entries()) batches[index % batches.length].push(file);
+  return [...first.map((file) => [file]), ...batches, ...alone.map((file) => [file])];
+}
+
+/** For each batch a file that imports its files. */
+function together(group, batches) {
   const folder = join(ROOT, 'dist/test/together');
   mkdirSync(folder, { recursive: true });
-  const batches = Array.from({ length: Math.ceil(files.length / count) }, () => []);
-  for (const [index, file] of files.entries()) batches[index % batches.length].push(file);
   return batches.map((batch, index) => {
     const path = join(folder, `${group}-${index}.js`);
     const lines = [
+      `import ${JSON.stringify(import.meta.resolve('./test-engine.mjs'))};`,
       `import { stopTracking } from ${JSON.stringify(import.meta.resolve('./test-tracking.mjs'))};`,
       ...batch.map((file) => `import ${JSON.stringify(pathToFileURL(file))};`),
       'stopTracking();',
@@ -109,16 +132,11 @@ async function runFile(path, result) {
  */
 async function runGroups(groups) {
   const queue = groups.flatMap((group) => group.files.map((path) => ({ group, path })));
-  const take = (...wishes) => {
-    const index = wishes.map((wish) => queue.findIndex(wish)).find((found) => found >= 0);
-    return index === undefined ? undefined : queue.splice(index, 1)[0];
-  };
   const takeNext = () => queue.shift();
-  const takeWaiting = () =>
-    take(
-      ({ path }) => FIRST.test(path),
-      ({ group }) => group.name === WAITING_GROUP,
-    );
+  const takeWaiting = () => {
+    const index = queue.findIndex(({ group }) => group.name === WAITING_GROUP);
+    return index < 0 ? undefined : queue.splice(index, 1)[0];
+  };
   const startedMs = performance.now();
   const work = async (takeOne) => {
     for (let next = takeOne(); next !== undefined; next = takeOne()) {
@@ -148,17 +166,20 @@ async function main(words) {
   delete process.env.NODE_EXTRA_CA_CERTS;
   step('build', 'node_modules/typescript/bin/tsc', '-p', 'tsconfig.json');
   step('bundle', 'tools/bundle.mjs');
-  if (words.length === 0) step('page', 'node_modules/typescript/bin/tsc', '-p', 'src/console/page');
-  if (words.length === 0) step('biome', 'node_modules/@biomejs/biome/bin/biome', 'check', '.');
+  if (words.length === 0) {
+    step('page', 'node_modules/typescript/bin/tsc', '-p', 'src/console/page');
+    step('biome', 'node_modules/@biomejs/biome/bin/biome', 'check', '.');
+    step('types', 'tools/types.mjs');
+    process.env.STREAMKEEPER_DECLARATIONS_BUILT = 'true';
+  }
 
   const startedMs = performance.now();
-  const groups = GROUPS.map((name) => {
+  const groups = Object.entries(FILES_TOGETHER).map(([name, count]) => {
     const chosen = testFiles(name).filter(
       (file) =>
         words.length === 0 || words.some((word) => relative(ROOT, file).split(sep).join('/').includes(word)),
     );
-    const count = FILES_TOGETHER[name] ?? 1;
-    const files = count === 1 ? chosen : together(name, chosen, count);
+    const files = together(name, deal(chosen, count));
     return { name, files, done: 0, passed: 0, skipped: 0, failures: [], tookMs: new Map() };
   });
   await runGroups(groups);

@@ -18,6 +18,7 @@ import { after, before, describe, it } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { Workspace } from '../../../tools/workspace.ts';
+import { provideDeclarations } from '../../support/declarations.ts';
 import { untar } from '../../support/tar.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -126,7 +127,7 @@ describe('the packed package', { timeout: 240_000 }, () => {
   const running = new Set<ChildProcess>();
 
   before(() => {
-    execFileSync(process.execPath, [join(ROOT, 'tools/types.mjs')], { stdio: 'inherit' });
+    provideDeclarations(ROOT);
     // Scripts would build again what is built, under the feet of the other tests.
     const options = { cwd: ROOT, encoding: 'utf8', shell: process.platform === 'win32' } as const;
     const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', home];

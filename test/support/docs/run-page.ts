@@ -7,8 +7,8 @@ import { Transcript } from './transcript.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 
-/** Both servers on the ports that pages name, and nothing kept. */
-const SERVERS = 'streamkeeper start --memory --no-console --no-metrics\n';
+/** Both servers on the ports that pages name, and nothing kept. They end before optimised code would pay for its making. */
+const SERVERS = 'node --no-opt "$(command -v streamkeeper)" start --memory --no-console --no-metrics\n';
 const READY = 'ZooKeeper  127.0.0.1:2181\nKafka      127.0.0.1:9092\nData       in memory\nReady in ... s\n';
 
 export function hasPrograms(blocks: readonly Block[]): boolean {

@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Workspace } from '../../../tools/workspace.ts';
+import { provideDeclarations } from '../declarations.ts';
 import { type Block, find, PageError } from './page.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -17,12 +18,10 @@ interface Manifest {
 export function installPackage(workspace: Workspace): void {
   const modules = workspace.dir('node_modules');
   const home = workspace.dir('node_modules/streamkeeper');
-  const types = spawnSync(process.execPath, [join(ROOT, 'tools/types.mjs'), join(home, 'dist/types')], {
-    encoding: 'utf8',
-  });
-  if (types.status !== 0) throw new Error(`no declarations: ${types.stdout}${types.stderr}`);
+  provideDeclarations(home);
+  const filter = (path: string) => !path.endsWith('.map');
   for (const name of ['package.json', 'bin', 'config', 'dist/bundle']) {
-    cpSync(join(ROOT, name), join(home, name), { recursive: true });
+    cpSync(join(ROOT, name), join(home, name), { recursive: true, filter });
   }
   const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as Manifest;
   const others = [

@@ -1,0 +1,6 @@
+// Tests go through much code a few thousand times each. Node 20 hands all of that to its costliest compiler, which takes a
+// quarter of a test's process and seldom earns it back. Import this before any test.
+import { setFlagsFromString } from 'node:v8';
+
+// Later engines have a cheaper compiler in between, and not this flag.
+if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=600000');
