@@ -98,13 +98,25 @@ const VARIANTS: Readonly<Record<string, Settings>> = {
 /** One that is slower by more has waited for a timeout. */
 const SAME_TIME_MS = 5000;
 
-/**
- * Java's client over TLS, having found its login failed, waits once more for news from the server before it fails its calls
- * (`ClientCnxn.SendThread`, `ClientCnxnSocketNetty.doTransport`, 3.9.5). A server that lets it stay sends none, so that takes
- * two thirds of the session's 30 s, unless a wake-up is left over from an earlier answer: one time in ten, at either server.
- */
-function stallOfJavaMs(variant: Settings, { shows, user }: Attempt): number {
-  return variant.allowSaslFailedClients === 'true' && shows !== undefined && user === 'wrong' ? 20_000 : 0;
+/** What a race that is none of our server's may make of an attempt. */
+interface Leeway {
+  readonly stallMs?: number;
+  /** The end that a lost connection stands for, at Apache's server alone. */
+  readonly lostAtApache?: string;
+}
+
+function leewayOfJava(variant: Settings, { port, shows, user, twist }: Attempt): Leeway {
+  const getsByTls = port === 'secureClientPort' && !twist && ['client', 'root', 'none'].includes(shows ?? '');
+  // The client, having found its login failed, waits once more for news before it fails its calls (`ClientCnxn.SendThread`,
+  // `ClientCnxnSocketNetty.doTransport`, 3.9.5). A server that lets it stay sends none, so that takes two thirds of the
+  // session's 30 s, unless a wake-up is left over from an earlier answer: one time in ten, at either server.
+  if (getsByTls && user === 'wrong' && variant.allowSaslFailedClients === 'true') return { stallMs: 20_000 };
+  // Without a login it sends its first call right behind the request for a session. `NettyServerCnxn` (3.9.5) may refuse that
+  // call while the answer with the session still waits for its thread, and the client cannot read the two in that order.
+  if (getsByTls && user === undefined && variant.sessionRequireClientSASLAuth === 'true') {
+    return { lostAtApache: 'SESSIONCLOSEDREQUIRESASLAUTH' };
+  }
+  return {};
 }
 
 class Trial {
@@ -210,7 +222,7 @@ function compare(
   what: string,
   attempts: readonly Attempt[],
   printed: string,
-  stallMs = (_attempt: Attempt) => 0,
+  leewayOf = (_attempt: Attempt): Leeway => ({}),
 ): number {
   const outcomes = [...printed.matchAll(/^OUTCOME\t(.*)\t(\d+)$/gm)].map(([, end, ms]) => ({
     end,
@@ -218,14 +230,16 @@ function compare(
   }));
   assert.equal(outcomes.length, 2 * attempts.length, printed);
   const ends = (server: number) =>
-    attempts.map(
-      (attempt, i) => `${what}, ${Object.values(attempt).join(' ')}: ${outcomes[2 * i + server]?.end}`,
-    );
+    attempts.map((attempt, i) => {
+      const end = outcomes[2 * i + server]?.end;
+      const meant = server === 0 && end === 'CONNECTIONLOSS' ? leewayOf(attempt).lostAtApache : undefined;
+      return `${what}, ${Object.values(attempt).join(' ')}: ${meant ?? end}`;
+    });
   assert.deepEqual(ends(1), ends(0));
   for (const [i, attempt] of attempts.entries()) {
     const [apache = 0, ours = 0] = outcomes.slice(2 * i, 2 * i + 2).map(({ ms }) => ms);
     assert.ok(
-      ours < apache + SAME_TIME_MS + stallMs(attempt),
+      ours < apache + SAME_TIME_MS + (leewayOf(attempt).stallMs ?? 0),
       `${ends(0)[i]} takes ${ours} ms, and ${apache} with Apache's server`,
     );
   }
@@ -257,7 +271,7 @@ async function story(context: Context): Promise<string> {
       // kazoo has no word for versions of TLS.
       const ofKazoo = ATTEMPTS.filter(({ twist }) => twist !== 'speaks TLS 1.2');
       admitted += compare(`${name}, Java`, ATTEMPTS, await trial.byJava(atBoth(ATTEMPTS)), (attempt) =>
-        stallOfJavaMs(variant, attempt),
+        leewayOfJava(variant, attempt),
       );
       admitted += compare(`${name}, kazoo`, ofKazoo, await trial.byKazoo(atBoth(ofKazoo)));
       made += ATTEMPTS.length + ofKazoo.length;
