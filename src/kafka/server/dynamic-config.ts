@@ -69,10 +69,12 @@ export class DynamicConfig {
         const remedy = isAboutGuards ? '' : `; correct the file, or ${MEND_ZNODE}`;
         throw new ConfigError(`in ZooKeeper below /config/brokers: ${error.message}${remedy}`, error.key);
       }
-      this.log.error('dynamic configuration cannot be used; what was before holds', {
-        reason: error.message,
-      });
-      return;
+      const instead = isStarting
+        ? 'nothing is removed by retention until it is mended'
+        : 'what was before holds';
+      this.log.error(`dynamic configuration cannot be used; ${instead}`, { reason: error.message });
+      if (!isStarting) return;
+      this.config = withDynamicConfig(before, KEEP_RECORDS, KEEP_RECORDS).config;
     }
     for (const reaction of this.reactions) await reaction(this.config, before);
   }

@@ -156,6 +156,21 @@ describe('a broker without security', () => {
     }
   });
 
+  story(
+    'removes nothing by retention while its settings contradict its file',
+    'PLAINTEXT',
+    async (cluster) => {
+      const stored = { 'log.retention.ms': '9000000000', 'advertised.listeners': 'NOWHERE://broker-1:9095' };
+      await replace(cluster, '1', { 'log.retention.ms': '9000000000' });
+      await cluster.stop(1);
+      await overwrite(cluster, '1', String(encodeEntityConfig(new Map(Object.entries(stored)))));
+      await cluster.startBroker(1);
+      assert.deepEqual(await valuesOf(cluster, 'log.retention.ms', 'log.retention.bytes'), ['-1', '-1']);
+      await replace(cluster, '1', { 'log.retention.ms': '9000000000' });
+      assert.deepEqual(await valuesOf(cluster, 'log.retention.ms'), ['9000000000']);
+    },
+  );
+
   story('but for an authorizer does not start with a damaged znode', 'PLAINTEXT', async (cluster) => {
     await replace(cluster, '1', { 'max.connections.per.ip': '50' });
     await cluster.stop(1);
