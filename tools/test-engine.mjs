@@ -2,5 +2,6 @@
 // quarter of a test's process and seldom earns it back. Import this before any test.
 import { setFlagsFromString } from 'node:v8';
 
-// Later engines have a cheaper compiler in between, and not this flag.
-if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=600000');
+// Three times the default; with more, long simulations lose. Later engines have a cheaper compiler in between,
+// and not this flag.
+if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=200000');

@@ -128,14 +128,14 @@ async function runFile(path, result) {
 
 /**
  * One queue for all groups, so that no core waits for the last file of each. Each core has a worker that goes through it
- * in order, and one for the files that wait, whose pauses the first fills. Tells of a group when it is done.
+ * in order, and one that prefers the files that wait, whose pauses the first fills. Tells of a group when it is done.
  */
 async function runGroups(groups) {
   const queue = groups.flatMap((group) => group.files.map((path) => ({ group, path })));
   const takeNext = () => queue.shift();
   const takeWaiting = () => {
     const index = queue.findIndex(({ group }) => group.name === WAITING_GROUP);
-    return index < 0 ? undefined : queue.splice(index, 1)[0];
+    return index < 0 ? takeNext() : queue.splice(index, 1)[0];
   };
   const startedMs = performance.now();
   const work = async (takeOne) => {
