@@ -9,6 +9,8 @@ import type { Sent } from '../../../src/console/api/call.ts';
 import { allHandlers } from '../../../src/console/server/all-handlers.ts';
 import { Clusters } from '../../../src/console/server/clusters.ts';
 import type { Handlers } from '../../../src/console/server/handlers.ts';
+import type { Env } from '../../../src/env/env.ts';
+import type { Timer } from '../../../src/env/timers.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 
 const kafka = { bootstrapServers: 'broker-1:9092' };
@@ -48,6 +50,7 @@ function stageOn(cluster: ClusterSimulation, ofConsole = kafka) {
   const handlers = allHandlers({ env, options, clusters, closing: closing.signal });
   return {
     cluster,
+    env,
     admin: new Admin(env, kafka),
     producer: new Producer(env, kafka),
     call<N extends keyof AllCalls>(name: N, input: Sent<AllCalls[N]>) {
@@ -205,6 +208,49 @@ for (const [what, noticedWithinMs, lose] of LOSSES)
       await until(() => places.length === 7);
       assert.deepEqual(places, ['0@0', '0@1', '0@2', '0@3', '0@4', '0@5', '1@0']);
     }));
+
+/** Connections that are made from now on take in so many bytes a millisecond. */
+function narrow({ net, timers }: Env, bytesPerMs: number): void {
+  const connect = net.connect.bind(net);
+  net.connect = async (options) => {
+    const connection = await connect(options);
+    const start = connection.start.bind(connection);
+    let arrival: Timer | undefined;
+    connection.start = (handler) =>
+      start({
+        drain: () => handler.drain?.(),
+        close(error) {
+          arrival?.cancel();
+          handler.close(error);
+        },
+        data(bytes) {
+          connection.pause();
+          arrival = timers.after(bytes.length / bytesPerMs, () => {
+            handler.data(bytes);
+            connection.resume();
+          });
+        },
+      });
+    return connection;
+  };
+}
+
+it('a live view gets a large record over a thin line, while another leader is quick and busy', () =>
+  withConsole({}, async ({ cluster, env, producer, call }) => {
+    narrow(env, 30);
+    const steps = call('records.tail', { topic: 'orders' })[Symbol.asyncIterator]();
+    await steps.next();
+    await producer.send({ topic: 'orders', partition: 1, value: Buffer.alloc(150_000) });
+    cluster.sim.network.setLink('broker-2', 'console', { minDelayMs: 150, maxDelayMs: 150 });
+    const places: string[] = [];
+    for (let count = 0; count < 20; count++) {
+      await producer.send({ topic: 'orders', partition: 0, value: 'meanwhile' });
+      const step = await steps.next();
+      assert.ok(!step.done);
+      for (const { partition, offset } of step.value.records) if (partition === 1) places.push(`1@${offset}`);
+    }
+    assert.deepEqual(places, ['1@3']);
+  }));
 
 it('a live view outlasts a broker, and shows no old record of a partition that comes back', () =>
   withConsole({ 'zookeeper.session.timeout.ms': '10000' }, async ({ cluster, producer, call }) => {

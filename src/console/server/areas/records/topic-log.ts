@@ -42,6 +42,8 @@ export type Fetched =
 
 export type Offsets = ReadonlyMap<number, number>;
 
+type Leader = number | undefined;
+
 /** How long answers of one kind are waited for: some seconds, and longer where the last were slow, as over a thin line. */
 class Patience {
   private readonly cluster: Cluster;
@@ -55,9 +57,11 @@ class Patience {
     const { env, settings } = this.cluster;
     const beganMs = env.clock.monotonicMs();
     const timeoutMs = Math.min(settings.requestTimeoutMs, Math.max(CONNECT_MS, GROWTH * this.lastTookMs));
-    const answer = await ask(Math.ceil(timeoutMs));
-    this.lastTookMs = env.clock.monotonicMs() - beganMs;
-    return answer;
+    try {
+      return await ask(Math.ceil(timeoutMs));
+    } finally {
+      this.lastTookMs = env.clock.monotonicMs() - beganMs;
+    }
   }
 }
 
@@ -68,7 +72,8 @@ export class TopicLog {
   readonly signal: AbortSignal;
   private readonly cluster: Cluster;
   private readonly selection: Omit<Selection, 'filter'>;
-  private following: { readonly offsets: Patience; readonly fetches: Patience } | undefined;
+  /** Fetches go by leader: the small answers of one say nothing of the large ones of another. */
+  private following: { readonly offsets: Patience; readonly fetches: Map<Leader, Patience> } | undefined;
   partitionCount = 0;
   /** Those of the selection whose leader answers. */
   partitions: readonly number[] = [];
@@ -91,7 +96,7 @@ export class TopicLog {
    * they are described again.
    */
   follow(): void {
-    this.following = { offsets: new Patience(this.cluster), fetches: new Patience(this.cluster) };
+    this.following = { offsets: new Patience(this.cluster), fetches: new Map() };
   }
 
   /** Finds out which partitions there are now. */
@@ -177,41 +182,39 @@ export class TopicLog {
   /** The first partition of each leader gets a whole batch; others may get a part of one, or nothing. */
   fetch(wants: readonly Want[]): Promise<ReadonlyMap<number, Fetched>> {
     const { cluster, topic, signal, following } = this;
-    if (following) return following.fetches.with((timeoutMs) => this.fetchOnce(wants, timeoutMs));
+    if (following) return this.fetchOnce(wants);
     let isRepeated = false;
     const attempt = async () => {
       const mayHaveMoved = isRepeated;
       isRepeated = true;
       if (mayHaveMoved) await cluster.askMetadata([topic], false);
-      return this.fetchOnce(wants, cluster.settings.requestTimeoutMs);
+      return this.fetchOnce(wants);
     };
     return cluster.retry(attempt, { signal });
   }
 
-  private async fetchOnce(wants: readonly Want[], timeoutMs: number): Promise<ReadonlyMap<number, Fetched>> {
-    const byLeader = new Map<number | undefined, Want[]>();
+  private async fetchOnce(wants: readonly Want[]): Promise<ReadonlyMap<number, Fetched>> {
+    const { cluster, following } = this;
+    const byLeader = new Map<Leader, Want[]>();
     for (const want of wants)
-      getOrPut(byLeader, this.cluster.metadata.leaderOf(this.topic, want.partition)?.id, () => []).push(want);
+      getOrPut(byLeader, cluster.metadata.leaderOf(this.topic, want.partition)?.id, () => []).push(want);
     const maxBytes = Math.ceil(MOST_FETCH_BYTES / byLeader.size);
-    const parts = [...byLeader].map(([leader, own]) =>
-      this.fetchFrom(leader, own, maxBytes, timeoutMs).catch((error: unknown) => {
-        if (!this.following) throw error;
+    const parts = [...byLeader].map(([leader, own]) => {
+      const ask = (timeoutMs: number) => this.fetchFrom(leader, own, maxBytes, timeoutMs);
+      if (!following) return ask(cluster.settings.requestTimeoutMs);
+      const patience = getOrPut(following.fetches, leader, () => new Patience(cluster));
+      return patience.with(ask).catch((error: unknown) => {
         this.leaveOut(
           own.map(({ partition }) => partition),
           error,
         );
         return [];
-      }),
-    );
+      });
+    });
     return new Map((await Promise.all(parts)).flat());
   }
 
-  private async fetchFrom(
-    leader: number | undefined,
-    wants: readonly Want[],
-    maxBytes: number,
-    timeoutMs: number,
-  ) {
+  private async fetchFrom(leader: Leader, wants: readonly Want[], maxBytes: number, timeoutMs: number) {
     const { cluster, topic, signal } = this;
     if (leader === undefined)
       throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, `${topic}-${wants[0]?.partition}`);
