@@ -21,3 +21,10 @@ export function stopTracking() {
     process.on(event, (error) => console.error(event, error));
   }
 }
+
+// The runner takes status 0 for success, also of a process whose tests never came to run.
+const endsEarly = () => {
+  console.error('process.exit() was called before all tests of this process had run');
+  process.exitCode ||= 1;
+};
+process.on('exit', endsEarly).once('beforeExit', () => process.off('exit', endsEarly));
