@@ -56,5 +56,21 @@ export const groupsTour: Tour = {
     await fillDialog(page, 'Delete');
     await page.getByLabel('Search groups').fill('billing');
     await page.getByText('Nothing matches the search.').waitFor();
+
+    // A list to which a broker has not answered does not claim that there are no such groups.
+    const failure = { code: 'TIMED_OUT', message: 'broker 0 has not answered' };
+    await page.route('**/api/groups', async (route) => {
+      const listed = (await (await route.fetch()).json()) as object;
+      await route.fulfill({ json: { ...listed, failure } });
+    });
+    const incomplete = page.getByText('Groups may be missing from this list.');
+    await page.getByLabel('Search groups').fill('bill');
+    await incomplete.waitFor();
+    assert.equal(await page.getByText('Nothing matches the search.').count(), 0);
+    await page.getByLabel('Search groups').fill('mailer');
+    await rowWith(page, 'mailer').waitFor();
+    await incomplete.waitFor();
+    await look('groups-incomplete');
+    await page.unrouteAll({ behavior: 'wait' });
   },
 };

@@ -33,7 +33,17 @@ export const recordsTour: Tour = {
     const rows = page.locator('tr.record');
     const row = (hasText: string) => rows.filter({ hasText });
 
+    // A partition that is left out is named, in words that cannot be taken for a count.
+    await page.route('**/api/*', async (route) => {
+      const response = await route.fetch();
+      const body = (await response.text()).replaceAll('"leaderless":[]', '"leaderless":[2]');
+      await route.fulfill({ response, body });
+    });
     await open(`topic?name=${topic}`);
+    await page.getByText('Left out because no leader answers: partition 2.').waitFor();
+    await page.unrouteAll({ behavior: 'wait' });
+
+    await page.reload();
     await row('gone').getByText('tombstone').waitFor();
     await row('U+202E').waitFor();
     await look('records');

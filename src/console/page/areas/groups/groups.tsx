@@ -31,7 +31,7 @@ export function GroupList({ topic, query }: { topic?: string; query: Address['qu
     { search, from, topic },
     { everyMs: topic === undefined ? 5000 : 15_000, keepsLast: true },
   );
-  const none = topic === undefined ? t.noGroups : t.noReaders;
+  const none = search !== '' ? t.noMatch : topic === undefined ? t.noGroups : t.noReaders;
   return (
     <>
       <div class="row">
@@ -41,11 +41,12 @@ export function GroupList({ topic, query }: { topic?: string; query: Address['qu
         {(page) => (
           <>
             <Trouble failure={page.failure ?? undefined} />
+            {page.failure && page.rows.length > 0 && <p class="notice warn">{t.incomplete}</p>}
             <Table
               label={t.groups}
               rows={page.rows}
               keyOf={(row) => row.id}
-              empty={search === '' ? none : t.noMatch}
+              empty={page.failure ? t.incomplete : none}
               columns={[
                 {
                   title: t.group,

@@ -9,6 +9,7 @@ export const t = texts({
     'No groups yet. One appears when a consumer with a group id begins to read.',
     '还没有消费组。带有组 ID 的消费者开始读取后，消费组就会出现。',
   ],
+  incomplete: ['Groups may be missing from this list.', '此列表可能缺少部分消费组。'],
   noReaders: ['No group reads this topic, or has offsets in it.', '没有消费组读取此主题或在其中保存偏移量。'],
   noMatch: ['Nothing matches the search.', '没有匹配的结果。'],
   noOffsets: ['The group has no offsets.', '该消费组没有偏移量。'],

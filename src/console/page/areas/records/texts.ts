@@ -1,5 +1,8 @@
 import { texts } from '../../language.ts';
 
+/** The word stands before the numbers: a lone number behind a colon reads as a count. */
+const partitions = (some: string) => `${some.includes(',') ? 'partitions' : 'partition'} ${some}`;
+
 export const t = texts({
   records: ['Records', '消息'],
   from: ['From', '起点'],
@@ -61,12 +64,11 @@ export const t = texts({
     (some: string) => `表达式在 ${some} 条消息上抛出错误，这些消息未显示。第一个错误：`,
   ],
   leaderless: [
-    (some: string) => `Partitions left out because no leader answers for them: ${some}.`,
+    (some: string) => `Left out because no leader answers: ${partitions(some)}.`,
     (some: string) => `以下分区没有可用的 leader，未包含在内：${some}。`,
   ],
   awaitsLeader: [
-    (some: string) =>
-      `Partitions without a leader that answers: ${some}. They go on as soon as they have one.`,
+    (some: string) => `No leader answers for ${partitions(some)}. Reading goes on as soon as one does.`,
     (some: string) => `以下分区暂无可用的 leader：${some}。leader 恢复后将继续读取。`,
   ],
   asBytes: [
