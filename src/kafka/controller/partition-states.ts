@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { mapInLanes } from '../../base/lanes.ts';
+import { MalformedError } from '../../base/malformed-error.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
 import type { LeaderAndIsr } from '../metadata/model.ts';
@@ -261,7 +262,12 @@ export class PartitionStates {
   }
 
   async #uncleanAllowed(topic: string): Promise<boolean> {
-    const set = (await this.#parts.configs.get('topics', topic)).get('unclean.leader.election.enable');
+    const config = await this.#parts.configs.get('topics', topic).catch((error: unknown) => {
+      if (!(error instanceof MalformedError)) throw error;
+    });
+    // A damaged one may have forbidden what the default allows, and is to hold up no other election.
+    if (config === undefined) return false;
+    const set = config.get('unclean.leader.election.enable');
     return set === undefined ? this.#parts.uncleanElectionDefault() : set.trim().toLowerCase() === 'true';
   }
 

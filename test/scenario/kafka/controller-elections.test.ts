@@ -115,6 +115,28 @@ controllerScenario(
   ['a partition did not change its state'],
 );
 
+controllerScenario(
+  'a topic whose configuration is damaged gets no unclean leader, and keeps no partition from a clean one',
+  async (story) => {
+    const { cluster, settle } = story;
+    const one = await start(
+      story,
+      [
+        [2, 3],
+        [2, 3],
+      ],
+      { uncleanElection: true },
+    );
+    await alterIsr(story, 't', [2]);
+    await one.stores.configs.set('topics', 't', new Map());
+    await one.zk.run((session) => session.setData('/config/topics/t', Buffer.from('{'), -1));
+    await cluster.kill(2);
+    await settle();
+    assert.deepEqual([leaderOf(story)[0], leaderOf(story, 1)[0]], [-1, 3]);
+  },
+  ['a partition did not change its state'],
+);
+
 controllerScenario('leaderships go back to their preferred brokers by themselves', async (story) => {
   const { cluster, sim, settle } = story;
   await start(
