@@ -171,6 +171,48 @@ describe('a broker without security', () => {
     },
   );
 
+  story(
+    'refuses to describe or amend a damaged znode, and answers for the others',
+    'PLAINTEXT',
+    async (cluster) => {
+      const topics = ['damaged', 'whole'].map((name) => ({
+        name,
+        numPartitions: 1,
+        replicationFactor: 1,
+        assignments: [],
+        configs: [],
+      }));
+      await cluster.ask(1, pairs.CreateTopics, 5, { topics, timeoutMs: 5000 });
+      await replace(cluster, '1', { 'log.retention.ms': '9000000000' });
+      await overwrite(cluster, '1', '{');
+      await (await cluster.zookeeper()).setData('/config/topics/damaged', Buffer.from('{'));
+      const ofTopics = topics.map(({ name }) => ({ resourceType: 2, resourceName: name }));
+      const described = await cluster.ask(1, pairs.DescribeConfigs, 4, {
+        resources: ofTopics.map((resource) => ({ ...resource, configurationKeys: null })),
+        includeSynonyms: false,
+        includeDocumentation: false,
+      });
+      assert.deepEqual(
+        described.results.map(({ errorCode }) => errorCode),
+        [-1, 0],
+      );
+      const setting = (name: string) => [{ name, configOperation: 0, value: '6000' }];
+      const resources = [
+        { resourceType: 4, resourceName: '1', configs: setting('message.max.bytes') },
+        ...ofTopics.map((resource) => ({ ...resource, configs: setting('max.message.bytes') })),
+      ];
+      const { responses } = await cluster.ask(1, pairs.IncrementalAlterConfigs, 1, {
+        resources,
+        validateOnly: false,
+      });
+      assert.deepEqual(
+        responses.map(({ errorCode }) => errorCode),
+        [-1, -1, 0],
+      );
+      assert.match(responses[0]?.errorMessage ?? '', /^znode \/config\/brokers\/1 .*: write the znode anew/);
+    },
+  );
+
   story('but for an authorizer does not start with a damaged znode', 'PLAINTEXT', async (cluster) => {
     await replace(cluster, '1', { 'max.connections.per.ip': '50' });
     await cluster.stop(1);

@@ -1,3 +1,4 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
@@ -55,7 +56,11 @@ export class ConfigAdmin {
     this.#parts = parts;
   }
 
-  async describe(resource: Resource, options: DescribeOptions): Promise<readonly ConfigEntry[] | ApiError> {
+  describe(resource: Resource, options: DescribeOptions): Promise<readonly ConfigEntry[] | ApiError> {
+    return this.#describe(resource, options).catch(ofDamagedZnode);
+  }
+
+  async #describe(resource: Resource, options: DescribeOptions): Promise<readonly ConfigEntry[] | ApiError> {
     const { rules, metadata, configs, brokerId } = this.#parts;
     const { resourceType, resourceName } = resource;
     if (resourceType === ResourceType.topic) {
@@ -106,7 +111,7 @@ export class ConfigAdmin {
           ? rules.alterTopic(target.entity, current, alterations)
           : await rules.alterBroker(target.scope, current, alterations);
       return { current, outcome };
-    });
+    }).catch(ofDamagedZnode);
   }
 
   /** AlterConfigs of one resource: what is not given goes back to its default. */
@@ -192,6 +197,15 @@ export class ConfigAdmin {
     const wrongBroker = brokerError(resourceName, brokerId, 'Node id', `${brokerId}, but`);
     return wrongBroker ?? { type: 'brokers', entity: resourceName, scope: 'broker' };
   }
+}
+
+/** It concerns this resource alone, and is no fault of the request, for which the connection would be closed. */
+function ofDamagedZnode(error: unknown): ApiError {
+  if (!(error instanceof MalformedError)) throw error;
+  return apiError(
+    ErrorCode.UNKNOWN_SERVER_ERROR,
+    `${error.message}: write the znode anew with zookeeper-shell`,
+  );
 }
 
 /** Departs from `RuntimeLoggerManager` (3.9), whose message has the broker's own id as the one received. */
