@@ -73,6 +73,9 @@ async function clustersOf({
   }
   const { options, notes } = parseAdminConfig(properties, kafkaOpts());
   tellNotes(output, notes);
-  const kafka = flags.timeout === undefined ? options : { ...options, apiTimeoutMs: flags.timeout };
+  // The minute of Apache's admin client is too long for a page: unless somebody has chosen a time, the console's own holds.
+  const { apiTimeoutMs: ofFile, ...others } = options;
+  const apiTimeoutMs = flags.timeout ?? (properties.has('default.api.timeout.ms') ? ofFile : undefined);
+  const kafka = apiTimeoutMs === undefined ? others : { ...others, apiTimeoutMs };
   return { kafka, zookeeper, schemaRegistry, isSecured };
 }

@@ -326,3 +326,29 @@ it('who may only read a topic sees its records, and is told what else is refused
       await assert.rejects(call('records.produce', { topic: 'orders', key: null, value: null }), refused);
     },
   ));
+
+it('the pages of a frozen broker and of the groups that it coordinates say so within 11 s', () =>
+  withConsole({ 'zookeeper.session.timeout.ms': '40000' }, async ({ cluster, admin }) => {
+    await admin.alterConsumerGroupOffsets('g', [{ topic: 'orders', partition: 0, offset: 1 }]);
+    const id = (await admin.describeConsumerGroups(['g'])).get('g')?.coordinator?.id ?? 0;
+    const looks: readonly ((stage: Stage) => unknown)[] = [
+      ({ call }) => call('configs', { type: 'BROKER', name: `${id}` }),
+      ({ call }) => call('brokerLogDirectories', { id }),
+      ({ call }) => call('brokerLoggers', { id }),
+      ({ call }) => call('group', { id: 'g' }),
+    ];
+    for (const look of looks) {
+      for (const wasOpenBefore of [false, true]) {
+        const stage = stageOn(cluster, BOTH);
+        if (wasOpenBefore) await look(stage);
+        const thaw = cluster.host(id).suspend();
+        const ms = await tookMs(cluster, () =>
+          assert.rejects(async () => look(stage), { code: 'TIMED_OUT' }),
+        );
+        assert.ok(ms < 11_000, `${look} took ${ms} ms`);
+        thaw();
+        await stage.close();
+        await cluster.sim.advance(10_000);
+      }
+    }
+  }));
