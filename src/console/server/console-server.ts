@@ -11,6 +11,8 @@ import { json } from './json-answer.ts';
 const LONGEST_CALL_MS = 120_000;
 /** Connections are counted, and whoever has one need not have shown a token. */
 const LONGEST_HEAD_MS = 10_000;
+/** Behind the start of servers in this process, and before a person has opened the address. */
+const LOAD_AFTER_MS = 500;
 
 const FILES = new Map([
   ['/', { name: 'index.html', contentType: 'text/html; charset=utf-8' }],
@@ -25,7 +27,7 @@ export interface RunningConsole {
   close(): Promise<void>;
 }
 
-/** Resolves when it listens; the clusters need not be up. Clients and areas are loaded when somebody comes. */
+/** Resolves when it listens; the clusters need not be up. Clients and areas are loaded soon after, and connect when somebody comes. */
 export async function startConsole(env: Env, options: ConsoleOptions): Promise<RunningConsole> {
   const { host, port, token } = options;
   checkToken(host, token);
@@ -49,8 +51,6 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
     const file = FILES.get(path);
     if (file === undefined) throw new ConsoleError('NOT_FOUND', 'there is no such page', 404);
     const body = await readBuilt(`page/${file.name}`);
-    // While the browser is busy with the page. The first call hears of a failure.
-    dispatcher().catch(() => undefined);
     return { status: 200, contentType: file.contentType, body };
   };
 
@@ -68,10 +68,15 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
   const limits = { idleTimeoutMs: LONGEST_CALL_MS, headTimeoutMs: LONGEST_HEAD_MS };
   const server = new HttpServer({ env, host, port, answer, ...limits });
   await server.start();
+  // Beside a browser that starts on a small machine it would take a quarter of the first page's time. The first call hears of a failure.
+  const loadSoon = env.timers.after(LOAD_AFTER_MS, () => void dispatcher().catch(() => undefined), {
+    inBackground: true,
+  });
   const shown = host === '0.0.0.0' || host === '::' ? env.net.hostname() : host;
   return {
     url: `http://${addressOf({ host: shown, port: server.port })}/`,
     async close() {
+      loadSoon.cancel();
       await server.close();
       await (await loading)?.close();
     },
