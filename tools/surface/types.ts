@@ -25,7 +25,10 @@ function isPublic(declaration: NodeHandle | undefined): boolean {
   if (node === undefined) return true;
   const text = node.getSourceFile().text.slice(node.pos, node.end);
   const comments = /^(\s|\/\*[\s\S]*?\*\/|\/\/.*)*/.exec(text)?.[0] ?? '';
-  return !comments.includes('@internal') && !/^(private |#)/.test(text.slice(comments.length));
+  return (
+    !comments.includes('@internal') &&
+    !/^(private |((static|readonly|async|get|set) )*#)/.test(text.slice(comments.length))
+  );
 }
 
 /** The stand-in for kafkajs has types with the names of our own. */

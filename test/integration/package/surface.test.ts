@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, it } from 'node:test';
+import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { camelCase } from '../../../src/base/config-keys/config-def.ts';
 import { allBrokerDefs, brokerDefs } from '../../../src/kafka/server/config/broker-defs/index.ts';
@@ -16,8 +16,8 @@ const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 /** Of 4.x, and our own. */
 const KEYS_BEYOND_39 = Object.keys(allBrokerDefs).filter((key) => !Object.hasOwn(brokerDefs, key));
 
-/** Differences that harm no program. */
-const COMPATIBLE = [
+/** Differences from release 1 that break no program. */
+const COMPATIBLE_WITH_1 = [
   // Programs get both from `loadBrokerConfig`, which fills these in.
   `BrokerConfig needs: +${KEYS_BEYOND_39.map(camelCase).sort().join(' +')}`,
   'Listeners needs: +controlPlaneListener',
@@ -54,18 +54,36 @@ const COMPATIBLE = [
   'Admin.listShareGroupOffsets(1) takes: -CallOptions',
 ];
 
-describe('the public surface of commit 9ea0bd8', () => {
-  const recorded = ['commands', 'defaults', 'types']
-    .map((part) => readFileSync(join(ROOT, `test/golden/releases/1/surface/${part}.txt`), 'utf8'))
-    .join('');
+/** Differences from release 2 that break no program. */
+const COMPATIBLE_WITH_2: string[] = [];
 
-  it('is still there, but for the listed differences', async () => {
+function recordedSurface(release: number): string {
+  return ['commands', 'defaults', 'types']
+    .map((part) => readFileSync(join(ROOT, `test/golden/releases/${release}/surface/${part}.txt`), 'utf8'))
+    .join('');
+}
+
+describe('the public surface', () => {
+  let today = '';
+  before(async () => {
     const checkout = new Checkout(ROOT);
-    const today = (await recordCommands(checkout)) + (await recordDefaults(checkout)) + recordTypes(checkout);
-    assert.deepEqual(brokenFacts(recorded, today).sort(), COMPATIBLE.toSorted());
-    assert.ok(!today.includes(join(ROOT, 'src')), 'a path of this machine');
+    today = (await recordCommands(checkout)) + (await recordDefaults(checkout)) + recordTypes(checkout);
   });
 
+  for (const [release, commit, compatible] of [
+    [1, '9ea0bd8', COMPATIBLE_WITH_1],
+    [2, 'b0d34682', COMPATIBLE_WITH_2],
+  ] as const) {
+    it(`of commit ${commit} is still there, except for the listed differences`, () => {
+      assert.deepEqual(brokenFacts(recordedSurface(release), today).sort(), compatible.toSorted());
+    });
+  }
+
+  it('contains no path of this machine', () => {
+    assert.ok(!today.includes(join(ROOT, 'src')));
+  });
+
+  const recorded = recordedSurface(1);
   for (const [change, fact, values, complaint] of [
     ['a removed flag', 'kafka-topics --list is', undefined, 'gone'],
     ['a flag that wants a value', 'kafka-topics --list is', 'value', '-flag +value'],
