@@ -1,5 +1,6 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Random } from '../../../env/random.ts';
-import { BATCH_OVERHEAD } from '../../../wire/kafka/records/batch.ts';
+import { BATCH_OVERHEAD, type CompressionName } from '../../../wire/kafka/records/batch.ts';
 import type { TopicInfo } from '../cluster/cluster-metadata.ts';
 import { CompressionRatio } from './compression-ratio.ts';
 import { PartitionQueue } from './partition-queue.ts';
@@ -22,19 +23,26 @@ const SPARE_BYTES = 1024 * 1024;
  */
 const RECORD_BYTES = 500;
 
+const UNCOMPRESSED = new CompressionRatio(false);
+const newRatio = (): CompressionRatio => new CompressionRatio(true);
+
 /** One topic that is written: its partitions, and how they are chosen. */
 class TopicQueues implements TopicPartitions {
   info: TopicInfo;
   available: readonly number[];
   readonly queues: (PartitionQueue | undefined)[] = [];
   readonly partitioner: TopicPartitioner;
-  readonly ratio: CompressionRatio;
+  private readonly ratios = new Map<CompressionName, CompressionRatio>();
 
-  constructor(info: TopicInfo, partitioner: TopicPartitioner, isCompressed: boolean) {
+  constructor(info: TopicInfo, partitioner: TopicPartitioner) {
     this.info = info;
     this.available = availablePartitions(info);
     this.partitioner = partitioner;
-    this.ratio = new CompressionRatio(isCompressed);
+  }
+
+  ratioOf({ format: { compression } }: ProducerBatch): CompressionRatio {
+    if (compression === 'none') return UNCOMPRESSED;
+    return getOrPut(this.ratios, compression, newRatio);
   }
 
   queue(partition: number): PartitionQueue {
@@ -98,8 +106,7 @@ export class Accumulator {
     const known = this.topics.get(info.name);
     if (known === undefined) {
       const { settings, random } = this.options;
-      const isCompressed = settings.compression !== 'none';
-      this.topics.set(info.name, new TopicQueues(info, createPartitioner(settings, random), isCompressed));
+      this.topics.set(info.name, new TopicQueues(info, createPartitioner(settings, random)));
     } else if (known.info !== info) {
       known.info = info;
       known.available = availablePartitions(info);
@@ -152,7 +159,7 @@ export class Accumulator {
     if (queue.batches.length > 0) this.active.add(queue);
     if (batch !== undefined && !batch.isSealed) {
       batch.seal();
-      this.topics.get(queue.topic)?.ratio.observe(batch.uncompressedBytes, batch.sizeBytes);
+      this.topics.get(queue.topic)?.ratioOf(batch).observe(batch.uncompressedBytes, batch.sizeBytes);
     }
     return batch;
   }
@@ -171,11 +178,11 @@ export class Accumulator {
   /** Puts smaller batches in the place of one that the broker did not take for its size. */
   split(queue: PartitionQueue, big: ProducerBatch): void {
     const topic = this.topics.get(queue.topic);
-    topic?.ratio.reset(big.sizeBytes / big.uncompressedBytes);
+    topic?.ratioOf(big).reset(big.sizeBytes / big.uncompressedBytes);
     const target = big.isSplit
       ? Math.max(BATCH_OVERHEAD + big.maxRecordBytes, Math.ceil(big.uncompressedBytes / 2))
       : this.settings.batchBytes;
-    const parts = big.split(target, (bytes) => this.create(queue, bytes, big.createdMs));
+    const parts = big.split(target, (bytes) => this.create(queue, bytes, big.createdMs, big.format));
     this.release(big, false);
     if (parts[0]?.hasSequence === true) queue.sequences.replace(big, parts);
     for (const part of parts.toReversed()) {
@@ -221,17 +228,29 @@ export class Accumulator {
     const { bufferBytes } = this.settings;
     const isFull = this.usedBytes + bytes > bufferBytes || this.records * RECORD_BYTES > bufferBytes;
     if (this.usedBytes > 0 && isFull) return undefined;
-    const batch = this.create(queue, bytes, this.options.nowMs());
+    const batch = this.create(queue, bytes, this.options.nowMs(), this.formatOf(record));
     queue.batches.push(batch);
     this.active.add(queue);
     this.options.onWork();
     return batch;
   }
 
-  private create(queue: PartitionQueue, bytes: number, createdMs: number): ProducerBatch {
+  private formatOf({ compression }: PreparedRecord): BatchFormat {
+    const { format } = this;
+    if (compression === undefined || compression === format.compression) return format;
+    // The producer's compression level applies only to its own codec.
+    return { compression, compressionLevel: undefined, transactional: format.transactional };
+  }
+
+  private create(
+    queue: PartitionQueue,
+    bytes: number,
+    createdMs: number,
+    format: BatchFormat,
+  ): ProducerBatch {
     const spare = bytes === this.settings.batchBytes ? this.spare.pop() : undefined;
     const memory = spare ?? Buffer.allocUnsafeSlow(bytes);
-    const batch = new ProducerBatch(queue, memory, createdMs, this.format);
+    const batch = new ProducerBatch(queue, memory, createdMs, format);
     this.incomplete.add(batch);
     this.account(batch);
     return batch;
@@ -247,13 +266,16 @@ export class Accumulator {
 
   private hasRoom(batch: ProducerBatch, record: PreparedRecord, topic: TopicQueues): boolean {
     if (batch.isSealed || batch.hasSequence) return false;
+    if ((record.compression ?? this.format.compression) !== batch.format.compression) return false;
     const { batchBytes, bufferBytes } = this.settings;
-    if (topic.ratio.estimate(batch.uncompressedBytes + record.maxBytes) > batchBytes) return false;
+    if (topic.ratioOf(batch).estimate(batch.uncompressedBytes + record.maxBytes) > batchBytes) return false;
     const growth = batch.growthFor(record);
     return growth === 0 || this.usedBytes + growth <= bufferBytes;
   }
 
   private isFull(batch: ProducerBatch, topic: TopicQueues): boolean {
-    return batch.isSealed || topic.ratio.estimate(batch.uncompressedBytes) >= this.settings.batchBytes;
+    return (
+      batch.isSealed || topic.ratioOf(batch).estimate(batch.uncompressedBytes) >= this.settings.batchBytes
+    );
   }
 }

@@ -170,7 +170,9 @@ export class BrokerLane {
     let max = ProduceRequest.versions.max;
     if (!areIdsKnown) max = Math.min(max, FIRST_VERSION_BY_ID - 1);
     if (isOldTransaction) max = Math.min(max, LAST_VERSION_OF_OLD_TRANSACTIONS);
-    const min = settings.compression === 'zstd' ? FIRST_VERSION_OF_ZSTD : FIRST_VERSION;
+    const min = batches.some(({ format }) => format.compression === 'zstd')
+      ? FIRST_VERSION_OF_ZSTD
+      : FIRST_VERSION;
     return versions.highest(ProduceRequest, { min, max });
   }
 

@@ -1,4 +1,5 @@
 import type { Int64 } from '../../../base/int64.ts';
+import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
 import { KafkaError } from '../kafka-error.ts';
 
 /** What a header's value may be given as. Text becomes UTF-8. */
@@ -35,6 +36,8 @@ export interface RecordPlace {
   /** -1 where the partitioner is to choose. */
   readonly partition: number;
   readonly timestamp: Int64;
+  /** Default: the producer's codec. */
+  readonly compression?: CompressionName | undefined;
 }
 
 const NO_HEADERS: readonly RecordHeaderBytes[] = [];
@@ -48,6 +51,8 @@ export class PreparedRecord {
   /** -1 until one is chosen. */
   partition: number;
   readonly timestamp: Int64;
+  /** undefined for the producer's codec. */
+  readonly compression: CompressionName | undefined;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | string | null;
   readonly valueBytes: number;
@@ -71,6 +76,7 @@ export class PreparedRecord {
     this.topic = where.topic;
     this.partition = where.partition;
     this.timestamp = where.timestamp;
+    this.compression = where.compression;
     this.key = key;
     this.value = value;
     this.valueBytes =

@@ -43,7 +43,7 @@ export class ProducerBatch {
   readonly topic: string;
   readonly partition: number;
   readonly createdMs: number;
-  private readonly format: BatchFormat;
+  readonly format: BatchFormat;
   private memory: Buffer;
   private end = BATCH_OVERHEAD;
   private readonly records: PreparedRecord[] = [];

@@ -7,7 +7,7 @@ import {
   InitProducerIdRequest,
   InitProducerIdResponse,
 } from '../../../wire/kafka/messages/22-init-producer-id.ts';
-import { BATCH_OVERHEAD } from '../../../wire/kafka/records/batch.ts';
+import { BATCH_OVERHEAD, type CompressionName } from '../../../wire/kafka/records/batch.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { PartitionInfo } from '../cluster/cluster-metadata.ts';
 import type { TransformHandler, TransformOptions, TransformSource } from '../handlers/handler-types.ts';
@@ -46,6 +46,8 @@ import { Transactions } from './transactions.ts';
 export interface SendOptions {
   /** Aborted while the record waits for room or metadata, it is not sent; later it may have been written all the same. */
   readonly signal?: AbortSignal;
+  /** @internal The codec of these records instead of the producer's. For the kafkajs facade, where each call chooses one. */
+  readonly compression?: CompressionName;
 }
 
 export interface CloseOptions {
@@ -158,10 +160,11 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return traced(clientId, [record], ([one = record]) => this.sendOne(one, options));
   }
 
-  private sendOne(record: ProducerRecord<K, V>, { signal }: SendOptions): Promise<RecordMetadata> {
+  private sendOne(record: ProducerRecord<K, V>, options: SendOptions): Promise<RecordMetadata> {
+    const { signal } = options;
     const promise = new Promise<RecordMetadata>((resolve, reject) => {
       if (signal?.aborted === true) reject(signal.reason);
-      else this.enqueue(record, new OneReceipt(resolve, reject), 0, signal);
+      else this.enqueue(record, new OneReceipt(resolve, reject), 0, options);
     });
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }
@@ -180,9 +183,10 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
 
   private sendAll(
     list: readonly ProducerRecord<K, V>[],
-    { signal }: SendOptions,
+    options: SendOptions,
     outcomes?: SendTrace['outcomes'],
   ): Promise<RecordMetadata[]> {
+    const { signal } = options;
     const promise = new Promise<RecordMetadata[]>((resolve, reject) => {
       if (signal?.aborted === true) {
         reject(signal.reason);
@@ -190,7 +194,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       }
       const many = new ManyReceipt(list.length, resolve, reject);
       const receipt = outcomes === undefined ? many : noting(many, outcomes);
-      for (const [slot, record] of list.entries()) this.enqueue(record, receipt, slot, signal);
+      for (const [slot, record] of list.entries()) this.enqueue(record, receipt, slot, options);
     });
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }
@@ -407,14 +411,14 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     given: ProducerRecord<K, V>,
     receipt: Receipt,
     slot: number,
-    signal: AbortSignal | undefined,
+    { signal, compression }: SendOptions,
   ): void {
     const record = this.interceptors.isEmpty ? given : this.interceptors.onSend(given);
     const told = this.interceptors.isEmpty ? receipt : this.intercepted(record, receipt);
     try {
       this.throwIfClosed();
       this.transactions?.throwUnlessOpen('send');
-      const where = this.placeOf(record);
+      const where = this.placeOf(record, compression);
       if (this.prompt === undefined) this.serializeLater(record, where, told, slot, signal);
       else this.admission.admit(this.prepare(where, contentOf(record, this.prompt), told, slot), signal);
     } catch (thrown) {
@@ -464,7 +468,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     };
   }
 
-  private placeOf(record: ProducerRecord<K, V>): RecordPlace {
+  private placeOf(record: ProducerRecord<K, V>, compression: CompressionName | undefined): RecordPlace {
     const { topic, partition = -1 } = record;
     if (typeof topic !== 'string' || topic === '') throw invalid('topic is empty: name one');
     // As kafkajs has it: without a value this would be a record that deletes.
@@ -475,7 +479,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       throw invalid(`partition is ${partition}: give a number from 0 on, or none`);
     }
     const timestamp = timestampOf(record.exactTimestamp ?? record.timestamp ?? this.env.clock.nowMs());
-    return { topic, partition, timestamp };
+    return { topic, partition, timestamp, compression };
   }
 
   private prepare(

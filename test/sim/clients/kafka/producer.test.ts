@@ -14,8 +14,10 @@ import {
   InitProducerIdRequest,
   InitProducerIdResponse,
 } from '../../../../src/wire/kafka/messages/22-init-producer-id.ts';
+import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
 import type { LogRecord } from '../../../../src/wire/kafka/records/record.ts';
 import { BrokerSimulation } from '../../../support/kafka/broker-simulation.ts';
+import { Fetch } from '../../../support/kafka/pairs.ts';
 import { readPartition } from '../../../support/kafka/read-partition.ts';
 import { ScriptedBrokers } from '../../../support/kafka/scripted-brokers.ts';
 
@@ -25,6 +27,7 @@ const SERVERS = { bootstrapServers: 'broker:9092' };
 interface Stage {
   readonly env: Env;
   readonly servers: BrokerSimulation;
+  readonly cluster: Cluster;
   read(topic: string, partition?: number): Promise<LogRecord[]>;
 }
 
@@ -41,7 +44,7 @@ async function tell(
     const { env } = sim.host('client');
     const cluster = new Cluster(env, SERVERS);
     const read = (topic: string, partition = 0) => readPartition({ cluster, topic, partition });
-    await story({ env, servers, read });
+    await story({ env, servers, cluster, read });
     cluster.close();
   });
 }
@@ -108,6 +111,28 @@ describe('a producer', () => {
       });
     });
   }
+
+  it('starts a new batch when a send chooses another codec, and keeps the order', async () => {
+    await tell(async ({ env, cluster, read }) => {
+      const codecs = [undefined, 'lz4', 'gzip', 'gzip', 'none', 'zstd', undefined] as const;
+      await withProducer(env, { compression: 'lz4', lingerMs: 100 }, async (producer) => {
+        const send = (compression: (typeof codecs)[number], i: number) =>
+          producer.sendMany([{ topic: 'orders', value: `${i}` }], compression && { compression });
+        await Promise.all(codecs.map(send));
+      });
+      assert.deepEqual(texts(await read('orders')), ['0', '1', '2', '3', '4', '5', '6']);
+      const topics = [
+        { topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 9999 }] },
+      ];
+      const body = { maxWaitMs: 0, minBytes: 0, maxBytes: 9999, topics };
+      const { responses } = await cluster.request('any', Fetch, body, { versions: { min: 10, max: 11 } });
+      const batches = batchesIn(responses[0]?.partitions[0]?.records ?? Buffer.alloc(0));
+      assert.deepEqual(
+        Array.from(batches, ({ compression }) => compression),
+        ['lz4', 'gzip', 'none', 'zstd', 'lz4'],
+      );
+    });
+  });
 
   for (const acks of [0, 1, 'all'] as const) {
     it(`sends with acks ${acks}, and what is left when it is closed`, async () => {
