@@ -80,6 +80,13 @@ export class AssignedPartition implements TopicPartition {
   jumps = 0;
   /** Grows when it is the user who makes it jump. */
   seeks = 0;
+  /** The application has chosen the position, and no transform has committed it yet. */
+  isSought = false;
+  /**
+   * Set while records are withheld until the group's offset has been fetched again: a producer that has been fenced since
+   * the first fetch may have committed more. `on-read` becomes `due` with the next read.
+   */
+  recheck: 'on-read' | 'due' | 'in-flight' | undefined;
   /** No longer assigned. */
   gone = false;
 
@@ -136,6 +143,11 @@ export class AssignedPartition implements TopicPartition {
     if (!this.hasPosition || offset > this.position || offset <= this.consumed) return;
     this.consumed = offset;
     this.consumedEpoch = epoch;
+  }
+
+  /** Whether fetched records must not be delivered now. */
+  get isWithheld(): boolean {
+    return this.paused || this.isHeld || this.recheck !== undefined;
   }
 
   get hasPosition(): boolean {

@@ -112,7 +112,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.pauses = new Pauses(context, this.fetcher);
     this.source = new RecordSource(context, this.fetcher, settings);
     this.group = settings.groupId === undefined ? undefined : new GroupSide(context, settings.groupId);
-    this.found = new Positions(context, this.group?.offsets);
+    this.found = new Positions(context, this.fetcher, this.group?.offsets);
     const { source, fetcher, group, sleepers } = this;
     const reader = new Reader({ context, source, group, sleepers });
     this.reader = reader;
@@ -160,8 +160,13 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   assign(partitions: readonly TopicPartition[]): void {
     this.checkOpen();
     if (this.subscription.usesGroup) throw mixed('subscribe');
-    this.subscription.kind = 'manual';
-    this.subscription.setAssigned(partitions);
+    const { subscription } = this;
+    const added = partitions.filter((one) => subscription.find(one) === undefined);
+    subscription.kind = 'manual';
+    subscription.setAssigned(partitions);
+    // The application may commit in transactions, and fence its predecessor between this call and the first read.
+    if (this.group !== undefined && !this.settings.enableAutoCommit)
+      subscription.recheckOnRead(added.map((one) => subscription.get(one)));
     this.moved();
   }
 

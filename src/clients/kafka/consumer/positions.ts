@@ -2,6 +2,7 @@ import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
 import type { AssignedPartition, ResetTarget } from './assigned-partition.ts';
 import type { ConsumerContext } from './consumer-ports.ts';
+import type { Fetcher } from './fetch/fetcher.ts';
 import type { CommittedOffsets } from './group/committed-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from './list-offsets.ts';
 import { validatePositions } from './validate-positions.ts';
@@ -12,13 +13,15 @@ import { validatePositions } from './validate-positions.ts';
  */
 export class Positions {
   private readonly context: ConsumerContext;
+  private readonly fetcher: Fetcher;
   private readonly committed: CommittedOffsets | undefined;
   /** Partitions that are being looked up. */
   private readonly underWay = new Set<AssignedPartition>();
 
   /** `committed` is undefined for a consumer without a group. */
-  constructor(context: ConsumerContext, committed: CommittedOffsets | undefined) {
+  constructor(context: ConsumerContext, fetcher: Fetcher, committed: CommittedOffsets | undefined) {
     this.context = context;
+    this.fetcher = fetcher;
     this.committed = committed;
   }
 
@@ -33,9 +36,12 @@ export class Positions {
       this.followTopic(partition);
       this.followLeader(partition);
       if (partition.outOfRange && partition.bufferedBytes === 0) this.leaveRange(partition);
-      if (partition.phase === 'fetching' || this.underWay.has(partition)) continue;
+      if (partition.isSought && partition.recheck !== undefined) this.endRecheck(partition);
+      const needsOffset =
+        partition.phase === 'unknown' || partition.recheck === 'due' || partition.recheck === 'in-flight';
+      if ((partition.phase === 'fetching' && !needsOffset) || this.underWay.has(partition)) continue;
       if (partition.notBeforeMs > nowMs) this.context.drive(partition.notBeforeMs - nowMs);
-      else if (partition.phase === 'unknown') unknown.push(partition);
+      else if (needsOffset) unknown.push(partition);
       else if (cluster.metadata.leaderOf(partition.topic, partition.partition) === undefined) {
         this.context.refreshMetadata();
       } else if (partition.phase === 'resetting') resetting.push(partition);
@@ -96,12 +102,15 @@ export class Positions {
     partitions: readonly AssignedPartition[],
     jumps: ReadonlyMap<AssignedPartition, number>,
   ): Promise<void> {
+    for (const partition of partitions) if (partition.recheck === 'due') partition.recheck = 'in-flight';
     const offsets = await this.committed?.fetchOnce(partitions);
     for (const partition of partitions) {
       // Somebody else has moved it meanwhile.
-      if (partition.gone || partition.phase !== 'unknown' || partition.jumps !== jumps.get(partition))
-        continue;
+      if (partition.gone || partition.jumps !== jumps.get(partition)) continue;
+      if (partition.recheck === 'in-flight') this.endRecheck(partition);
       const known = offsets?.get(String(partition));
+      const isUnchanged = known === undefined || known.offset === partition.committed;
+      if (partition.phase !== 'unknown' && isUnchanged) continue;
       if (partition.perhapsCommitted !== undefined && known?.offset !== partition.perhapsCommitted)
         partition.jump(partition.position, partition.positionEpoch);
       else if (known !== undefined) {
@@ -111,6 +120,11 @@ export class Positions {
         partition.committedMetadata = known.metadata;
       } else this.resetByPolicy(partition, 'the group has no offset of it');
     }
+  }
+
+  private endRecheck(partition: AssignedPartition): void {
+    partition.recheck = undefined;
+    this.fetcher.lineUp(partition);
   }
 
   private async lookUpReset(

@@ -85,6 +85,7 @@ export class Reader {
         options.signal?.throwIfAborted();
         if (this.isClosed) return undefined;
         this.throwFailure();
+        if (context.subscription.beginRechecks()) context.drive();
         const taken = this.takeTurn() ? undefined : take();
         if (taken !== undefined) return taken;
         if (clock.monotonicMs() >= endMs) return undefined;

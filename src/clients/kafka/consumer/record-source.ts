@@ -185,7 +185,7 @@ export class RecordSource<K, V> {
   private isOutdated(open: OpenChunk<K, V>): boolean {
     const { partition, chunk, decoder, jumps } = open;
     const isGone = partition.gone || partition.jumps !== jumps;
-    if (!isGone && !partition.paused && !partition.isHeld) return false;
+    if (!isGone && !partition.isWithheld) return false;
     this.current = undefined;
     const rest = { ...chunk, fromOffset: decoder.nextOffset };
     if (!isGone && !partition.paused) this.parked.set(rest, open);

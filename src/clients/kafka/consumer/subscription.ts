@@ -21,6 +21,7 @@ export class Subscription {
   groupTopics: ReadonlySet<string> = new Set();
   /** By `topic-partition`. */
   private readonly assigned = new Map<string, AssignedPartition>();
+  private hasRechecks = false;
 
   get partitions(): IterableIterator<AssignedPartition> {
     return this.assigned.values();
@@ -58,7 +59,25 @@ export class Subscription {
   sought(wanted: TopicPartition): AssignedPartition {
     const partition = this.get(wanted);
     partition.seeks++;
+    partition.isSought = true;
     return partition;
+  }
+
+  /** Withholds these partitions until the next read has fetched the group's offsets again. A seek takes precedence. */
+  recheckOnRead(partitions: Iterable<AssignedPartition>): void {
+    for (const partition of partitions) {
+      if (partition.isSought) continue;
+      partition.recheck = 'on-read';
+      this.hasRechecks = true;
+    }
+  }
+
+  /** Called by every read. Returns whether an offset has to be fetched. */
+  beginRechecks(): boolean {
+    if (!this.hasRechecks) return false;
+    this.hasRechecks = false;
+    for (const partition of this.partitions) if (partition.recheck === 'on-read') partition.recheck = 'due';
+    return true;
   }
 
   /** Nothing is read any more. */

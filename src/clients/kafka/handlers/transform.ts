@@ -132,6 +132,9 @@ export class Transform<A, B, K, V> implements Run, Caller {
     feed.sleepers.onWake = () => this.checkTenure();
     try {
       await this.initialize();
+      // Until now the previous producer could commit. A member of a group is protected by its generation instead.
+      const { subscription } = feed.context;
+      if (subscription.kind === 'manual') subscription.recheckOnRead(subscription.partitions);
       while (!this.isStopping) {
         const first = await feed.reader.read(() => received(feed.source.next()), { signal: stopping.signal });
         if (first === undefined) break;
@@ -204,7 +207,10 @@ export class Transform<A, B, K, V> implements Run, Caller {
     this.feed.context.metrics.commits++;
     this.aborts = 0;
     this.careful = Math.max(0, this.careful - round.records.length);
-    for (const partition of round.partitions) this.begun.delete(partition);
+    for (const partition of round.partitions) {
+      this.begun.delete(partition);
+      partition.isSought = false;
+    }
     for (const record of this.troubles.size === 0 ? [] : round.records) this.troubles.delete(placeOf(record));
   }
 

@@ -387,8 +387,8 @@ export class Fetcher {
   }
 }
 
-function hasToGive({ gone, paused, isHeld, chunks }: AssignedPartition): boolean {
-  return !gone && !paused && !isHeld && chunks.length > 0;
+function hasToGive({ gone, isWithheld, chunks }: AssignedPartition): boolean {
+  return !gone && !isWithheld && chunks.length > 0;
 }
 
 function chunkOf(
