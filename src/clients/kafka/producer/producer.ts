@@ -63,7 +63,8 @@ export interface CloseOptions {
  */
 export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private readonly env: Env;
-  private readonly cluster: Cluster;
+  /** @internal */
+  protected readonly cluster: Cluster;
   private readonly settings: ProducerSettings;
   private readonly serializers: Serializers<K, V>;
   /** The same, unless records may have to wait for them. */
@@ -73,7 +74,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private readonly counts = new ProducerMetrics();
   private readonly accumulator: Accumulator;
   private readonly admission: Admission;
-  private readonly transactions: Transactions | undefined;
+  /** @internal */
+  protected readonly transactions: Transactions | undefined;
   private readonly sender: Sender;
   private readonly ageing: Timer;
   private flushes = 0;
