@@ -6,6 +6,7 @@ import type { GroupSide } from '../consumer/group/group-side.ts';
 import type { Reader } from '../consumer/reader.ts';
 import type { RecordSource } from '../consumer/record-source.ts';
 import type { Sleepers } from '../consumer/rhythm.ts';
+import type { StoppableRun } from './run-slot.ts';
 
 /** The insides of a consumer, for what calls handlers with its records. */
 export interface Feed<K, V> {
@@ -28,16 +29,8 @@ export interface Unfinished {
 }
 
 /** What calls handlers: a consumer has one at a time. */
-export interface Run {
-  /** Settles when it has ended. */
-  run(): Promise<void>;
-  /** Has it finish what is at hand, and end. */
-  stop(): void;
-  /** There is no more time for that: the consumer is gone. */
-  abandon(): void;
+export interface Run extends StoppableRun {
   unfinished(partition: AssignedPartition): Unfinished | undefined;
-  /** Whether the code that asks runs within one of its handlers. */
-  readonly isCalling: boolean;
   readonly isStopping: boolean;
   readonly running: number;
 }

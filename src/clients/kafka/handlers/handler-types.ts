@@ -8,11 +8,11 @@ import type { ProducerRecord } from '../producer/producer-record.ts';
 
 export interface HandlerContext {
   /**
-   * Aborted when the partition may be another member's by now, or `finishWithin` is over. However such a call ends, its
-   * record comes again.
+   * Aborted when the partition may be another member's by now (share consumer: when the record's lock is lost), or
+   * `finishWithin` is over. However such a call ends, its record comes again.
    */
   readonly signal: AbortSignal;
-  /** Counts from 1, anew at each owner of the partition. */
+  /** Counts from 1, and from 1 again at each owner of the partition (share consumer: in each delivery). */
   readonly attempt: number;
 }
 
@@ -77,6 +77,24 @@ export interface BatchOptions extends RunOptions {
   readonly size?: number;
   /** How long the first record of a batch waits for it to become full. Default 0: a batch is what is there. */
   readonly wait?: Duration;
+}
+
+/** For a record whose handler has failed. `release`: it is delivered again, to any member. `reject`: it is not. */
+export type ShareErrorAction = 'release' | 'reject';
+
+export interface ShareRunOptions extends HandlingOptions {
+  /** Calls at a time. Default 1. */
+  readonly concurrency?: number;
+  /** Records that are acquired in addition to those in calls. Default 0. */
+  readonly readAhead?: number;
+  /** What happens to a record after its last attempt has failed. Default `release`, or `reject` if `then` is set. */
+  readonly onError?:
+    | ShareErrorAction
+    | ((error: unknown, record: ConsumerRecord<unknown, unknown>) => ShareErrorAction);
+  /** Where a record is written before it is rejected. */
+  readonly then?: DeadLetters;
+  /** How long `stop()` waits for calls in progress before it aborts their signals. Default 20 s. */
+  readonly finishWithin?: Duration;
 }
 
 export interface TransformOptions extends HandlingOptions {

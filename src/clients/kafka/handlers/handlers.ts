@@ -1,7 +1,7 @@
 import { KafkaError } from '../kafka-error.ts';
-import { reasonOf } from './call.ts';
 import type { Feed, Run } from './feed.ts';
 import type { ConsumerStatus, StatusOptions, TransformSource } from './handler-types.ts';
+import { RunSlot } from './run-slot.ts';
 import { stalledAfterMs } from './settings.ts';
 import { statusOf } from './status.ts';
 
@@ -9,13 +9,12 @@ import { statusOf } from './status.ts';
 const known = new WeakMap<object, unknown>();
 
 /** The run that a consumer has, if any. */
-export class Handlers<K, V> {
+export class Handlers<K, V> extends RunSlot<Run> {
   private readonly feed: Feed<K, V>;
-  private active: { readonly run: Run; readonly sinceMs: number } | undefined;
-  private ended: Promise<void> = Promise.resolve();
-  private lastError: string | undefined;
+  private sinceMs = 0;
 
   constructor(consumer: TransformSource<K, V>, feed: Feed<K, V>) {
+    super(feed.context.cluster.env.log);
     this.feed = feed;
     known.set(consumer, this);
   }
@@ -26,52 +25,19 @@ export class Handlers<K, V> {
     throw new KafkaError('INVALID_ARGUMENT', 'transform takes a consumer first, as createConsumer gives it');
   }
 
-  get isActive(): boolean {
-    return this.active !== undefined;
-  }
-
-  /** What waits for the end of the run; a handler would wait for itself. */
-  outside(end: Promise<void>): Promise<void> {
-    if (this.active?.run.isCalling !== true) return end;
-    // Whoever calls again from outside hears of it.
-    end.catch((error: unknown) =>
-      this.feed.context.cluster.env.log.warn('the consumer has not ended well', { error }),
-    );
-    return Promise.resolve();
-  }
-
   /** Settles as the run does that `make` gives. */
-  async start(make: (feed: Feed<K, V>) => Run): Promise<void> {
+  start(make: (feed: Feed<K, V>) => Run): Promise<void> {
     const { feed } = this;
-    if (this.active !== undefined) {
-      throw new KafkaError('INVALID_STATE', 'the consumer has a handler already: stop() it first');
-    }
-    feed.reader.check();
-    const run = make(feed);
-    this.active = { run, sinceMs: feed.context.cluster.env.clock.monotonicMs() };
-    this.lastError = undefined;
-    const done = run.run().finally(() => {
-      this.active = undefined;
+    return this.occupy(() => {
+      feed.reader.check();
+      this.sinceMs = feed.context.cluster.env.clock.monotonicMs();
+      return make(feed);
     });
-    // The error is for who has started it.
-    this.ended = done.catch((error: unknown) => {
-      this.lastError = reasonOf(error);
-    });
-    await done;
-  }
-
-  /** Resolves when the run has ended. */
-  stop(): Promise<void> {
-    this.active?.run.stop();
-    return this.ended;
-  }
-
-  abandon(): void {
-    this.active?.run.abandon();
   }
 
   status(options: StatusOptions): ConsumerStatus {
-    const status = statusOf(this.feed, this.active, stalledAfterMs(options));
-    return this.active === undefined ? { ...status, reason: this.lastError } : status;
+    const { current: run, sinceMs } = this;
+    const status = statusOf(this.feed, run && { run, sinceMs }, stalledAfterMs(options));
+    return run === undefined ? { ...status, reason: this.lastError } : status;
   }
 }

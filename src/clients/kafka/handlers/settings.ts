@@ -9,6 +9,7 @@ import type {
   HandlingOptions,
   RetryOptions,
   RunOptions,
+  ShareRunOptions,
   StatusOptions,
   TransformOptions,
 } from './handler-types.ts';
@@ -17,6 +18,7 @@ const HANDLING = ['retry', 'then', 'signal', 'finishWithin'] satisfies (keyof Ha
 const RUN = [...HANDLING, 'concurrency', 'order', 'readAhead'] satisfies (keyof RunOptions)[];
 const BATCHES = [...RUN, 'size', 'wait'] satisfies (keyof BatchOptions)[];
 const TRANSFORM = [...HANDLING, 'size'] satisfies (keyof TransformOptions)[];
+const SHARE = [...HANDLING, 'concurrency', 'readAhead', 'onError'] satisfies (keyof ShareRunOptions)[];
 const RETRY: OptionNames<RetryOptions> = { attempts: true, backoff: true, maxBackoff: true, when: true };
 
 /** With a fifth of jitter on top a timer still takes it. */
@@ -50,6 +52,12 @@ export interface RunSettings extends HandlingSettings {
   readonly waitMs: number;
 }
 
+export interface ShareRunSettings extends HandlingSettings {
+  readonly concurrency: number;
+  readonly readAhead: number;
+  readonly onError: NonNullable<ShareRunOptions['onError']>;
+}
+
 /** These throw a {@link KafkaError} of code INVALID_ARGUMENT. */
 export function runSettings(options: RunOptions, consumer: OfConsumer): RunSettings {
   checkNames('run', options, RUN);
@@ -65,6 +73,18 @@ export function batchSettings(options: BatchOptions, consumer: OfConsumer): RunS
 export function transformSettings(options: TransformOptions, consumer: OfConsumer): HandlingSettings {
   checkNames('transform', options, TRANSFORM);
   return handling(options, consumer, options.size ?? consumer.maxPollRecords);
+}
+
+export function shareRunSettings(options: ShareRunOptions): ShareRunSettings {
+  checkNames('run', options, SHARE);
+  // No rebalance waits for a member of a share group, so nothing limits `finishWithin`.
+  const common = handling(options, { maxPollIntervalMs: Number.POSITIVE_INFINITY, maxPollRecords: 1 }, 1);
+  const { onError = common.deadLetters === undefined ? 'release' : 'reject' } = options;
+  if (typeof onError !== 'function' && onError !== 'release' && onError !== 'reject') {
+    throw invalid(`onError is ${onError}: give release, reject, or a function that returns one of them`);
+  }
+  const concurrency = countOf('concurrency', 1, options.concurrency ?? 1);
+  return { ...common, concurrency, readAhead: countOf('readAhead', 0, options.readAhead ?? 0), onError };
 }
 
 export function stalledAfterMs(options: StatusOptions): number {

@@ -1,0 +1,58 @@
+import { pause } from '../../../base/pause.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import { isRetriable, KafkaError } from '../kafka-error.ts';
+import { reasonOf } from './call.ts';
+import type { DeadLetters, LetterBox } from './handler-types.ts';
+import { type Failure, letterOf, placeOf } from './letter.ts';
+
+interface DeadLetterSource {
+  readonly cluster: Cluster;
+  readonly options: ClusterOptions;
+  readonly groupId: string | undefined;
+}
+
+/** Writes the dead letters of one run. Connects with the first one. */
+export class DeadLetterWriter {
+  private readonly deadLetters: DeadLetters;
+  private readonly source: DeadLetterSource;
+  private box: LetterBox | undefined;
+
+  constructor(deadLetters: DeadLetters, source: DeadLetterSource) {
+    this.deadLetters = deadLetters;
+    this.source = source;
+  }
+
+  /** Retries retriable errors until the signal is aborted. */
+  async write(
+    record: ConsumerRecord<unknown, unknown>,
+    failure: Failure,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { cluster, options, groupId } = this.source;
+    const { env } = cluster;
+    signal.throwIfAborted();
+    const letter = letterOf(record, failure, this.deadLetters, groupId);
+    const what = `${placeOf(record)} (${reasonOf(failure.error)})`;
+    this.box ??= this.deadLetters.connect(env, options);
+    for (;;) {
+      try {
+        await this.box.send(letter, { signal });
+        env.log.warn(`put aside in ${letter.topic}: ${what}`);
+        return;
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error;
+        const message = `${what} could not be put aside in ${letter.topic}: ${error.message}`;
+        if (!isRetriable(error)) throw new KafkaError(error.code, message, { cause: error });
+        env.log.warn(message);
+        await pause(env.timers, cluster.settings.retryBackoffMaxMs, signal);
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    // Letters that are not acknowledged by now belong to records that are delivered again.
+    await this.box?.close({ timeoutMs: 0 });
+  }
+}
