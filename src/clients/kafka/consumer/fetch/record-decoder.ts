@@ -147,6 +147,9 @@ export class RecordDecoder<R> {
         const dull = this.aborted === undefined ? batch.isControl : this.aborted.covers(batch);
         if (!dull) return batch;
         this.nextOffset = batch.nextOffset;
+      } else {
+        // A skipped batch may be the marker that ends an aborted transaction.
+        this.aborted?.covers(batch);
       }
       this.at = batch.end;
     }
