@@ -7,3 +7,22 @@ export function backoffMs(random: Random, firstMs: number, maxMs: number, failur
   const plain = Math.min(maxMs, firstMs * 2 ** Math.max(0, failures - 1));
   return plain * (1 - JITTER + 2 * JITTER * random.float());
 }
+
+interface RetrySettings {
+  readonly retryBackoffMs: number;
+  readonly retryBackoffMaxMs: number;
+}
+
+/**
+ * The backoff for an attempt that normally follows at once, such as rejoining a group: none for the first `immediate`
+ * attempts in a row, then growing.
+ */
+export function repeatBackoffMs(
+  random: Random,
+  settings: RetrySettings,
+  attempt: number,
+  immediate: number,
+): number {
+  if (attempt <= immediate) return 0;
+  return backoffMs(random, settings.retryBackoffMs, settings.retryBackoffMaxMs, attempt - immediate);
+}

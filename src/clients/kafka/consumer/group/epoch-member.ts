@@ -126,7 +126,7 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
       ...(told.current !== undefined && same(told.current, owned) && !isJoin
         ? {}
         : {
-            topicPartitions: [...owned].map(([topicId, partitions]) => ({
+            topicPartitions: [...this.claimed].map(([topicId, partitions]) => ({
               topicId,
               partitions: [...partitions],
             })),
@@ -145,11 +145,11 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
     this.memberEpoch = memberEpoch;
     if (this.state === 'joining') this.state = 'stable';
     const target = assignmentOf(answer);
-    if (target !== undefined) {
-      this.target = target;
-      if (!this.isReconciled) this.state = 'reconciling';
-      else if (this.state === 'reconciling') this.state = 'stable';
-    }
+    if (target === undefined || (this.state === 'reconciling' && same(target, this.target))) return;
+    this.target = target;
+    // A reconciliation goes on even if the target returns to `current`: partitions may have been revoked meanwhile, and
+    // the coordinator waits for the acknowledgement.
+    if (!this.isReconciled) this.state = 'reconciling';
   }
 
   /** Has given up and taken what `toReconcile` said, or the part of it whose names are known. */
@@ -201,6 +201,22 @@ export class EpochMember implements HeartbeatMember<EpochHeartbeat, EpochAnswer>
     this.state = 'left';
     this.memberEpoch = JOIN_EPOCH;
     return body;
+  }
+
+  /**
+   * What heartbeats report as owned. It includes the target, which the member may take while the heartbeat is in flight:
+   * the coordinator reassigns a revoked partition as soon as a heartbeat omits it.
+   */
+  private get claimed(): AssignedPartitions {
+    const claimed = new Map(this.owned);
+    for (const [topicId, partitions] of this.target) {
+      const all = new Set([...(claimed.get(topicId) ?? []), ...partitions]);
+      claimed.set(
+        topicId,
+        [...all].sort((a, b) => a - b),
+      );
+    }
+    return claimed;
   }
 
   private get isReconciled(): boolean {

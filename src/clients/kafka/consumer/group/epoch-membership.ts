@@ -1,8 +1,11 @@
+import { pause } from '../../../../base/pause.ts';
+import { inBackground } from '../../../../env/timers.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
 } from '../../../../wire/kafka/messages/68-consumer-group-heartbeat.ts';
+import { repeatBackoffMs } from '../../cluster/backoff.ts';
 import { Bell } from '../../cluster/bell.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
@@ -57,6 +60,10 @@ export class EpochMembership implements GroupMembership {
   /** All that can be done has been done until metadata tells more names. */
   private isWaitingForNames = false;
   private isAskingForNames = false;
+  /** Metadata requests since all names were last known. */
+  private nameLookups = 0;
+  /** The last target that was acknowledged, in whole or in part. */
+  private acknowledged: AssignedPartitions | undefined;
 
   constructor(cluster: Cluster, options: EpochOptions, host: MembershipHost) {
     this.cluster = cluster;
@@ -199,27 +206,32 @@ export class EpochMembership implements GroupMembership {
     const { member, host } = this;
     const target = member.toReconcile ?? new Map<string, readonly number[]>();
     const known = this.withNames(target);
-    const before = member.owned;
-    const revoked = this.partitionsOf(before).filter(
+    const revoked = this.partitionsOf(member.owned).filter(
       ({ topicId, partition }) => known.get(topicId)?.includes(partition) !== true,
-    );
-    const hasNews = this.partitionsOf(known).some(
-      ({ topicId, partition }) => before.get(topicId)?.includes(partition) !== true,
     );
     if (known.size < target.size) {
       this.isWaitingForNames = true;
       void this.askForNames();
-      // What is known may be all that it had: there is nothing to say then.
-      if (revoked.length === 0 && !hasNews) return;
-    }
+      const hasAll = this.partitionsOf(known).every((one) => host.subscription.find(one) !== undefined);
+      if (revoked.length === 0 && hasAll) {
+        if (this.acknowledged !== target) this.acknowledge(target, known);
+        return;
+      }
+    } else this.nameLookups = 0;
     if (revoked.length > 0) await host.revoke(revoked.map(plain));
-    // While listeners were at it, it may have lost its place, or have been told otherwise.
-    if (member.toReconcile === undefined) return;
+    // While listeners ran, the member may have been fenced or have received another target.
+    if (member.toReconcile !== target) return;
     host.subscription.groupTopics = new Set(
       [...known.keys()].flatMap((topicId) => this.names.get(topicId) ?? []),
     );
+    // The partitions are owned from here on, however long `onAssigned` runs and whatever it throws.
+    this.acknowledge(target, known);
     await host.assign(this.partitionsOf(known).map(plain));
-    member.reconciled(known);
+  }
+
+  private acknowledge(target: AssignedPartitions, taken: AssignedPartitions): void {
+    this.member.reconciled(taken);
+    this.acknowledged = target;
     this.heartbeats.look();
   }
 
@@ -247,6 +259,9 @@ export class EpochMembership implements GroupMembership {
     if (this.isAskingForNames) return;
     this.isAskingForNames = true;
     try {
+      const { env, settings } = this.cluster;
+      const waitMs = repeatBackoffMs(env.random, settings, ++this.nameLookups, 1);
+      if (waitMs > 0) await pause(inBackground(env.timers), waitMs);
       const { brokerPattern, topics } = this.host.subscription;
       const wanted = brokerPattern === undefined ? [...topics] : null;
       await this.cluster.retry(() => this.cluster.askMetadata(wanted, false));

@@ -96,15 +96,25 @@ describe('a member of a group of the new protocol', () => {
     subject.accepted(answer(2, [0]));
     subject.accepted(answer(3, [0, 2]));
     subject.reconciled(having(0));
-    assert.deepEqual(subject.heartbeat()?.topicPartitions, said(0));
+    assert.deepEqual(subject.heartbeat()?.topicPartitions, said(0, 2), 'it may take 2 at any time');
     assert.deepEqual(subject.toReconcile, having(0, 2));
   });
 
-  it('has nothing to do when it is told what it has', () => {
+  it('reconciles and acknowledges a target that returns to what it had', () => {
     const subject = settled(0, 1);
     subject.accepted(answer(2, [0]));
     subject.accepted(answer(3, [0, 1]));
+    assert.deepEqual(subject.toReconcile, having(0, 1));
+    subject.reconciled(having(0, 1));
+    assert.deepEqual(subject.heartbeat()?.topicPartitions, said(0, 1));
     assert.equal(subject.toReconcile, undefined);
+  });
+
+  it('reports a partition as owned from the moment at which it may take it', () => {
+    const subject = settled(0);
+    subject.accepted(answer(2, [0, 1]));
+    subject.unheard();
+    assert.deepEqual(subject.heartbeat()?.topicPartitions, said(0, 1));
   });
 
   it('says everything again when an answer has not come', () => {
