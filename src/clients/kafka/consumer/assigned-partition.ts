@@ -74,6 +74,8 @@ export class AssignedPartition implements TopicPartition {
   preferredReplica: { readonly nodeId: number; readonly untilMs: number } | undefined;
   /** Not asked for before, after a failure. On the monotonic clock. */
   notBeforeMs = 0;
+  /** Failed requests since the last successful fetch. */
+  failures = 0;
   /** The broker has nothing at `fetchOffset`: the position is reset once what waits has been handed out. */
   outOfRange = false;
   /** Grows whenever the position jumps: what was asked for before is of no use then. */

@@ -342,13 +342,16 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.checkOpen();
     for (const one of partitions) this.subscription.get(one);
     const queries = partitions.map((one) => ({ ...plain(one), timestamp: timestampMs }));
-    const late: TopicPartition[] = [];
-    for (const [index, found] of (await this.offsetsForTimes(queries, options)).entries()) {
-      if (found === undefined) late.push(...queries.slice(index, index + 1));
-      else if (this.subscription.find(found) !== undefined)
-        this.subscription.sought(found).jump(found.offset, found.leaderEpoch);
+    const offsets = await this.offsetsForTimes(queries, options);
+    this.checkOpen();
+    for (const [index, query] of queries.entries()) {
+      // It may have been revoked meanwhile.
+      if (this.subscription.find(query) === undefined) continue;
+      const found = offsets[index];
+      if (found === undefined) this.subscription.sought(query).reset('latest');
+      else this.subscription.sought(query).jump(found.offset, found.leaderEpoch);
     }
-    this.resetAll(late, 'latest');
+    this.moved();
   }
 
   /** The offset of the next record to be handed out of an assigned partition, once it is known. */

@@ -1,6 +1,6 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import { toInt64 } from '../../../base/int64.ts';
-import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../../wire/kafka/messages/02-list-offsets.ts';
 import type { CallOptions } from '../admin/call-options.ts';
 import type { Cluster, RequestOptions } from '../cluster/cluster.ts';
@@ -43,7 +43,7 @@ export async function listOffsets(
     const leader = cluster.metadata.leaderOf(query.topic, query.partition);
     if (leader !== undefined) getOrPut(byLeader, leader.id, () => []).push(query);
     else {
-      const error = new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, `${query.topic}-${query.partition}`);
+      const error = new BrokerError(noLeaderError(cluster, query.topic), `${query.topic}-${query.partition}`);
       failed.push({ query, error });
     }
   }
@@ -86,7 +86,7 @@ export async function findOffsets(
     );
     if (unknown.size > 0) await cluster.askMetadata([...unknown], false);
     const { found, failed } = await listOffsets(cluster, left, isolationLevel, { signal: options.signal });
-    all.push(...found);
+    for (const one of found) all.push(one);
     left = failed.map(({ query }) => query);
     const worst = failed.find(({ error }) => !isRetriable(error)) ?? failed[0];
     if (worst === undefined) return;
@@ -94,6 +94,12 @@ export async function findOffsets(
     throw worst.error;
   }, options);
   return all;
+}
+
+/** No leader will come for a topic that is unauthorized or has an invalid name. */
+function noLeaderError({ metadata }: Cluster, topic: string): number {
+  const errorCode = metadata.topicErrors.get(topic);
+  return errorCode === undefined || errorOf(errorCode).retriable ? ErrorCode.LEADER_NOT_AVAILABLE : errorCode;
 }
 
 async function askLeader(

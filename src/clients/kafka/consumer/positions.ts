@@ -1,3 +1,4 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
 import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
 import type { AssignedPartition, ResetTarget } from './assigned-partition.ts';
@@ -5,6 +6,7 @@ import type { ConsumerContext } from './consumer-ports.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import type { CommittedOffsets } from './group/committed-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from './list-offsets.ts';
+import { backOff } from './partition-backoff.ts';
 import { validatePositions } from './validate-positions.ts';
 
 /**
@@ -30,8 +32,9 @@ export class Positions {
     const { subscription, cluster } = this.context;
     const nowMs = cluster.env.clock.monotonicMs();
     const unknown: AssignedPartition[] = [];
-    const resetting: AssignedPartition[] = [];
-    const validating: AssignedPartition[] = [];
+    // By leader, so that a broker that does not respond delays only its own partitions.
+    const resets = new Map<number, AssignedPartition[]>();
+    const validations = new Map<number, AssignedPartition[]>();
     for (const partition of subscription.partitions) {
       this.followTopic(partition);
       this.followLeader(partition);
@@ -42,14 +45,19 @@ export class Positions {
       if ((partition.phase === 'fetching' && !needsOffset) || this.underWay.has(partition)) continue;
       if (partition.notBeforeMs > nowMs) this.context.drive(partition.notBeforeMs - nowMs);
       else if (needsOffset) unknown.push(partition);
-      else if (cluster.metadata.leaderOf(partition.topic, partition.partition) === undefined) {
-        this.context.refreshMetadata();
-      } else if (partition.phase === 'resetting') resetting.push(partition);
-      else if (partition.phase === 'validating') validating.push(partition);
+      else {
+        const leader = cluster.metadata.leaderOf(partition.topic, partition.partition);
+        if (leader === undefined) this.context.refreshMetadata();
+        else
+          getOrPut(partition.phase === 'resetting' ? resets : validations, leader.id, () => []).push(
+            partition,
+          );
+      }
     }
     if (unknown.length > 0) void this.run(unknown, (jumps) => this.lookUpCommitted(unknown, jumps));
-    if (resetting.length > 0) void this.run(resetting, (jumps) => this.lookUpReset(resetting, jumps));
-    if (validating.length > 0) {
+    for (const resetting of resets.values())
+      void this.run(resetting, (jumps) => this.lookUpReset(resetting, jumps));
+    for (const validating of validations.values()) {
       void this.run(validating, async (jumps) => {
         const { failed, truncated } = await validatePositions(this.context.cluster, validating, jumps);
         for (const partition of truncated) this.truncate(partition.partition, partition.endOffset);
@@ -103,10 +111,16 @@ export class Positions {
     jumps: ReadonlyMap<AssignedPartition, number>,
   ): Promise<void> {
     for (const partition of partitions) if (partition.recheck === 'due') partition.recheck = 'in-flight';
-    const offsets = await this.committed?.fetchOnce(partitions);
+    const { offsets, errors } = (await this.committed?.fetchOnce(partitions)) ?? {};
+    const failures = [];
     for (const partition of partitions) {
       // Somebody else has moved it meanwhile.
       if (partition.gone || partition.jumps !== jumps.get(partition)) continue;
+      const error = errors?.get(String(partition));
+      if (error !== undefined) {
+        failures.push({ partition, error });
+        continue;
+      }
       if (partition.recheck === 'in-flight') this.endRecheck(partition);
       const known = offsets?.get(String(partition));
       const isUnchanged = known === undefined || known.offset === partition.committed;
@@ -120,6 +134,7 @@ export class Positions {
         partition.committedMetadata = known.metadata;
       } else this.resetByPolicy(partition, 'the group has no offset of it');
     }
+    this.failed(failures);
   }
 
   private endRecheck(partition: AssignedPartition): void {
@@ -131,31 +146,27 @@ export class Positions {
     partitions: readonly AssignedPartition[],
     jumps: ReadonlyMap<AssignedPartition, number>,
   ): Promise<void> {
-    const { cluster, settings } = this.context;
+    const { cluster, settings, subscription } = this.context;
     const nowMs = cluster.env.clock.nowMs();
     const queries = partitions.map((one) => ({
       topic: one.topic,
       partition: one.partition,
       timestamp: timestampOf(one.resetTo ?? 'latest', nowMs),
-      one,
     }));
     const { found, failed } = await listOffsets(cluster, queries, settings.isolationLevel);
-    const late = [];
-    for (const { topic, partition, offset, leaderEpoch } of found) {
-      const one = partitions.find((each) => each.topic === topic && each.partition === partition);
-      if (one === undefined || one.gone || one.phase !== 'resetting' || one.jumps !== jumps.get(one))
-        continue;
+    for (const { offset, leaderEpoch, ...place } of found) {
+      const one = subscription.find(place);
+      if (one === undefined || one.phase !== 'resetting' || one.jumps !== jumps.get(one)) continue;
       if (offset >= 0) one.jump(offset, leaderEpoch);
-      else late.push(one);
+      else if (one.resetTo === 'latest') backOff(cluster, one);
+      // No record is that young: the end is where such a one will come.
+      else one.reset('latest');
     }
-    // No record is that young: the end is where such a one will come.
-    for (const one of late) one.reset('latest');
     this.failed(
-      failed.flatMap(({ query, error }) =>
-        partitions
-          .filter((one) => one.topic === query.topic && one.partition === query.partition)
-          .map((partition) => ({ partition, error })),
-      ),
+      failed.flatMap(({ query, error }) => {
+        const partition = subscription.find(query);
+        return partition === undefined ? [] : [{ partition, error }];
+      }),
     );
   }
 
@@ -206,10 +217,7 @@ export class Positions {
     if (failures.length === 0) return;
     const { cluster } = this.context;
     if (cluster.isClosed) return;
-    const { retryBackoffMs } = cluster.settings;
-    for (const { partition } of failures) {
-      partition.notBeforeMs = cluster.env.clock.monotonicMs() + retryBackoffMs;
-    }
+    for (const { partition } of failures) backOff(cluster, partition);
     const fatal = failures.find(({ error }) => !isRetriable(error));
     if (fatal !== undefined) this.context.fail(fatal.error);
     if (failures.some(({ error }) => error instanceof BrokerError || isKafkaError(error, 'UNREACHABLE'))) {

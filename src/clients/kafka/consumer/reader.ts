@@ -21,12 +21,26 @@ interface ReadOptions {
 /** After so many records in one go, sockets and timers get their turn. */
 const RECORDS_PER_TURN = 1000;
 
+/** Errors that concern one topic or partition, and recur with every retry until somebody removes the cause. */
+const RECURRING: ReadonlySet<string> = new Set<KafkaError['code']>([
+  'TOPIC_AUTHORIZATION_FAILED',
+  'INVALID_TOPIC_EXCEPTION',
+  'OFFSET_OUT_OF_RANGE',
+  'CORRUPT_MESSAGE',
+]);
+/** For so long after such an error was thrown, records of other partitions take precedence over its repetitions. */
+const RECORDS_FIRST_MS = 30_000;
+
 /** Waits for records on behalf of one caller at a time, who hears of failures; the membership has its turns meanwhile. */
 export class Reader {
   /** While the membership changes the assignment, nothing is handed out. */
   turning: Promise<void> | undefined;
   private readonly parts: ReaderParts;
   private failure: { readonly error: unknown } | undefined;
+  /** Thrown only by a read that finds no records. */
+  private repeated: KafkaError | undefined;
+  /** By error code. Infinite until the next read, from which the time counts. */
+  private readonly recordsFirstUntilMs = new Map<string, number>();
   private reading = false;
   private recordsInTurn = 0;
   private isClosed = false;
@@ -72,6 +86,10 @@ export class Reader {
     const { context, source, group, sleepers } = this.parts;
     const { clock } = context.cluster.env;
     const endMs = clock.monotonicMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY);
+    for (const [code, untilMs] of this.recordsFirstUntilMs) {
+      if (untilMs === Number.POSITIVE_INFINITY)
+        this.recordsFirstUntilMs.set(code, clock.monotonicMs() + RECORDS_FIRST_MS);
+    }
     this.reading = true;
     if (group !== undefined) {
       group.isWaiting = true;
@@ -84,10 +102,15 @@ export class Reader {
       for (;;) {
         options.signal?.throwIfAborted();
         if (this.isClosed) return undefined;
-        this.throwFailure();
+        if (this.failure !== undefined) this.throwFailure();
         if (context.subscription.beginRechecks()) context.drive();
         const taken = this.takeTurn() ? undefined : take();
-        if (taken !== undefined) return taken;
+        if (taken !== undefined) {
+          // The cause may be gone by now; if it is not, the error recurs.
+          this.repeated = undefined;
+          return taken;
+        }
+        if (this.turning === undefined) this.throwFailure();
         if (clock.monotonicMs() >= endMs) return undefined;
         context.drive();
         await sleepers.sleep(endMs, options.signal);
@@ -99,15 +122,22 @@ export class Reader {
   }
 
   fail(error: unknown): void {
-    this.failure ??= { error };
+    const nowMs = this.parts.context.cluster.env.clock.monotonicMs();
+    if (error instanceof KafkaError && nowMs < (this.recordsFirstUntilMs.get(error.code) ?? 0))
+      this.repeated = error;
+    else this.failure ??= { error };
     this.parts.sleepers.wake();
   }
 
   /** Once for each failure. */
   throwFailure(): void {
-    const { failure } = this;
+    if (this.failure === undefined && this.repeated === undefined) return;
+    const error = this.failure === undefined ? this.repeated : this.failure.error;
     this.failure = undefined;
-    if (failure !== undefined) throw failure.error;
+    this.repeated = undefined;
+    if (error instanceof KafkaError && RECURRING.has(error.code))
+      this.recordsFirstUntilMs.set(error.code, Number.POSITIVE_INFINITY);
+    throw error;
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 import { inBackground, type Timer, together } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { backoffMs } from '../cluster/backoff.ts';
+import { backoffMs, repeatBackoffMs } from '../cluster/backoff.ts';
 import { Bell } from '../cluster/bell.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../kafka-error.ts';
@@ -34,6 +34,8 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
   private readonly bell: Bell;
   private dueMs = 0;
   private failures = 0;
+  /** How often the member was fenced in quick succession, and when last. */
+  private fencings = { count: 0, atMs: Number.NEGATIVE_INFINITY };
   /** Since the last look. */
   private wasPolled = true;
   private polledMs: number;
@@ -137,8 +139,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     const verdict = heartbeatVerdict(errorCode, isJoining);
     member.unheard();
     if (verdict === 'fenced') {
-      this.failures = 0;
-      this.dueMs = this.nowMs;
+      this.backOffFromRejoining();
       member.fenced();
       return;
     }
@@ -149,6 +150,16 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     if (verdict === 'moved') this.cluster.coordinatorMoved('group', groupId, errorCode);
     if (verdict === 'troubled') member.troubled(error);
     this.again();
+  }
+
+  /** A fenced member rejoins at once, unless it is fenced again and again. */
+  private backOffFromRejoining(): void {
+    const { env, settings } = this.cluster;
+    const { nowMs, fencings } = this;
+    const count = nowMs - fencings.atMs < 2 * settings.retryBackoffMaxMs ? fencings.count + 1 : 1;
+    this.fencings = { count, atMs: nowMs };
+    this.failures = count - 1;
+    this.dueMs = nowMs + repeatBackoffMs(env.random, settings, count, 1);
   }
 
   private again(): void {

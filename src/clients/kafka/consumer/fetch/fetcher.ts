@@ -7,6 +7,7 @@ import { type Infer, ZERO_UUID } from '../../../../wire/kafka/schema/index.ts';
 import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
 import type { AssignedPartition, FetchedChunk } from '../assigned-partition.ts';
 import type { ConsumerContext } from '../consumer-ports.ts';
+import { backOff } from '../partition-backoff.ts';
 import { FetchSession, type SessionRequest, type WantedPartition } from './fetch-session.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
@@ -25,6 +26,7 @@ interface Asked {
   readonly partition: AssignedPartition;
   readonly jumps: number;
   readonly fetchOffset: number;
+  readonly leaderEpoch: number;
 }
 
 /** What brokers say of a partition when they are not, or not now, the ones to ask. */
@@ -183,8 +185,8 @@ export class Fetcher {
     const session = getOrPut(this.sessions, nodeId, () => new FetchSession());
     const asked = new Map<string, Asked>();
     for (const partition of partitions) {
-      const { jumps, fetchOffset } = partition;
-      asked.set(String(partition), { partition, jumps, fetchOffset });
+      const { jumps, fetchOffset, leaderEpoch } = partition;
+      asked.set(String(partition), { partition, jumps, fetchOffset, leaderEpoch });
     }
     const request = session.next(partitions.map((partition) => this.wanted(partition)));
     this.busy.add(nodeId);
@@ -338,15 +340,22 @@ export class Fetcher {
     if (answer.preferredReadReplica >= 0) {
       const untilMs = cluster.env.clock.monotonicMs() + cluster.settings.metadataMaxAgeMs;
       partition.preferredReplica = { nodeId: answer.preferredReadReplica, untilMs };
+      // The broker responds at once, and may name a replica that is unknown here or that redirects to the leader again.
+      backOff(cluster, partition, 1);
+      if (!cluster.metadata.brokers.has(answer.preferredReadReplica)) this.context.refreshMetadata();
     }
     const bytes = answer.records;
-    if (bytes === null || bytes.length === 0) return;
+    if (bytes === null || bytes.length === 0) {
+      if (answer.preferredReadReplica < 0) partition.failures = 0;
+      return;
+    }
     const chunk = chunkOf(partition, fetchOffset, bytes, answer.abortedTransactions);
     if (chunk instanceof KafkaError) {
       this.context.fail(chunk);
-      this.backOff(partition);
+      backOff(cluster, partition);
       return;
     }
+    partition.failures = 0;
     metrics.bytes += bytes.length;
     partition.bufferedBytes += bytes.length;
     partition.fetchedAtMs = cluster.env.clock.monotonicMs();
@@ -357,20 +366,26 @@ export class Fetcher {
     this.context.wake();
   }
 
-  private partitionFailed({ partition }: Asked, { errorCode, currentLeader }: PartitionAnswer): void {
+  private partitionFailed(
+    { partition, leaderEpoch }: Asked,
+    { errorCode, currentLeader }: PartitionAnswer,
+  ): void {
+    const { cluster } = this.context;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       // A follower may be behind: the leader knows.
       if (partition.preferredReplica !== undefined) partition.preferredReplica = undefined;
       else partition.outOfRange = true;
+      backOff(cluster, partition, 1);
       return;
     }
-    const leader = this.context.cluster.metadata.leaderOf(partition.topic, partition.partition);
-    if (ASK_ANOTHER.has(errorCode) && leader !== undefined && leader.id === currentLeader.leaderId) {
+    const known = cluster.metadata.partition(partition.topic, partition.partition);
+    const hasMoved = known?.leader === currentLeader.leaderId && known.leaderEpoch > leaderEpoch;
+    if (ASK_ANOTHER.has(errorCode) && hasMoved) {
       // The answer has named the new leader: it is asked at once.
       partition.preferredReplica = undefined;
       return;
     }
-    this.backOff(partition);
+    backOff(cluster, partition);
     if (ASK_ANOTHER.has(errorCode)) {
       partition.preferredReplica = undefined;
       this.context.refreshMetadata();
@@ -379,11 +394,6 @@ export class Fetcher {
         new BrokerError(errorCode, `fetch of ${partition} at offset ${partition.fetchOffset}`),
       );
     }
-  }
-
-  private backOff(partition: AssignedPartition): void {
-    const { cluster } = this.context;
-    partition.notBeforeMs = cluster.env.clock.monotonicMs() + cluster.settings.retryBackoffMs;
   }
 }
 

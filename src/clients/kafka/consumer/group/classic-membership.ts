@@ -2,7 +2,7 @@ import { MalformedError } from '../../../../base/malformed-error.ts';
 import { pause } from '../../../../base/pause.ts';
 import { type Timer, together } from '../../../../env/timers.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
-import { backoffMs } from '../../cluster/backoff.ts';
+import { backoffMs, repeatBackoffMs } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
 import { isRefusal } from '../../network/authentication-error.ts';
@@ -31,6 +31,8 @@ type State = 'unjoined' | 'joining' | 'joined' | 'stable' | 'failed' | 'left';
 const LOST: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION]);
 
 const NO_GENERATION = -1;
+/** Joins in a row that need no backoff: a new member needs two, and a rebalance may interrupt either. */
+const IMMEDIATE_JOINS = 4;
 
 /**
  * A member of a classic group: JoinGroup, SyncGroup, heartbeats. As `AbstractCoordinator` and `ConsumerCoordinator`.
@@ -65,6 +67,8 @@ export class ClassicMembership implements GroupMembership {
   private assignment: MemberAssignment = { partitions: [], userData: null };
   /** Of the join under way; a later one, or a leave, makes it void. */
   private attempt = 0;
+  /** JoinGroup requests since the last usable assignment. */
+  private joins = 0;
   private joining: Promise<void> = Promise.resolve();
   private heartbeats: Timer | undefined;
   private heartbeatUnderWay = false;
@@ -179,6 +183,10 @@ export class ClassicMembership implements GroupMembership {
   private async join(attempt: number, reason: string): Promise<void> {
     const { env, settings } = this.cluster;
     for (let failures = 0; ; ) {
+      const repeatMs =
+        failures > 0 ? 0 : repeatBackoffMs(env.random, settings, ++this.joins, IMMEDIATE_JOINS);
+      if (repeatMs > 0) await pause(env.timers, repeatMs);
+      if (attempt !== this.attempt) return;
       try {
         const assignment = await this.joinOnce(attempt, reason);
         if (attempt !== this.attempt) return;
@@ -201,7 +209,6 @@ export class ClassicMembership implements GroupMembership {
         failures = isRebalance(error) ? 0 : failures + 1;
         const waitMs = backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, failures);
         if (failures > 0) await pause(env.timers, waitMs);
-        if (attempt !== this.attempt) return;
       }
     }
   }
@@ -268,6 +275,7 @@ export class ClassicMembership implements GroupMembership {
       this.rejoin('the assignment has topics that are not subscribed to');
       return;
     }
+    this.joins = 0;
     const stays = new Set(partitions.map(({ topic, partition }) => `${topic}-${partition}`));
     const revoked = [...subscription.partitions].filter((one) => !stays.has(String(one)));
     try {

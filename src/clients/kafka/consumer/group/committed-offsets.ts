@@ -42,8 +42,21 @@ export interface CommitPorts {
 /** Commits that were made while one was under way. */
 interface Waiting {
   readonly offsets: Map<string, Commit>;
-  readonly done: Promise<void>;
+  readonly done: Promise<PartitionErrors>;
 }
+
+/** By `topic-partition`. */
+type PartitionErrors = ReadonlyMap<string, BrokerError>;
+
+/** Errors of a commit that concern one topic or partition: the coordinator has stored the other offsets. */
+const OF_PARTITION: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.OFFSET_METADATA_TOO_LARGE,
+]);
+
+/** A coordinator may not know a new topic yet. Retrying for longer would let a deleted one delay all later commits. */
+const UNKNOWN_TOPIC_ATTEMPTS = 3;
 
 /** Errors that say that the member is not what it believes to be. */
 const REFUSED: ReadonlySet<number> = new Set([
@@ -68,14 +81,18 @@ export class CommittedOffsets {
   private readonly ports: CommitPorts;
   private waiting: Waiting | undefined;
   /** Settles with the last commit that was begun; never rejects. */
-  private last: Promise<void> | undefined;
+  private last: Promise<unknown> | undefined;
 
   constructor(ports: CommitPorts) {
     this.ports = ports;
   }
 
   /** Resolves when the offsets have been committed. Rejects with a {@link KafkaError}. */
-  commit(offsets: OffsetsToCommit): Promise<void> {
+  async commit(offsets: OffsetsToCommit): Promise<void> {
+    for (const [key, error] of await this.enqueue(offsets)) if (offsets.has(key)) throw error;
+  }
+
+  private enqueue(offsets: OffsetsToCommit): Promise<PartitionErrors> {
     if (this.waiting === undefined) {
       const all = new Map(offsets);
       const done = this.runAfter(this.last, all);
@@ -97,7 +114,9 @@ export class CommittedOffsets {
   }
 
   /** Asks once for the offsets that are committed, by `topic-partition`; those without are left out. */
-  async fetchOnce(partitions: readonly TopicPartition[]): Promise<ReadonlyMap<string, CommittedPosition>> {
+  async fetchOnce(
+    partitions: readonly TopicPartition[],
+  ): Promise<{ offsets: ReadonlyMap<string, CommittedPosition>; errors: PartitionErrors }> {
     const { cluster, groupId } = this.ports;
     // At any isolation level: who begins before the offsets of an open transaction does its work again (KIP-447).
     const requireStable = true;
@@ -121,19 +140,22 @@ export class CommittedOffsets {
     this.throwIfOutdated(answer.errorCode, `offsets of group ${groupId}`);
     throwIfError(answer.errorCode, `offsets of group ${groupId}`);
     const offsets = new Map<string, CommittedPosition>();
+    const errors = new Map<string, BrokerError>();
     for (const { name, partitions: answers } of answer.topics) {
       for (const one of answers) {
         cluster.coordinatorMoved('group', groupId, one.errorCode);
-        throwIfError(one.errorCode, `offset of group ${groupId} in ${name}-${one.partitionIndex}`);
-        if (one.committedOffset < 0) continue;
-        offsets.set(`${name}-${one.partitionIndex}`, {
+        const key = `${name}-${one.partitionIndex}`;
+        if (one.errorCode !== ErrorCode.NONE)
+          errors.set(key, new BrokerError(one.errorCode, `offset of group ${groupId} in ${key}`));
+        if (one.errorCode !== ErrorCode.NONE || one.committedOffset < 0) continue;
+        offsets.set(key, {
           offset: Number(one.committedOffset),
           leaderEpoch: one.committedLeaderEpoch,
           metadata: one.metadata,
         });
       }
     }
-    return offsets;
+    return { offsets, errors };
   }
 
   /** As {@link fetchOnce}, again after failures that pass. */
@@ -141,7 +163,12 @@ export class CommittedOffsets {
     partitions: readonly TopicPartition[],
     options: RetryOptions = {},
   ): Promise<ReadonlyMap<string, CommittedPosition>> {
-    return this.ports.cluster.retry(() => this.fetchOnce(partitions), options);
+    return this.ports.cluster.retry(async () => {
+      const { offsets, errors } = await this.fetchOnce(partitions);
+      const all = [...errors.values()];
+      if (all.length > 0) throw all.find(({ retriable }) => !retriable) ?? all[0];
+      return offsets;
+    }, options);
   }
 
   /** The next heartbeat brings an epoch with which it may succeed. */
@@ -158,15 +185,25 @@ export class CommittedOffsets {
     return { memberId, memberEpoch: generationId };
   }
 
-  private async runAfter(before: Promise<void> | undefined, offsets: OffsetsToCommit): Promise<void> {
+  private async runAfter(
+    before: Promise<unknown> | undefined,
+    offsets: OffsetsToCommit,
+  ): Promise<PartitionErrors> {
     // Even the first commit waits for the end of the turn, so that those of one turn become one.
     await before;
     this.waiting = undefined;
-    if (offsets.size === 0) return;
-    await this.ports.cluster.retry(() => this.commitOnce(offsets), { isTransient: passes });
+    if (offsets.size === 0) return new Map();
+    let attempts = 0;
+    const attempt = async (): Promise<PartitionErrors> => {
+      const errors = await this.commitOnce(offsets);
+      const unknown = [...errors.values()].find(({ retriable }) => retriable);
+      if (unknown !== undefined && ++attempts < UNKNOWN_TOPIC_ATTEMPTS) throw unknown;
+      return errors;
+    };
+    return this.ports.cluster.retry(attempt, { isTransient: passes });
   }
 
-  private async commitOnce(offsets: OffsetsToCommit): Promise<void> {
+  private async commitOnce(offsets: OffsetsToCommit): Promise<PartitionErrors> {
     const { cluster, groupId } = this.ports;
     const identity = await this.ports.settled();
     for (const { topic, partition, isValid } of offsets.values()) {
@@ -197,6 +234,7 @@ export class CommittedOffsets {
       },
       { versions: COMMIT_VERSIONS },
     );
+    const errors = new Map<string, BrokerError>();
     for (const { name, partitions } of response.topics) {
       for (const { partitionIndex, errorCode } of partitions) {
         if (errorCode === ErrorCode.NONE) continue;
@@ -204,9 +242,12 @@ export class CommittedOffsets {
         const what = `commit of group ${groupId} in ${name}-${partitionIndex}`;
         if (errorCode === ErrorCode.STALE_MEMBER_EPOCH) this.throwIfOutdated(errorCode, what);
         if (REFUSED.has(errorCode)) this.ports.refused(errorCode, identity);
-        throw new BrokerError(errorCode, what);
+        const error = new BrokerError(errorCode, what);
+        if (!OF_PARTITION.has(errorCode)) throw error;
+        errors.set(`${name}-${partitionIndex}`, error);
       }
     }
+    return errors;
   }
 }
 

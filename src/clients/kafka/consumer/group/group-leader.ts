@@ -72,7 +72,7 @@ export class GroupLeader {
     members: readonly MemberSubscription[],
     shares: ReadonlyMap<string, MemberAssignment>,
   ): void {
-    const latest = Math.max(...members.map(({ generationId }) => generationId));
+    const latest = members.reduce((max, { generationId }) => Math.max(max, generationId), -1);
     const owners = new Map<string, string>();
     for (const { memberId, generationId, ownedPartitions } of members) {
       if (generationId < latest) continue;
