@@ -1,8 +1,9 @@
 /** `npm run sim`: simulated systems under faults, seed by seed. */
 import { searchGuards } from './guard-search.ts';
 import { commandFor, DEFAULT_SEEDS, type Options, readOptions, UsageError, usage } from './options.ts';
-import { runSeed, type SeedReport } from './run-seed.ts';
+import { NO_CRASH, runSeed, type SeedReport } from './run-seed.ts';
 import { LostError, runSeeds, type SeedTask } from './seed-pool.ts';
+import { shrink } from './shrink.ts';
 import { makeSystems } from './systems.ts';
 
 const LAST_EVENTS = 40;
@@ -34,6 +35,23 @@ async function explain(task: SeedTask, report: SeedReport): Promise<void> {
   console.log(`    ${failure.text}`);
 }
 
+/** Prints the steps of a failed script, after shrinking it if `shouldShrink`. Returns the task that repeats them. */
+async function explainScript(task: SeedTask, failed: SeedReport, shouldShrink: boolean): Promise<SeedTask> {
+  const system = makeSystems(task.without).find(({ name }) => name === task.system);
+  let report = failed;
+  if (shouldShrink && system !== undefined) {
+    console.log(`    shrinking ${failed.script?.calls.length} steps`);
+    report = await shrink(failed, (calls) => runSeed(system, { ...task, calls }));
+  }
+  const { description, script, failure } = report;
+  if (shouldShrink || task.calls !== undefined) {
+    console.log(`    ${description}\n${script?.notes.join('\n').replace(/^/gm, '      ')}`);
+  }
+  if (failure?.invariant === NO_CRASH) console.log(`    ${failure.stack.replace(/\n/g, '\n    ')}`);
+  else console.log(`    ${failure?.text}`);
+  return shouldShrink ? { ...task, calls: script?.calls } : task;
+}
+
 /** What has come of the seeds so far. */
 class Tally {
   private readonly failed: SeedTask[] = [];
@@ -51,6 +69,7 @@ class Tally {
   async take(task: SeedTask, outcome: SeedReport | LostError): Promise<boolean> {
     const { verbose, seeds } = this.options;
     this.done++;
+    let repeat = task;
     if (outcome instanceof LostError) {
       console.log(`BAD ${task.system} seed ${task.seed}:`, outcome.cause);
       console.log(`    ${outcome.message}`);
@@ -58,14 +77,19 @@ class Tally {
       if (verbose) console.log(outcome.trace.join('\n'));
       if (verbose || seeds <= DEFAULT_SEEDS || outcome.failure !== undefined) console.log(describe(outcome));
       if (verbose) console.log(`    ${outcome.description}`);
-      await explain(task, outcome);
+      if (outcome.script === undefined) await explain(task, outcome);
+      else if (outcome.failure !== undefined) {
+        const shouldShrink = this.failed.length === 0 && task.calls === undefined && !verbose;
+        this.failed.push(task);
+        repeat = await explainScript(task, outcome, shouldShrink);
+      }
     }
     if (outcome instanceof LostError || outcome.failure !== undefined) {
-      this.failed.push(task);
-      console.log(`    repeat with: ${commandFor(task)}`);
+      if (!this.failed.includes(task)) this.failed.push(task);
+      console.log(`    repeat with: ${commandFor(repeat)}`);
     }
     this.tellProgress(task.system);
-    return true;
+    return !this.options.bail || this.failed.length === 0;
   }
 
   /** Prints how it went; gives the exit code. */
@@ -91,20 +115,21 @@ class Tally {
 }
 
 async function runAll(options: Options): Promise<number> {
-  const { chosen, firstSeed, seeds, stepsOf, verbose, jobs, without } = options;
+  const { chosen, firstSeed, seeds, stepsOf, verbose, jobs, without, calls } = options;
   const tasks = chosen.flatMap((each) =>
     Array.from({ length: seeds }, (_, index) => ({
       system: each.name,
       seed: firstSeed + index,
       steps: stepsOf(each),
       without,
+      calls,
     })),
   );
   const tally = new Tally(options, tasks.length);
   const [system] = chosen;
   const [task] = tasks;
   if (verbose && system !== undefined && task !== undefined) {
-    await tally.take(task, await runSeed(system, { seed: firstSeed, steps: task.steps, keepTrace: true }));
+    await tally.take(task, await runSeed(system, { ...task, keepTrace: true }));
   } else {
     await runSeeds(tasks, jobs, (...done) => tally.take(...done));
   }

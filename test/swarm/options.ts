@@ -10,7 +10,7 @@ const DEFAULT_STEPS = 10_000;
 
 const names = makeSystems().map(({ name }) => name);
 export const usage = `usage: npm run sim -- [--system ${[...new Set(names.map((name) => name.split('-')[0]))].join('|')}|all] [--seed N] [--seeds K] [--steps M]
-                      [--without GUARD]... [--guards] [--jobs J] [--verbose]
+                      [--without GUARD]... [--guards] [--calls N,...] [--bail] [--jobs J] [--verbose]
   --system   whose servers are simulated (${names.join(', ')}; a first word takes all that begin with it); default all
   --seed     the first seed; alone, the only one
   --seeds    how many seeds, from --seed (or 1) on; default ${DEFAULT_SEEDS}, with --guards ${DEFAULT_SEEDS_OF_GUARDS}
@@ -21,11 +21,14 @@ export const usage = `usage: npm run sim -- [--system ${[...new Set(names.map((n
   --without  runs servers that lack a rule which keeps data (a name, or several with commas): what is it for?
              ${guardNames.join(', ')}
   --guards   takes out each of these rules in turn, and says which seed finds out
+  --calls    runs only these steps of the script of one seed of a clients system
+  --bail     stops after the first seed that fails
   --jobs     threads; default one per processor
   --verbose  prints every event of one seed of one system
 
 The same seed and steps give the same run, event by event; the trace's hash says so. A failure prints the broken
-rule, the last events and the command that repeats it; the exit code is then 1.`;
+rule, the last events and the command that repeats it; the exit code is then 1. The script of the first failed seed
+of a clients system is shrunk to the steps that the failure needs.`;
 
 export interface Options {
   readonly chosen: readonly SimulatedSystem[];
@@ -35,6 +38,8 @@ export interface Options {
   readonly without: readonly string[];
   /** The guards that are to be tried one by one. */
   readonly guards: readonly string[] | undefined;
+  readonly calls: readonly number[] | undefined;
+  readonly bail: boolean;
   readonly verbose: boolean;
   readonly jobs: number;
 }
@@ -78,6 +83,8 @@ export function readOptions(args: readonly string[]): Options | undefined {
       steps: { type: 'string' },
       without: { type: 'string', multiple: true, default: [] },
       guards: { type: 'boolean', default: false },
+      calls: { type: 'string' },
+      bail: { type: 'boolean', default: false },
       jobs: { type: 'string' },
       verbose: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
@@ -103,6 +110,10 @@ export function readOptions(args: readonly string[]): Options | undefined {
   if (verbose && (seeds > 1 || chosen.length > 1)) {
     throw new UsageError('--verbose is for one seed of one system: add --seed N and --system NAME');
   }
+  if (values.calls !== undefined && (seeds > 1 || chosen.length > 1)) {
+    throw new UsageError('--calls is for one seed of one system: add --seed N and --system NAME');
+  }
+  const calls = values.calls?.split(',').flatMap((text) => (text === '' ? [] : integer('calls', text, 0, 0)));
   const steps = values.steps === undefined ? undefined : integer('steps', values.steps, DEFAULT_STEPS, 1);
   return {
     chosen,
@@ -112,12 +123,15 @@ export function readOptions(args: readonly string[]): Options | undefined {
     without,
     guards: guards ? guardNames.filter((name) => choose(system, [name]).length > 0) : undefined,
     jobs: integer('jobs', values.jobs, availableParallelism(), 1),
+    calls,
+    bail: values.bail,
     verbose,
   };
 }
 
 /** The command that repeats a run. */
-export function commandFor({ system, seed, steps, without }: SeedTask): string {
+export function commandFor({ system, seed, steps, without, calls }: SeedTask): string {
   const guards = without.length === 0 ? '' : ` --without ${without.join(',')}`;
-  return `npm run sim -- --system ${system} --seed ${seed} --steps ${steps}${guards}`;
+  const kept = calls === undefined ? '' : ` --calls=${calls.join(',')}`;
+  return `npm run sim -- --system ${system} --seed ${seed} --steps ${steps}${guards}${kept}`;
 }

@@ -3,16 +3,20 @@ import { Simulation } from '../../src/env/sim/simulation.ts';
 import { isDeath } from '../../src/env/sim/supervised-server.ts';
 import { InvariantViolation } from './invariant.ts';
 import { Nemesis } from './nemesis.ts';
-import type { SimulatedSystem } from './system.ts';
+import type { ScriptReport, SimulatedSystem } from './system.ts';
 
 /** No run is meant to last so long. */
 const WITHIN_MS = 24 * 60 * 60_000;
 const DIGEST_DIGITS = 8;
+/** The rule that an unexpected error breaks. */
+export const NO_CRASH = 'no crash of the program';
 
 export interface SeedOptions {
   seed: number;
   /** Events for which load and faults go on; then the faults stop. */
   steps: number;
+  /** The steps of the script that are kept; default: all. */
+  calls?: readonly number[] | undefined;
   /** Keeps the text of every event. */
   keepTrace?: boolean;
 }
@@ -29,28 +33,31 @@ export interface SeedReport {
   readonly counts: Readonly<Record<string, number>>;
   readonly failure: { readonly invariant: string; readonly text: string; readonly stack: string } | undefined;
   readonly trace: readonly string[];
+  readonly script: ScriptReport | undefined;
 }
 
 /** One run from a seed: load under faults for so many events, then calm, and the last judgement. */
 export async function runSeed(system: SimulatedSystem, options: SeedOptions): Promise<SeedReport> {
   const { seed, steps, keepTrace = false } = options;
   const sim = new Simulation({ seed, keepTrace });
-  const run = system.build(sim);
+  const run = system.build(sim, options.calls);
   drawSystems(sim);
   const nemesis = new Nemesis(sim, run.faults);
   let isOver = false;
+  let unhandled: Error | undefined;
   let failure: SeedReport['failure'];
 
   const story = async (): Promise<void> => {
     await run.start();
     nemesis.start();
     const until = sim.events + steps;
-    await sim.runUntil(() => sim.events >= until, { withinMs: WITHIN_MS });
+    await sim.runUntil(() => sim.events >= until || run.script?.isDone() === true, { withinMs: WITHIN_MS });
     nemesis.stop();
     await run.settle();
   };
   const judging = sim.runUntil(
     () => {
+      if (unhandled !== undefined) throw unhandled;
       run.judge();
       return isOver;
     },
@@ -59,16 +66,20 @@ export async function runSeed(system: SimulatedSystem, options: SeedOptions): Pr
   const telling = sim.run(story, { withinMs: WITHIN_MS }).finally(() => {
     isOver = true;
   });
-  const hearAll = ignoreTheDead();
+  const hearAll = ignoreTheDead((cause) => {
+    unhandled ??= new Error(`a rejection was not handled: ${String(cause)}`, { cause });
+  });
   try {
     await Promise.all([telling, judging]);
   } catch (error) {
     failure = describeFailure(error);
   }
+  const notes = [...(run.script?.notes ?? [])];
   await Promise.allSettled([telling, judging]);
   // The runtime tells of rejections that nobody handled when it has its turn: they belong to this run.
   await new Promise((resolve) => setImmediate(resolve));
   hearAll();
+  if (unhandled !== undefined) failure ??= describeFailure(unhandled);
   return {
     system: system.name,
     seed,
@@ -80,6 +91,7 @@ export async function runSeed(system: SimulatedSystem, options: SeedOptions): Pr
     counts: { ...run.counts(), faults: [...nemesis.struck.values()].reduce((sum, count) => sum + count, 0) },
     failure,
     trace: sim.trace,
+    script: run.script && { calls: run.script.calls, notes },
   };
 }
 
@@ -87,7 +99,7 @@ function describeFailure(error: unknown): { invariant: string; text: string; sta
   const text = error instanceof Error ? error.message : String(error);
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   return {
-    invariant: error instanceof InvariantViolation ? error.invariant : 'no crash of the program',
+    invariant: error instanceof InvariantViolation ? error.invariant : NO_CRASH,
     text,
     stack: cause instanceof Error ? (cause.stack ?? text) : text,
   };
@@ -95,12 +107,13 @@ function describeFailure(error: unknown): { invariant: string; text: string; sta
 
 /**
  * A simulated process that ends within a disk call runs on to the end of its turn, and what nobody catches there is of
- * no account. Returns the function that ends this.
+ * no account. Other unhandled rejections go to `onRejection`, if it is given. Returns the function that ends this.
  */
-export function ignoreTheDead(): () => void {
+export function ignoreTheDead(onRejection?: (error: unknown) => void): () => void {
   const others = process.listeners('unhandledRejection');
   const listener: NodeJS.UnhandledRejectionListener = (error, promise) => {
     if (isDeath(error)) return;
+    if (onRejection !== undefined) return onRejection(error);
     if (others.length === 0) throw error;
     for (const other of others) other(error, promise);
   };

@@ -10,6 +10,8 @@ export interface SeedTask {
   readonly steps: number;
   /** Names of guards that the servers go without. */
   readonly without: readonly string[];
+  /** The steps of the script that are kept; default: all. */
+  readonly calls?: readonly number[] | undefined;
 }
 
 /** A program under simulation lost an error: it ended the thread instead of the run, as it would have ended a server. */

@@ -6,7 +6,15 @@ export interface SimulatedSystem {
   readonly name: string;
   /** How long its runs are unless the command says, where that is not the usual. */
   readonly steps?: number;
-  build(sim: Simulation): SystemRun;
+  /** `calls` are the numbers of the steps that a system with a script keeps; default: all. */
+  build(sim: Simulation, calls?: readonly number[]): SystemRun;
+}
+
+export interface ScriptReport {
+  /** The numbers of its steps. */
+  readonly calls: readonly number[];
+  /** The steps that have run, and their outcomes. */
+  readonly notes: readonly string[];
 }
 
 /** One run of a system. */
@@ -14,6 +22,8 @@ export interface SystemRun {
   /** What was drawn, in one line. */
   readonly description: string;
   readonly faults: readonly Fault[];
+  /** Present if the load is a drawn script. The faults end with it. */
+  readonly script?: ScriptReport & { isDone(): boolean };
   /** Brings the servers up and lets the load begin. */
   start(): Promise<void>;
   /** Judges what is new; called after every event. Throws InvariantViolation. */

@@ -2,6 +2,8 @@ import { COORDINATOR_GUARDS } from '../../src/kafka/coordinator/guards.ts';
 import { REPLICATION_GUARDS } from '../../src/kafka/replica/guards.ts';
 import { SHARE_GUARDS } from '../../src/kafka/share/guards.ts';
 import { ZAB_GUARDS } from '../../src/zookeeper/zab/guards.ts';
+import { clientSystem } from './clients/clients-run.ts';
+import { clientPrograms } from './clients/programs/index.ts';
 import { kafkaCluster } from './kafka/cluster/cluster-run.ts';
 import { coordinators } from './kafka/coordinators/coordinators-run.ts';
 import { handlers } from './kafka/handlers/handlers-run.ts';
@@ -40,6 +42,7 @@ export function makeSystems(missingGuards: readonly string[] = []): readonly Sim
     ...(isWhole || Object.keys(replication).length > 0 ? [kafkaCluster({ guards: replication })] : []),
     ...(isWhole || lacksOfCoordinators ? [coordinators({ coordinatorGuards, shareGuards })] : []),
     ...(isWhole ? [movers(), handlers(), transforms()] : []),
+    ...(isWhole ? clientPrograms.map(clientSystem) : []),
     ...(isWhole ? [singleBroker()] : []),
     ...(isWhole || Object.keys(zab).length > 0 ? ofZooKeeper : []),
   ];

@@ -7,10 +7,10 @@ import { makeSystems } from './systems.ts';
 // Servers make many errors in passing. Whoever wants to see where one comes from repeats its run.
 Error.stackTraceLimit = 0;
 
-parentPort?.on('message', ({ system: name, seed, steps, without }: SeedTask) => {
+parentPort?.on('message', ({ system: name, seed, steps, without, calls }: SeedTask) => {
   const system = makeSystems(without).find((each) => each.name === name);
   if (system === undefined) throw new Error(`no system is named ${name}`);
-  runSeed(system, { seed, steps }).then(
+  runSeed(system, { seed, steps, calls }).then(
     (report) => parentPort?.postMessage(report),
     (error: unknown) => {
       throw error;

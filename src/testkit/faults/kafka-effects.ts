@@ -2,6 +2,7 @@ import type { Env } from '../../env/env.ts';
 import { type Answer, closeConnection, noResponse, type RequestContext } from '../../kafka/api/handler.ts';
 import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
 import type { BrokerInsides } from '../requests/broker-insides.ts';
+import type { RequestFilter } from '../requests/request-filter.ts';
 import { type Asked, hasField, rolesOfApi, type Struct, type Subject } from '../requests/subjects.ts';
 import { ErrorAnswer } from './error-answer.ts';
 import type { FaultBook, KafkaEffect, KafkaRule, When } from './fault-book.ts';
@@ -142,12 +143,21 @@ async function moveLeaders({ host, chosen }: Hit): Promise<void> {
 }
 
 function withError(hit: Hit, code: number, when: When): Answer<unknown> {
-  const { asked, rule, next } = hit;
+  return respondWithError(hit.asked, { filter: hit.rule.filter, code, when }, hit.next, () => cut(hit));
+}
+
+/** Responds with an error for the part of a request that the filter selects. `next` serves the rest. */
+export function respondWithError(
+  asked: Asked,
+  { filter, code, when }: { readonly filter: RequestFilter; readonly code: number; readonly when: When },
+  next: (request: Struct) => Answer<unknown>,
+  disconnect: () => typeof closeConnection,
+): Answer<unknown> {
   const { api, request } = asked;
-  const error = new ErrorAnswer(asked, rule.filter, code);
+  const error = new ErrorAnswer(asked, filter, code);
   const answer = (served: unknown): unknown => {
     // Who wants no answers learns of errors by losing the connection.
-    if (api.key === ApiKey.Produce && request.acks === 0) return cut(hit);
+    if (api.key === ApiKey.Produce && request.acks === 0) return disconnect();
     return typeof served === 'symbol' ? served : error.answer(served as Struct | undefined);
   };
   const isFetch = api.key === ApiKey.Fetch || api.key === ApiKey.ShareFetch;

@@ -15,7 +15,7 @@ function systemNamed(name: string) {
   return system;
 }
 
-for (const system of systems) {
+for (const system of systems.filter(({ name }) => !name.startsWith('clients-'))) {
   describe(`${system.name}, simulated under faults`, () => {
     it('keeps its rules and serves again', async () => {
       let answered = 0;

@@ -1,0 +1,43 @@
+import { getOrPut } from '../../../src/base/get-or-put.ts';
+import { ApiKey, apis } from '../../../src/wire/kafka/apis.ts';
+import type { ClientProcess } from './client-process.ts';
+
+const WINDOW_MS = 1000;
+/** For the calls of the program itself, and for first retries, which may be immediate. */
+const BURST = 60;
+/** A client may have several retry loops for one request type, such as one for each partition. */
+const LOOPS = 4;
+/** These are only sent again because something else has failed, so they count with or without an error. */
+const LOOKUPS: ReadonlySet<number> = new Set([ApiKey.Metadata, ApiKey.FindCoordinator, ApiKey.ApiVersions]);
+
+function hasError(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false;
+  return Object.entries(value).some(([name, inner]) =>
+    /^(e|\w+E)rrorCode$/.test(name)
+      ? inner !== 0 && inner !== undefined
+      : name !== 'records' && hasError(inner),
+  );
+}
+
+/** The rule that a client which gets errors sends a bounded number of requests, by process, broker and request type. */
+export class RequestRate {
+  private readonly times = new Map<string, number[]>();
+
+  /** Returns what is wrong, or undefined. */
+  see(
+    process: ClientProcess,
+    broker: number,
+    apiKey: number,
+    response: unknown,
+    nowMs: number,
+  ): string | undefined {
+    if (!LOOKUPS.has(apiKey) && !hasError(response)) return undefined;
+    const times = getOrPut(this.times, `${process.name} ${broker} ${apiKey}`, () => []);
+    times.push(nowMs);
+    while ((times[0] ?? nowMs) <= nowMs - WINDOW_MS) times.shift();
+    const limit = BURST + (LOOPS * WINDOW_MS) / process.retryBackoffMs;
+    if (times.length <= limit) return undefined;
+    const requests = `${times.length} ${apis.get(apiKey)?.name} requests to broker${broker}`;
+    return `${process.name} sent ${requests} within ${WINDOW_MS} ms, with a backoff of ${process.retryBackoffMs} ms`;
+  }
+}
