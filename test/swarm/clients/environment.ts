@@ -1,9 +1,9 @@
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
+import type { Call } from './call.ts';
 import type { ClientProcess } from './client-process.ts';
 import { inRange, pick, weighted } from './draw.ts';
-import type { Call } from './program.ts';
 import { MAX_PARTITIONS, STABLE_TOPIC, TOPICS, type World } from './world.ts';
 
 /** Steps that change topics, stop a leader, or disturb a client process. */

@@ -1,6 +1,6 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { ApiName } from '../../../src/wire/kafka/apis.ts';
-import type { ClientProcess } from './client-process.ts';
+import type { Call } from './call.ts';
 import type { World } from './world.ts';
 
 /**
@@ -44,13 +44,4 @@ export interface ProgramRun {
   settle(): Promise<void>;
   /** How much was done. `answers` counts the records that were delivered or acknowledged. */
   counts(): Readonly<Record<string, number>> & { readonly answers: number };
-}
-
-export interface Call {
-  /** Each process issues its calls in order, beside the other processes. Undefined for steps of the environment. */
-  readonly process: ClientProcess | undefined;
-  /** As it would be written in a program: `consumer.pause([alpha-0])`. */
-  readonly text: string;
-  /** The script decides whether a returned promise is awaited. A string result is shown in the report. */
-  run(): unknown;
 }

@@ -7,8 +7,8 @@ import { respondWithError } from '../../../src/testkit/faults/kafka-effects.ts';
 import type { Struct } from '../../../src/testkit/requests/subjects.ts';
 import { ApiKey, type ApiName, apis } from '../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import type { Call } from './call.ts';
 import { inRange, pick, weighted } from './draw.ts';
-import type { Call } from './program.ts';
 
 type ErrorName = keyof typeof ErrorCode;
 

@@ -1,5 +1,5 @@
+import type { Call } from './call.ts';
 import type { ClientProcess } from './client-process.ts';
-import type { Call } from './program.ts';
 import type { World } from './world.ts';
 
 /** A call that takes longer is left running, as by `Promise.race` with a timeout, and the process continues. */

@@ -4,8 +4,8 @@ import { KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import type { Env } from '../../../src/env/env.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
+import type { Call } from './call.ts';
 import { inRange, pick, weighted } from './draw.ts';
-import type { Call } from './program.ts';
 import { TOPICS, type World } from './world.ts';
 
 type Ending = 'no transaction' | 'commit' | 'abort' | 'left open';

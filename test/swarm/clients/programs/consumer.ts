@@ -3,9 +3,10 @@ import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import type { IsolationLevel } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
 import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
+import type { Call } from '../call.ts';
 import { type ClientProcess, isClientError } from '../client-process.ts';
 import { inRange, pick, weighted } from '../draw.ts';
-import type { Call, ClientProgram, ProgramRun } from '../program.ts';
+import type { ClientProgram, ProgramRun } from '../program.ts';
 import { STABLE_TOPIC, type World } from '../world.ts';
 
 export const consumerProgram: ClientProgram = {
