@@ -188,6 +188,9 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       return undefined;
     }
     if (known?.state === 'Ongoing') {
+      // `TransactionCoordinator` (4.3) aborts here too, so the epoch bump of a fenced producer fences its successor.
+      if (expected !== undefined && expected.producerEpoch !== known.producerEpoch)
+        return refuse(ErrorCode.PRODUCER_FENCED);
       // The epoch of the fence is told to nobody: asked again, the producer gets one behind it.
       const why = expected === undefined ? 'replaced' : 'given up';
       return this.fence({ transactionalId, why }, known, (error) =>
