@@ -13,12 +13,16 @@ import {
   EndTxn,
   FindCoordinator,
   InitProducerId,
+  Metadata,
   Produce,
   TxnOffsetCommit,
 } from './pairs.ts';
 
-/** What an API answers next: an error, or nothing at all. With NONE the broker answers. */
-export type Mishap = number | 'hang up';
+/**
+ * What happens to the next request of an API: an error code (NONE for the broker's own response), or a closed connection. The request
+ * is then dropped (`hang up`), handled (`lose response`) or handled at {@link ScriptedTransactions.deliverLate} (`late`).
+ */
+export type Mishap = number | 'hang up' | 'lose response' | 'late';
 type Api = 'init' | 'partitions' | 'offsets' | 'offset commit' | 'end' | 'produce';
 
 const LONGEST_TIMEOUT_MS = 900_000;
@@ -30,11 +34,14 @@ const LONGEST_TIMEOUT_MS = 900_000;
 export class ScriptedTransactions {
   readonly bootstrapServers = 'broker:9092';
   readonly seen: string[] = [];
+  /** Topics that Metadata requests have allowed the broker to create. */
+  readonly creatable = new Set<string | null>();
   /** How often a coordinator was looked for. */
   searches = 0;
   /** Whether new connections are told of protocol 2, as when brokers go from `served` to `on`. */
   isUpgraded = false;
   private readonly simulation: BrokerSimulation;
+  private readonly late: (() => unknown)[] = [];
   private readonly mishaps = new Map<Api, Mishap[]>();
 
   constructor(protocol2: 'off' | 'served' | 'on') {
@@ -76,10 +83,20 @@ export class ScriptedTransactions {
     this.mishaps.set(api, mishaps);
   }
 
+  async deliverLate(): Promise<void> {
+    assert.ok(this.late.length > 0);
+    for (const handle of this.late.splice(0)) handle();
+    await this.sim.advance(500);
+  }
+
   private interceptors(): RequestInterceptor[] {
     const throttleTimeMs = 0;
     return [
-      (_, { apiKey }, next) => {
+      (request, { apiKey }, next) => {
+        if (apiKey === Metadata.request.key) {
+          const { topics, allowAutoTopicCreation } = request as Infer<typeof Metadata.request>;
+          if (allowAutoTopicCreation) for (const { name } of topics ?? []) this.creatable.add(name);
+        }
         if (apiKey === FindCoordinator.request.key) this.searches++;
         if (apiKey !== ApiVersions.request.key || !this.isUpgraded) return next();
         const finalizedFeatures = [{ name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 }];
@@ -144,7 +161,9 @@ export class ScriptedTransactions {
       const { what, refusal } = read(request as Infer<Q>);
       this.seen.push(what);
       const mishap = this.mishaps.get(api)?.shift() ?? ErrorCode.NONE;
-      if (mishap === 'hang up') return closeConnection;
+      if (mishap === 'lose response') next();
+      if (mishap === 'late') this.late.push(next);
+      if (typeof mishap === 'string') return closeConnection;
       return mishap === ErrorCode.NONE ? next() : refusal(mishap);
     };
   }

@@ -43,6 +43,8 @@ export class Admission {
   private readonly forRoom: Waiting[] = [];
   private readonly idle: (() => void)[] = [];
   private timer: Timer | undefined;
+  /** Stops the metadata requests for records that have failed. */
+  private readonly lookups = new Set<AbortController>();
 
   constructor(options: AdmissionOptions) {
     this.options = options;
@@ -85,6 +87,7 @@ export class Admission {
     for (const waiting of this.forRoom.splice(0)) failOne(waiting, error);
     for (const list of this.forTopic.values()) for (const waiting of list.splice(0)) failOne(waiting, error);
     this.forTopic.clear();
+    for (const lookup of this.lookups) lookup.abort();
     this.timer?.cancel();
     this.timer = undefined;
     this.tellIdle();
@@ -146,10 +149,13 @@ export class Admission {
 
   private async askFor(topic: string): Promise<void> {
     const { cluster, settings, accumulator } = this.options;
+    const lookup = new AbortController();
+    this.lookups.add(lookup);
     try {
       const info = await cluster.topic(topic, {
         timeoutMs: settings.maxBlockMs,
         allowAutoCreate: settings.allowAutoTopicCreation,
+        signal: lookup.signal,
       });
       accumulator.setTopic(info);
     } catch (error) {
@@ -157,6 +163,8 @@ export class Admission {
         throw error;
       const what = `no metadata of topic ${topic} within ${settings.maxBlockMs} ms`;
       throw new KafkaError(error.code, `${what}: ${error.message}`, { cause: error, retriable: true });
+    } finally {
+      this.lookups.delete(lookup);
     }
   }
 

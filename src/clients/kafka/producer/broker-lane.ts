@@ -1,9 +1,11 @@
+import { pause } from '../../../base/pause.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { ProduceRequest, ProduceResponse } from '../../../wire/kafka/messages/00-produce.ts';
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
+import { backoffMs } from '../cluster/backoff.ts';
 import type { OpenConnection } from '../cluster/broker-pool.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { BrokerError, isKafkaError, KafkaError } from '../kafka-error.ts';
 import { AuthenticationError } from '../network/authentication-error.ts';
 import type { PartitionQueue } from './partition-queue.ts';
 import type { ProducerBatch } from './producer-batch.ts';
@@ -55,12 +57,14 @@ interface LaneOptions {
 export class BrokerLane {
   readonly nodeId: number;
   /** Queues whose first batch is to be sent. */
-  readonly ready: PartitionQueue[] = [];
+  ready: PartitionQueue[] = [];
   /** Requests that are not answered. */
   inFlight = 0;
   private readonly options: LaneOptions;
   private open: OpenConnection | undefined;
   private isConnecting = false;
+  /** Consecutive connection attempts that found the broker missing from the metadata. */
+  private absences = 0;
   private refusal: AuthenticationError | undefined;
   /** Pauses that the broker has asked for, and that are not over (KIP-219). */
   private throttles = 0;
@@ -103,23 +107,30 @@ export class BrokerLane {
 
   private connect(): void {
     this.isConnecting = true;
-    const { cluster, onChange } = this.options;
-    cluster
-      .connectTo(this.nodeId)
-      .then(
-        (open) => {
-          this.open = open;
-        },
-        async (error: unknown) => {
-          if (error instanceof AuthenticationError) this.refusal = error;
-          // The pool pauses between attempts; what cannot be sent in time fails by that.
-          else await cluster.refresh().catch(() => undefined);
-        },
-      )
-      .finally(() => {
-        this.isConnecting = false;
-        onChange();
-      });
+    this.reconnect().finally(() => {
+      this.isConnecting = false;
+      this.options.onChange();
+    });
+  }
+
+  private async reconnect(): Promise<void> {
+    const { cluster, settings } = this.options;
+    const refresh = () => cluster.refresh().catch(() => undefined);
+    // With acks 0, closing the connection is the only way for a broker to report that it is no longer the leader.
+    if (settings.acks === 0 && this.open !== undefined) await refresh();
+    this.open = undefined;
+    try {
+      this.open = await cluster.connectTo(this.nodeId);
+      this.absences = 0;
+    } catch (error) {
+      if (error instanceof AuthenticationError) this.refusal = error;
+      // The pool backs off between attempts to connect, but is not asked for a broker without an address.
+      else if (isKafkaError(error, 'BROKER_NOT_AVAILABLE')) {
+        const { retryBackoffMs, retryBackoffMaxMs } = cluster.settings;
+        const { timers, random } = cluster.env;
+        await pause(timers, backoffMs(random, retryBackoffMs, retryBackoffMaxMs, ++this.absences));
+      } else await refresh();
+    }
   }
 
   private async exchange(batches: readonly ProducerBatch[]): Promise<readonly ProduceOutcome[]> {

@@ -16,13 +16,10 @@ export class PartitionSequences {
   /** Of the last record that was acknowledged; -1 for none of this epoch. */
   lastAcked = NO_SEQUENCE;
   lastAckedOffset = -1;
-  /**
-   * The sequence that follows a batch of unknown fate: it was sent, and its time is up. No new batch goes out until
-   * all that are under way have come back.
-   */
-  unresolved: number | undefined;
+  /** A failed batch may have left a gap. No new batch is sent until all in flight have their outcome. */
+  isUnresolved = false;
   /** Batches that have sequences and no outcome, in order: under way, or to be sent again. */
-  private readonly inFlight: ProducerBatch[] = [];
+  private inFlight: ProducerBatch[] = [];
 
   get hasInFlight(): boolean {
     return this.inFlight.length > 0;
@@ -57,7 +54,11 @@ export class PartitionSequences {
   replace(batch: ProducerBatch, parts: readonly ProducerBatch[]): void {
     const index = this.inFlight.indexOf(batch);
     for (const part of parts) part.overtakenBy = batch.overtakenBy;
-    this.inFlight.splice(index < 0 ? 0 : index, index < 0 ? 0 : 1, ...parts);
+    this.inFlight = [
+      ...this.inFlight.slice(0, Math.max(0, index)),
+      ...parts,
+      ...this.inFlight.slice(index + 1),
+    ];
   }
 
   /** Whether `a` comes before `b` of the same partition. */
@@ -86,18 +87,13 @@ export class PartitionSequences {
       : sequence === incrementSequence(this.lastAcked, 1);
   }
 
-  markUnresolved(batch: ProducerBatch): void {
-    const after = incrementSequence(batch.lastSequence, 1);
-    const isLater = this.unresolved === undefined || (after - this.unresolved + ALL) % ALL < HALF;
-    if (isLater) this.unresolved = after;
-  }
-
   /** Everything that is to be sent counts from 0 again, as this producer. */
   startAtBeginning(producer: ProducerIdAndEpoch): void {
+    if (this.producer !== NO_PRODUCER && producer.id !== this.producer.id) this.lastAckedOffset = -1;
     this.producer = producer;
     this.next = 0;
     this.lastAcked = NO_SEQUENCE;
-    this.unresolved = undefined;
+    this.isUnresolved = false;
     for (const batch of this.inFlight) {
       batch.setProducer(producer, this.next);
       this.next = incrementSequence(this.next, batch.count);

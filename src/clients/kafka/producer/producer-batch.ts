@@ -62,7 +62,7 @@ export class ProducerBatch {
   notBeforeMs = 0;
   /** The leader epoch that it was sent to last; -1 when never. */
   lastLeaderEpoch = -1;
-  /** Whether its sequence was set anew after it had been sent. */
+  /** Whether its sequence has changed since its last attempt was sent. */
   sequenceWasReset = false;
   /** Later batches of its partition that were acknowledged while its own fate is open. */
   overtakenBy = 0;

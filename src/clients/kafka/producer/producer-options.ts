@@ -144,6 +144,10 @@ export function producerSettings<K, V>(options: ProducerOptions<K, V>): Producer
   if (!CODECS.includes(compression)) {
     throw invalid(`compression is ${compression}: choose one of ${CODECS.join(', ')}`);
   }
+  const { compressionLevel = -1 } = options;
+  if (compression === 'gzip' && (compressionLevel < -1 || compressionLevel > 9)) {
+    throw invalid(`compressionLevel is ${compressionLevel}: give 1 to 9 for gzip`);
+  }
   if (typeof partitioner !== 'function' && !PARTITIONERS.includes(partitioner)) {
     throw invalid(
       `partitioner is ${partitioner}: choose one of ${PARTITIONERS.join(', ')}, or give a function`,

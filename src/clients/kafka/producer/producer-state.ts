@@ -1,6 +1,6 @@
 import type { Int64 } from '../../../base/int64.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { BrokerError } from '../kafka-error.ts';
+import { isKafkaError } from '../kafka-error.ts';
 import type { PartitionQueue } from './partition-queue.ts';
 import { NO_PRODUCER, type ProducerBatch, type ProducerIdAndEpoch } from './producer-batch.ts';
 
@@ -69,7 +69,6 @@ export class ProducerState {
   /** Starts every partition at sequence 0: a new epoch of a transactional producer. Nothing may be under way. */
   resetSequences(queues: Iterable<PartitionQueue>): void {
     for (const queue of queues) queue.sequences.startAtBeginning(this.current);
-    this.unresolved.clear();
   }
 
   /** Whether the first batch of a queue may be sent now. */
@@ -85,11 +84,12 @@ export class ProducerState {
     // A broker that does not know the producer takes any sequence for its first: the second batch, when the first was refused.
     if (sequences.hasInFlight && sequences.lastAckedOffset < 0) return false;
     if (sequences.isFull) return false;
-    return sequences.unresolved === undefined;
+    return !sequences.isUnresolved;
   }
 
   /** Gives a batch that is about to be sent its sequence, unless it has one. */
   assign(queue: PartitionQueue, batch: ProducerBatch): void {
+    batch.sequenceWasReset = false;
     if (batch.hasSequence) return;
     const { sequences } = queue;
     if (sequences.producer !== this.current && !sequences.hasInFlight) {
@@ -109,37 +109,34 @@ export class ProducerState {
     return isRetriable;
   }
 
-  /** `isUnwritten`: the broker has refused the batch, so that its sequences can be given to others. */
+  /** `isUnwritten`: no attempt can have written the batch, so its sequence numbers are free. */
   failed(queue: PartitionQueue, batch: ProducerBatch, error: Error, isUnwritten: boolean): void {
     const { sequences } = queue;
     this.watcher?.batchFailed(error);
-    const hadSequence = batch.hasSequence;
+    const wasFirst = sequences.firstInFlight === batch;
     sequences.remove(batch);
-    if (!hadSequence) return;
-    const code = error instanceof BrokerError ? error.errorCode : ErrorCode.NONE;
-    if (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && this.watcher === undefined) this.wantBump(queue);
-    else if (code === ErrorCode.UNKNOWN_PRODUCER_ID) this.forget(queue);
-    else if (isUnwritten && this.watcher === undefined) this.wantBump(queue);
-    else if (isUnwritten) sequences.closeGap(batch);
+    if (!batch.hasSequence) return;
+    if (isKafkaError(error, 'UNKNOWN_PRODUCER_ID')) this.forget(queue);
+    else if (this.watcher !== undefined) {
+      if (isUnwritten) sequences.closeGap(batch);
+      else this.watcher.sequencesLost();
+    } else if (isUnwritten && wasFirst) this.wantBump(queue);
+    else {
+      // Other batches in flight may be written already. A new epoch would write them again, so they finish in this one.
+      sequences.isUnresolved = true;
+      this.unresolved.add(queue);
+    }
   }
 
-  /** A batch that had been sent is given up: nobody knows whether it was written. */
-  lostTrack(queue: PartitionQueue, batch: ProducerBatch): void {
-    queue.sequences.markUnresolved(batch);
-    this.unresolved.add(queue);
-  }
-
-  /** Finds out about partitions where a batch was lost track of, and begins the next epoch where one is needed. */
+  /** Resolves partitions with a failed batch once nothing is in flight, and bumps the epoch where a gap is left. */
   settle(): void {
     for (const queue of this.unresolved) {
       const { sequences } = queue;
       if (sequences.hasInFlight) continue;
       this.unresolved.delete(queue);
-      sequences.unresolved = undefined;
+      sequences.isUnresolved = false;
       // Later batches were acknowledged: the one in doubt was written.
-      if (sequences.isNext(sequences.next)) continue;
-      if (this.watcher === undefined) this.wantBump(queue);
-      else this.watcher.sequencesLost();
+      if (!sequences.isNext(sequences.next)) this.wantBump(queue);
     }
     if (this.bumpWanted && this.watcher === undefined) this.bump();
   }
@@ -188,10 +185,10 @@ export class ProducerState {
   /** The broker misses sequences before this batch: those that are under way, or some that are lost. */
   private mayRetryGap(queue: PartitionQueue, batch: ProducerBatch): boolean {
     const { sequences } = queue;
-    const isResolved = sequences.unresolved === undefined;
-    if (isResolved && (batch.sequenceWasReset || !sequences.isNext(batch.baseSequence))) return true;
+    if (batch.sequenceWasReset || sequences.firstInFlight !== batch) return true;
     if (this.watcher !== undefined) return false;
-    if (isResolved || sequences.unresolved === batch.baseSequence) this.wantBump(queue);
+    // The first batch in flight is not written, so none behind it is: all can be sent again in a new epoch.
+    this.wantBump(queue);
     return true;
   }
 }

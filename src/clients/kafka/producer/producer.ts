@@ -1,4 +1,5 @@
 import { type Int64, toInt64 } from '../../../base/int64.ts';
+import { pause } from '../../../base/pause.ts';
 import { warnOfUnknown } from '../../../base/unknown-options.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
@@ -30,7 +31,7 @@ import type { ProducerRecord } from './producer-record.ts';
 import { ProducerState } from './producer-state.ts';
 import { ManyReceipt, noting, OneReceipt } from './receipts.ts';
 import { isTraced, type SendTrace, traced } from './send-trace.ts';
-import { Sender } from './sender.ts';
+import { type Drop, Sender } from './sender.ts';
 import {
   arePrompt,
   contentOf,
@@ -250,7 +251,9 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   /** Throws INVALID_STATE before {@link initTransactions} and within a transaction. */
   beginTransaction(): void {
     this.throwIfClosed();
-    this.transactional().begin();
+    const transactions = this.transactional();
+    transactions.begin();
+    transactions.scopes.begun();
   }
 
   /**
@@ -270,7 +273,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return this.inTransactions((transactions) => transactions.commit());
   }
 
-  /** Gives up the transaction; records that were not sent yet fail with TRANSACTION_ABORTED. */
+  /** Gives up the transaction; records that wait to be sent or retried fail with TRANSACTION_ABORTED. */
   abortTransaction(): Promise<void> {
     return this.inTransactions((transactions) => transactions.abort());
   }
@@ -278,7 +281,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   /**
    * A transaction around what `work` does, aborted when that throws. Rejects with what it threw, or with what
    * {@link commitTransaction} rejects with, aborted by then where it could be. What a former one could not end for want
-   * of a broker is ended first.
+   * of a broker is ended first. Code that `work` started cannot write to a later transaction: its sends reject with
+   * INVALID_STATE.
    *
    * The commit may take `maxBlockMs` and `transactionTimeoutMs` together. Then comes a TIMED_OUT that is not `retriable`:
    * the work may be committed yet, and {@link commitTransaction} tells.
@@ -287,10 +291,11 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.throwIfClosed();
     const transactions = this.transactional();
     if (!this.isInTransaction && transactions.isUnsettled) await transactions.settle();
-    this.beginTransaction();
+    this.throwIfClosed();
+    transactions.begin();
     this.isInTransaction = true;
     try {
-      const result = await work(this);
+      const result = await transactions.scopes.run(() => work(this));
       this.throwIfClosed();
       await transactions.commitWork();
       return result;
@@ -375,13 +380,15 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     while (this.accumulator.incomplete.size > 0 || !this.admission.isEmpty || !this.serializing.isEmpty);
   }
 
-  private drops(): { readonly error: Error; readonly isFatal: boolean } | undefined {
+  private drops(): Drop | undefined {
     const state = this.transactions?.state;
     const error = state?.drops;
     if (state === undefined || error === undefined) return undefined;
     this.serializing.fail(error);
     this.admission.fail(error);
-    return { error, isFatal: state.phase === 'fatal' };
+    if (state.phase === 'fatal') return { error, batches: 'all' };
+    // Without a new epoch, batches that have sequence numbers must be written for the next transaction to follow them.
+    return { error, batches: state.canChangeEpoch ? 'waiting' : 'unsent' };
   }
 
   private transactional(): Transactions {
@@ -458,13 +465,18 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   private intercepted(record: ProducerRecord<K, V>, receipt: Receipt): Receipt {
+    const notify = (metadata: RecordMetadata | undefined, error: Error | undefined): void => {
+      const call = (): void => this.interceptors.onAcknowledgement(record, metadata, error);
+      if (this.transactions === undefined) call();
+      else this.transactions.scopes.outside(call);
+    };
     return {
       acknowledged: (slot, metadata) => {
-        this.interceptors.onAcknowledgement(record, metadata, undefined);
+        notify(metadata, undefined);
         receipt.acknowledged(slot, metadata);
       },
       failed: (slot, error) => {
-        this.interceptors.onAcknowledgement(record, undefined, error);
+        notify(undefined, error);
         receipt.failed(slot, error);
       },
     };
@@ -511,10 +523,13 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     if (this.isAskingForId) return;
     this.isAskingForId = true;
     this.initProducerId(state)
-      .catch((error: unknown) => {
+      .catch(async (error: unknown) => {
         const cause = error instanceof Error ? error : new Error(String(error));
         this.accumulator.abort(cause, 'unsent');
         this.admission.proceed();
+        // Batches that remain ask for an id again.
+        if (this.accumulator.incomplete.size > 0)
+          await pause(this.env.timers, this.cluster.settings.retryBackoffMaxMs);
       })
       .finally(() => {
         this.isAskingForId = false;

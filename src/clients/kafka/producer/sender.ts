@@ -28,6 +28,12 @@ const METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INCONSISTENT_TOPIC_ID,
 ]);
 
+export interface Drop {
+  readonly error: KafkaError;
+  /** `waiting` is `unsent` and those that wait for a retry; `all` includes those in flight. */
+  readonly batches: 'unsent' | 'waiting' | 'all';
+}
+
 interface SenderOptions {
   readonly env: Env;
   readonly cluster: Cluster;
@@ -42,8 +48,8 @@ interface SenderOptions {
   readonly onIdNeeded: () => void;
   /** Whether partitions of a transaction need no request of their own (KIP-890). */
   readonly hasNewTransactions: () => boolean;
-  /** Why records that were never sent are not to be sent any more, while that is so; whether all are lost. */
-  readonly drops: () => { readonly error: Error; readonly isFatal: boolean } | undefined;
+  /** Which batches are not to be sent any more, while their transaction has failed or is being aborted. */
+  readonly drops: () => Drop | undefined;
   /** Batches have got their outcome: there may be room. */
   readonly onReleased: () => void;
 }
@@ -92,15 +98,12 @@ export class Sender {
   }
 
   private run(): void {
-    const { accumulator, state, env, onIdNeeded, drops, onReleased } = this.options;
+    const { accumulator, state, env, onIdNeeded, drops } = this.options;
     const nowMs = env.clock.monotonicMs();
+    this.expire(nowMs);
     state?.settle();
     const drop = drops();
-    if (drop !== undefined) {
-      accumulator.abort(drop.error, drop.isFatal ? 'all' : 'unsent');
-      onReleased();
-    }
-    this.expire(nowMs);
+    if (drop !== undefined) this.drop(drop);
     if (accumulator.active.size === 0 && this.underWay.size === 0) {
       this.rest();
       return;
@@ -110,6 +113,13 @@ export class Sender {
     for (const lane of this.lanes.values()) this.send(lane);
     nextMs = Math.min(nextMs, this.nextExpiryMs());
     this.wakeAt(nextMs, nowMs);
+  }
+
+  private drop({ error, batches }: Drop): void {
+    const { accumulator, onReleased } = this.options;
+    accumulator.abort(error, batches === 'all' ? 'all' : 'unsent');
+    if (batches === 'waiting') for (const queue of [...accumulator.active]) this.giveUpAll(queue, error);
+    onReleased();
   }
 
   /** Nothing is left to be late: the process is not to stay for that. */
@@ -204,8 +214,7 @@ export class Sender {
           left.push(queue);
         }
       }
-      lane.ready.length = 0;
-      lane.ready.push(...left);
+      lane.ready = left;
       if (batches.length > 0) this.sendRequest(lane, batches);
     }
   }
@@ -252,15 +261,18 @@ export class Sender {
     const { accumulator, state, metrics, settings } = this.options;
     const { errorCode } = outcome;
     const isRetriable = outcome.failure?.retriable ?? errorOf(errorCode).retriable;
-    const hasAttempts = batch.attempts <= settings.retries;
-    if (!batch.isDone && hasAttempts && !this.isExpired(batch)) {
-      if (state?.mayRetry(queue, batch, outcome, isRetriable) ?? isRetriable) {
-        batch.notBeforeMs = this.afterPause(batch.attempts);
-        accumulator.putBack(queue, batch);
-        metrics.retried(batch);
-      } else this.fail(queue, batch, outcome, true);
-    } else this.fail(queue, batch, outcome, hasAttempts && outcome.failure === undefined);
-    if (METADATA_ERRORS.has(errorCode)) this.refreshMetadata();
+    const hasAttempts = !batch.isDone && batch.attempts <= settings.retries && !this.isExpired(batch);
+    if (hasAttempts && (state?.mayRetry(queue, batch, outcome, isRetriable) ?? isRetriable)) {
+      batch.notBeforeMs = this.afterPause(batch.attempts);
+      accumulator.putBack(queue, batch);
+      metrics.retried(batch);
+    } else {
+      // An error says nothing about earlier attempts, and retriable or unknown errors can follow the append.
+      const isUnwritten =
+        batch.attempts === 1 && !isRetriable && errorCode !== ErrorCode.UNKNOWN_SERVER_ERROR;
+      this.fail(queue, batch, outcome, isUnwritten);
+    }
+    if (METADATA_ERRORS.has(errorCode)) this.refreshMetadata(queue.topic);
   }
 
   private fail(
@@ -275,7 +287,6 @@ export class Sender {
     if (batch.fail((index) => errors.get(index) ?? error)) {
       metrics.failed(batch);
       state?.failed(queue, batch, error, isUnwritten);
-      if (!isUnwritten && batch.hasSequence) state?.lostTrack(queue, batch);
     }
     accumulator.release(batch, false);
   }
@@ -337,7 +348,6 @@ export class Sender {
     batch.fail(() => error);
     metrics.failed(batch);
     state?.failed(queue, batch, error, false);
-    if (batch.attempts > 0 && batch.hasSequence) state?.lostTrack(queue, batch);
     accumulator.release(batch, false);
   }
 
@@ -348,12 +358,15 @@ export class Sender {
   }
 
   /** Asks who leads what, once at a time, with pauses after failures. */
-  private refreshMetadata(): void {
+  private refreshMetadata(staleTopic?: string): void {
     if (this.isRefreshing || this.closed) return;
     this.isRefreshing = true;
     const { cluster, env, accumulator, settings } = this.options;
+    // Only topics with records to send: asking for the others would recreate those that were deleted.
+    const topics = new Set(Array.from(accumulator.active, ({ topic }) => topic));
+    if (staleTopic !== undefined) topics.add(staleTopic);
     cluster
-      .askMetadata([...accumulator.topicNames], settings.allowAutoTopicCreation)
+      .askMetadata([...topics], settings.allowAutoTopicCreation)
       .then(
         ({ topicErrors }) => {
           this.refreshFailures = 0;

@@ -21,7 +21,7 @@ import {
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
 import type { ProducerIdAndEpoch } from './producer-batch.ts';
 import { NO_PRODUCER } from './producer-batch.ts';
 import type { GroupMembership, TransactionOffset } from './transaction-offsets.ts';
@@ -39,6 +39,17 @@ const NOT_ALLOWED: ReadonlySet<number> = new Set([
 ]);
 /** A coordinator is soon done with the transaction before. */
 const SOON_MS = 20;
+/** After this many short pauses the usual backoff starts. */
+const MAX_SOON_RETRIES = 10;
+/** Errors with which a coordinator also responds when its write timed out and may still take effect. */
+const INDEFINITE: ReadonlySet<number> = new Set([
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.REQUEST_TIMED_OUT,
+]);
+
+/** `add` and `write` requests are part of the open transaction, and are not retried once it cannot commit. */
+type RequestKind = 'add' | 'write' | 'init' | 'end';
 
 interface Attempt {
   /** NONE when it is done. */
@@ -58,13 +69,15 @@ interface CoordinatorOptions {
 }
 
 /**
- * The requests of transactions. Each is tried again until it is answered for good; an error that ends the transaction
- * or the producer is told to the state, and rejects.
+ * The requests of transactions. Each is retried with backoff until it has a final response or is no longer needed. An error
+ * that ends the transaction or the producer is reported to the state, and rejects.
  */
 export class TransactionCoordinator {
   private readonly options: CoordinatorOptions;
   private readonly target: { readonly coordinator: 'transaction'; readonly key: string };
   private isClosed = false;
+  /** Ends the pause before the next retry. */
+  private backoff: AbortController | undefined;
 
   constructor(options: CoordinatorOptions) {
     this.options = options;
@@ -73,13 +86,19 @@ export class TransactionCoordinator {
 
   close(): void {
     this.isClosed = true;
+    this.interrupt();
+  }
+
+  /** Makes a request that waits for its retry check at once whether it is still needed. */
+  interrupt(): void {
+    this.backoff?.abort();
   }
 
   /** An id, or the next epoch of the one given; what was left unfinished under the transactional id is aborted. */
   async initProducerId(current: ProducerIdAndEpoch = NO_PRODUCER): Promise<ProducerIdAndEpoch> {
     const { cluster, state, transactionTimeoutMs } = this.options;
     let producer = NO_PRODUCER;
-    await this.repeat(async () => {
+    await this.repeat('init', async () => {
       const { response, version } = await cluster.ask(
         this.target,
         { request: InitProducerIdRequest, response: InitProducerIdResponse },
@@ -103,7 +122,7 @@ export class TransactionCoordinator {
       name,
       partitions: list.map(({ partition }) => partition),
     }));
-    await this.repeat(async () => {
+    await this.repeat('add', async () => {
       const response = await cluster.request(
         this.target,
         { request: AddPartitionsToTxnRequest, response: AddPartitionsToTxnResponse },
@@ -136,7 +155,7 @@ export class TransactionCoordinator {
 
   async addOffsets(producer: ProducerIdAndEpoch, groupId: string): Promise<void> {
     const { cluster, state } = this.options;
-    await this.repeat(async () => {
+    await this.repeat('add', async () => {
       const { errorCode } = await cluster.request(
         this.target,
         { request: AddOffsetsToTxnRequest, response: AddOffsetsToTxnResponse },
@@ -158,7 +177,7 @@ export class TransactionCoordinator {
   ): Promise<void> {
     const { cluster, state } = this.options;
     let left = offsets;
-    await this.repeat(async () => {
+    await this.repeat('write', async () => {
       const response = await cluster.request(
         { coordinator: 'group', key: group.groupId },
         { request: TxnOffsetCommitRequest, response: TxnOffsetCommitResponse },
@@ -193,7 +212,7 @@ export class TransactionCoordinator {
   async end(producer: ProducerIdAndEpoch, isCommit: boolean): Promise<ProducerIdAndEpoch | undefined> {
     const { cluster, state } = this.options;
     let next: ProducerIdAndEpoch | undefined;
-    await this.repeat(async () => {
+    await this.repeat('end', async () => {
       const response = await cluster.request(
         this.target,
         { request: EndTxnRequest, response: EndTxnResponse },
@@ -206,36 +225,72 @@ export class TransactionCoordinator {
         state.isNew ? {} : { versions: END_TXN_OF_OLD },
       );
       if (response.producerId >= 0n) next = { id: response.producerId, epoch: response.producerEpoch };
-      return { errorCode: response.errorCode, what: isCommit ? 'the commit' : 'the abort' };
+      const what = isCommit ? 'the commit' : 'the abort';
+      if (state.hasBegun || response.errorCode !== ErrorCode.INVALID_TXN_STATE)
+        return { errorCode: response.errorCode, what };
+      // The coordinator has nothing to abort. A new epoch keeps the failed request from beginning a transaction later.
+      state.wantBump();
+      return { errorCode: ErrorCode.NONE, what };
     });
     return next;
   }
 
-  private async repeat(attempt: () => Promise<Attempt>): Promise<void> {
-    const { env, cluster } = this.options;
+  private async repeat(kind: RequestKind, attempt: () => Promise<Attempt>): Promise<void> {
+    const { env, cluster, state, transactionTimeoutMs } = this.options;
     const { retryBackoffMs, retryBackoffMaxMs } = cluster.settings;
-    for (let failures = 1; ; failures++) {
-      if (this.isClosed) throw new KafkaError('CLOSED', 'the producer is closed');
-      let answer: Attempt | undefined;
-      try {
-        answer = await attempt();
-      } catch (error) {
-        if (!(error instanceof KafkaError) || !error.retriable) throw this.failed(error);
+    // A broker may not know a new topic yet. A deleted one must leave time to abort before the transaction times out.
+    const topicDeadlineMs = env.clock.monotonicMs() + transactionTimeoutMs / 4;
+    let failures = 0;
+    let soonRetries = 0;
+    if (this.isClosed) throw closed();
+    for (;;) {
+      const result = await attempt().catch((error: unknown) => this.attemptFailed(kind, error));
+      if (result?.errorCode === ErrorCode.NONE) return;
+      if (result !== undefined) {
+        if (kind === 'add' && INDEFINITE.has(result.errorCode)) state.mayHaveBegun = true;
+        this.judge(result, env.clock.monotonicMs() >= topicDeadlineMs);
       }
-      if (answer?.errorCode === ErrorCode.NONE) return;
-      if (answer !== undefined) this.judge(answer);
-      const waitMs = backoffMs(env.random, retryBackoffMs, retryBackoffMaxMs, failures);
-      await pause(env.timers, answer?.isSoonOver === true ? Math.min(SOON_MS, waitMs) : waitMs);
+      this.throwUnlessNeeded(kind);
+      const waitMs =
+        result?.isSoonOver === true && soonRetries++ < MAX_SOON_RETRIES
+          ? Math.min(SOON_MS, retryBackoffMs)
+          : backoffMs(env.random, retryBackoffMs, retryBackoffMaxMs, ++failures);
+      this.backoff = new AbortController();
+      // It rejects only when it is interrupted.
+      await pause(env.timers, waitMs, this.backoff.signal).catch(() => undefined);
+      this.throwUnlessNeeded(kind);
     }
   }
 
+  private throwUnlessNeeded(kind: RequestKind): void {
+    const { state } = this.options;
+    if (this.isClosed) throw closed();
+    if (kind === 'init' || kind === 'end') return;
+    state.throwIfFailed();
+    if (state.drops !== undefined) throw state.drops;
+  }
+
+  /** An attempt has no response. Returns when it may be retried; throws otherwise. */
+  private attemptFailed(kind: RequestKind, error: unknown): undefined {
+    const { state } = this.options;
+    if (!isRetriable(error)) throw this.failed(error);
+    if (kind !== 'init' && (isKafkaError(error, 'DISCONNECTED') || isKafkaError(error, 'TIMED_OUT'))) {
+      // The request may still arrive. In protocol 1 only a new epoch keeps it out of the next transaction, which an EndTxn
+      // would end and a TxnOffsetCommit would join. `TransactionManager` (4.3) keeps its epoch.
+      state.wantBump();
+      if (kind === 'add') state.mayHaveBegun = true;
+    }
+    return undefined;
+  }
+
   /** Returns when it may be tried again; throws otherwise. */
-  private judge({ errorCode, what, passing }: Attempt): void {
+  private judge({ errorCode, what, passing }: Attempt, isTopicOverdue: boolean): void {
     const { cluster, state } = this.options;
     cluster.coordinatorMoved('transaction', state.transactionalId, errorCode);
     const error = new BrokerError(errorCode, what, undefined, state.explainFatal(errorCode));
     if (passing?.has(errorCode)) throw error;
-    switch (transactionVerdict(errorCode, error.retriable)) {
+    const isTopicGone = isTopicOverdue && errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    switch (isTopicGone ? 'abortable' : transactionVerdict(errorCode, error.retriable)) {
       case 'retry':
         return;
       case 'fenced': {
@@ -270,6 +325,10 @@ export class TransactionCoordinator {
     else state.failForGood(error);
     return error;
   }
+}
+
+function closed(): KafkaError {
+  return new KafkaError('CLOSED', 'the producer is closed');
 }
 
 function byTopic<T extends TopicPartition>(items: readonly T[]): Map<string, T[]> {

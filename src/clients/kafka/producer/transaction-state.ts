@@ -24,7 +24,7 @@ const TRANSITIONS: Readonly<Record<TransactionPhase, readonly TransactionPhase[]
   open: ['committing', 'aborting', 'abortable', 'fatal'],
   committing: ['ready', 'initializing', 'abortable', 'fatal'],
   aborting: ['ready', 'initializing', 'fatal'],
-  abortable: ['aborting', 'abortable', 'fatal'],
+  abortable: ['aborting', 'fatal'],
   fatal: [],
 };
 
@@ -66,6 +66,8 @@ export class TransactionState implements BatchWatcher {
   private readonly toAdd = new Set<PartitionQueue>();
   /** There is something that the coordinator has to end. */
   hasBegun = false;
+  /** A request that begins the transaction at the coordinator has failed, but may have taken effect. */
+  mayHaveBegun = false;
   /** Whether brokers add partitions to the transaction as they are written (KIP-890, transaction version 2). */
   isNew = false;
   /** Whether the producer can ask for the next epoch (InitProducerId of version 3, KIP-360). */
@@ -92,6 +94,11 @@ export class TransactionState implements BatchWatcher {
 
   get canAbort(): boolean {
     return this.current === 'open' || this.current === 'abortable';
+  }
+
+  /** Whether the next transaction can have another epoch, which makes all requests of this one invalid. */
+  get canChangeEpoch(): boolean {
+    return this.canBumpEpoch || this.isNew;
   }
 
   /** Whether records that wait are not to be sent any more. */
@@ -166,6 +173,7 @@ export class TransactionState implements BatchWatcher {
     this.members.clear();
     this.toAdd.clear();
     this.hasBegun = false;
+    this.mayHaveBegun = false;
     this.lastError = undefined;
     this.current = this.needsBump ? 'initializing' : 'ready';
     this.needsBump = false;
@@ -206,7 +214,8 @@ export class TransactionState implements BatchWatcher {
       this.failForGood(known);
       return;
     }
-    if (!this.isEnding) this.wantBump();
+    // Also during a commit or abort, unlike `TransactionManager` (4.3): the broker may have the batch's sequence numbers.
+    this.wantBump();
     this.failAbortable(known);
   }
 
@@ -215,13 +224,10 @@ export class TransactionState implements BatchWatcher {
       'TRANSACTION_ABORTABLE',
       'records may be written or not, and cannot be sent again',
     );
-    if (this.canBumpEpoch || this.isNew) {
-      this.wantBump();
-      this.failAbortable(error);
-    } else this.failForGood(error);
+    this.failAbortableIfPossible(error);
   }
 
-  /** The transaction can only be aborted from now on; while it is being aborted nothing changes. */
+  /** The transaction can only be aborted from now on. The first reason stays; during an abort nothing changes. */
   failAbortable(error: KafkaError): void {
     if (!TRANSITIONS[this.current].includes('abortable')) return;
     // Without an id there is nothing to go on with once it is aborted.
@@ -232,7 +238,7 @@ export class TransactionState implements BatchWatcher {
 
   /** As {@link failAbortable} where the producer can get another epoch; else it is over. */
   failAbortableIfPossible(error: KafkaError): void {
-    if (this.canBumpEpoch || this.isNew) {
+    if (this.canChangeEpoch) {
       this.wantBump();
       this.failAbortable(error);
     } else this.failForGood(error);
@@ -244,7 +250,8 @@ export class TransactionState implements BatchWatcher {
     this.lastError = error;
   }
 
-  private wantBump(): void {
+  /** Requests a new epoch for the next transaction, where the brokers can give one. */
+  wantBump(): void {
     // New transactions have another epoch each.
     if (this.canBumpEpoch && !this.isNew) this.needsBump = true;
   }
@@ -260,7 +267,10 @@ function abortable(cause: KafkaError | undefined): KafkaError {
 }
 
 function aborted(): KafkaError {
-  return new KafkaError('TRANSACTION_ABORTED', 'the transaction was aborted before the record was sent');
+  return new KafkaError(
+    'TRANSACTION_ABORTED',
+    'the transaction was aborted before the request was acknowledged',
+  );
 }
 
 const FENCED: ReadonlySet<number> = new Set([ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.PRODUCER_FENCED]);
@@ -276,7 +286,6 @@ const ABORTABLE: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.ILLEGAL_GENERATION,
   ErrorCode.STALE_MEMBER_EPOCH,
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.INVALID_TOPIC_EXCEPTION,
   ErrorCode.OPERATION_NOT_ATTEMPTED,
 ]);

@@ -8,6 +8,7 @@ import { ProducerState } from './producer-state.ts';
 import { TransactionCoordinator } from './transaction-coordinator.ts';
 import type { GroupMembership, TransactionOffset } from './transaction-offsets.ts';
 import { type TransactionPhase, TransactionState } from './transaction-state.ts';
+import { WorkScopes } from './work-scope.ts';
 
 interface TransactionsOptions {
   readonly env: Env;
@@ -38,6 +39,7 @@ const ASK_FOR_OUTCOME = 'do not repeat its work, call commitTransaction() for th
 export class Transactions {
   readonly state: TransactionState;
   readonly producer: ProducerState;
+  readonly scopes = new WorkScopes();
   private readonly options: TransactionsOptions;
   private readonly coordinator: TransactionCoordinator;
   /** Requests to coordinators, one at a time. */
@@ -106,17 +108,23 @@ export class Transactions {
   abort(): Promise<void> {
     return this.run('abortTransaction', 'aborting', async () => {
       this.state.dropPartitionsToAdd();
+      this.coordinator.interrupt();
       this.options.wake();
       await this.options.drained();
       await this.last;
       this.state.throwIfFailed();
-      await this.end(false);
+      try {
+        await this.end(false);
+      } catch (error) {
+        // The coordinator has rejected the abort itself, and no other call can end the transaction.
+        if (this.state.phase === 'aborting' && error instanceof KafkaError) this.state.failForGood(error);
+        throw error;
+      }
     });
   }
 
   sendOffsets(offsets: readonly TransactionOffset[], group: GroupMembership): Promise<void> {
-    this.throwIfPending('sendOffsetsToTransaction');
-    this.state.throwUnlessOpen('sendOffsetsToTransaction');
+    this.throwUnlessOpen('sendOffsetsToTransaction');
     if (offsets.length === 0) return Promise.resolve();
     const done = this.inTurn(async () => {
       const { producer } = this.producer;
@@ -147,6 +155,7 @@ export class Transactions {
   throwUnlessOpen(operation: string): void {
     this.throwIfPending(operation);
     this.state.throwUnlessOpen(operation);
+    this.scopes.throwIfEnded(operation);
   }
 
   /** Whether a transaction has failed, or a call that has run out of time is under way still: none can begin. */
@@ -188,6 +197,7 @@ export class Transactions {
 
   close(): void {
     this.coordinator.close();
+    this.scopes.close();
   }
 
   private addPartitions(): void {
@@ -200,14 +210,13 @@ export class Transactions {
         this.state.added(queues);
         this.options.wake();
       }
-    })
-      .catch((error: unknown) => {
-        this.options.env.log.debug('partitions were not added to the transaction', { error });
-      })
-      .finally(() => {
-        this.isAdding = false;
-        this.options.wake();
-      });
+      // In the same step as the last check, or a partition that joins in between would never be added.
+      this.isAdding = false;
+    }).catch((error: unknown) => {
+      this.isAdding = false;
+      this.options.env.log.debug('partitions were not added to the transaction', { error });
+      this.options.wake();
+    });
   }
 
   private async initialize(): Promise<void> {
@@ -230,7 +239,7 @@ export class Transactions {
 
   private async end(isCommit: boolean): Promise<void> {
     const { accumulator } = this.options;
-    if (this.state.hasBegun) {
+    if (this.state.hasBegun || this.state.mayHaveBegun) {
       const next = await this.inTurn(() => this.coordinator.end(this.producer.producer, isCommit));
       if (next !== undefined) {
         this.producer.setProducer(next);

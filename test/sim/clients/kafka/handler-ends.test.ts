@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
 import type { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { HandlerWorld, PUT_ASIDE } from './handler-world.ts';
@@ -105,6 +106,44 @@ describe('a transform', () => {
 });
 
 describe('a run', () => {
+  it('rejects a send from a call whose transaction was aborted', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['basket']);
+      await using consumer = world.member();
+      await using producer = world.producer({ transactionalId: 'id' });
+      const handler = async (_record: unknown, { attempt }: { attempt: number }): Promise<undefined> => {
+        const price = async (value: string): Promise<void> => {
+          if (value === 'pen' && attempt === 1) throw new Error('try again');
+          await world.sleep(3000);
+          await producer.send({ topic: 'out', value });
+        };
+        await Promise.all(['book', 'pen'].map(price));
+        void consumer.stop();
+      };
+      await producer.transform(consumer, handler, { retry: 3 });
+      assert.deepEqual(await world.values('out'), ['book', 'pen']);
+    }));
+
+  it('continues when an input topic is deleted during a transaction', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.servers.createTopic('old', [[1]]);
+      await using feeder = world.producer();
+      await feeder.send({ topic: 'old', value: 'old' });
+      await using admin = new Admin(world.sim.host('admin').env, { bootstrapServers: 'broker-1:9092' });
+      await using consumer = world.member('a', { allowAutoCreateTopics: false });
+      consumer.subscribe(['in', 'old']);
+      await using producer = world.producer({ transactionalId: 'id', transactionTimeoutMs: 10_000 });
+      await producer.transform(consumer, async ({ topic, value }) => {
+        if (topic === 'old') {
+          await admin.deleteTopics(['old']);
+          await world.sleep(1000);
+          await world.send(['live']);
+        } else void consumer.stop();
+        return { topic: 'out', value };
+      });
+      assert.deepEqual(await world.values('out'), ['live']);
+    }));
+
   it('lets a handler unsubscribe', () =>
     HandlerWorld.tell(async (world) => {
       await world.send(['a0', 'a1']);

@@ -112,6 +112,12 @@ describe('a producer', () => {
     });
   }
 
+  it('rejects a compression level that gzip does not have', () => {
+    const { env } = new BrokerSimulation(5, {}).sim.host('client');
+    const options = { ...SERVERS, compression: 'gzip', compressionLevel: 12 } as const;
+    assert.throws(() => new Producer(env, options), /compressionLevel is 12/);
+  });
+
   it('starts a new batch when a send chooses another codec, and keeps the order', async () => {
     await tell(async ({ env, cluster, read }) => {
       const codecs = [undefined, 'lz4', 'gzip', 'gzip', 'none', 'zstd', undefined] as const;

@@ -27,14 +27,14 @@ class Stage {
   }
 
   /** A batch of two records under way. */
-  sent(): ProducerBatch {
-    const batch = new ProducerBatch(this.queue, Buffer.alloc(200), 0, FORMAT);
+  sent(queue = this.queue): ProducerBatch {
+    const batch = new ProducerBatch(queue, Buffer.alloc(200), 0, FORMAT);
     for (let slot = 0; slot < 2; slot++) {
       const where = { topic: 't', partition: 0, timestamp: 0 };
       batch.append(new PreparedRecord(where, { key: null, value: 'x', headers: undefined }, NOBODY, slot));
     }
-    assert.equal(this.state.maySend(this.queue, batch), true);
-    this.state.assign(this.queue, batch);
+    assert.equal(this.state.maySend(queue, batch), true);
+    this.state.assign(queue, batch);
     batch.attempts++;
     return batch;
   }
@@ -101,20 +101,35 @@ describe('the state of an idempotent producer', () => {
     ]);
   });
 
+  it('keeps the epoch of a batch that may be written when a later one is refused', () => {
+    const stage = new Stage();
+    const [first, refused, last] = [stage.sent(), stage.sent(), stage.sent()];
+    stage.state.failed(stage.queue, refused, new BrokerError(ErrorCode.INVALID_RECORD, 't-0'), true);
+    assert.equal(stage.mayRetry(last, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER), true);
+    stage.state.settle();
+    assert.deepEqual(named([first]), [[0, 0]]);
+    stage.state.acknowledged(stage.queue, first, 0);
+    // A batch can be renumbered more than once.
+    for (const epoch of [1, 2]) {
+      stage.state.assign(stage.queue, last);
+      assert.equal(stage.mayRetry(last, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER), true);
+      stage.state.settle();
+      assert.deepEqual(named([last]), [[epoch, 0]]);
+    }
+  });
+
   it('holds new batches back while the fate of one is open, and finds it out', () => {
     for (const isWritten of [true, false]) {
       const stage = new Stage();
       const [lost, later] = [stage.sent(), stage.sent()];
       lost.fail(() => new Error('its time is up'));
       stage.state.failed(stage.queue, lost, new Error('its time is up'), false);
-      stage.state.lostTrack(stage.queue, lost);
       const next = new ProducerBatch(stage.queue, Buffer.alloc(200), 0, FORMAT);
       assert.equal(stage.state.maySend(stage.queue, next), false);
       if (isWritten) stage.state.acknowledged(stage.queue, later, 10);
       else {
         later.fail(() => new Error('its time is up, too'));
         stage.state.failed(stage.queue, later, new Error('its time is up, too'), false);
-        stage.state.lostTrack(stage.queue, later);
       }
       stage.state.settle();
       // The later one was written: so was the one before it.
@@ -154,7 +169,7 @@ describe('the state of an idempotent producer', () => {
     const stage = new Stage();
     const other = new PartitionQueue('t', 1);
     const batch = stage.sent();
-    stage.state.failed(other, stage.sent(), new BrokerError(ErrorCode.INVALID_RECORD, 't-1'), true);
+    stage.state.failed(other, stage.sent(other), new BrokerError(ErrorCode.INVALID_RECORD, 't-1'), true);
     stage.state.settle();
     const next = new ProducerBatch(stage.queue, Buffer.alloc(200), 0, FORMAT);
     assert.equal(stage.state.producer.epoch, 1);

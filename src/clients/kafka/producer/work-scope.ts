@@ -1,0 +1,64 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { KafkaError } from '../kafka-error.ts';
+
+interface Scope {
+  readonly owner: WorkScopes;
+  /** The number of the transaction that the work may write to. */
+  transaction: number;
+}
+
+/**
+ * At most one scope per producer. On Node 20 every storage in use slows down all promises of the process, so producers share
+ * this one. It costs nothing until `transaction(work)` is first called.
+ */
+const active = new AsyncLocalStorage<readonly Scope[]>();
+
+/**
+ * Binds the asynchronous code that `transaction(work)` starts to that transaction. Without this, a branch of the work that
+ * outlives its transaction would write to the next one, which usually repeats the same work.
+ */
+export class WorkScopes {
+  private transaction = 0;
+  private isClosed = false;
+
+  /** A transaction was begun with `beginTransaction`. The calling code may write to it, whichever work started that code. */
+  begun(): void {
+    this.transaction++;
+    const scope = this.current;
+    if (scope !== undefined) scope.transaction = this.transaction;
+  }
+
+  /** Runs the work of a transaction that has just begun. */
+  run<T>(work: () => T): T {
+    return active.run([...this.others, { owner: this, transaction: ++this.transaction }], work);
+  }
+
+  /** Runs a callback of the producer, which inherits the context of whichever call opened a connection or set a timer. */
+  outside(callback: () => void): void {
+    if (this.current === undefined) callback();
+    else active.run(this.others, callback);
+  }
+
+  throwIfEnded(operation: string): void {
+    const scope = this.current;
+    if (scope === undefined || scope.transaction === this.transaction) return;
+    throw new KafkaError(
+      'INVALID_STATE',
+      `${operation} was called by the work of a transaction that has ended: await every ${operation} before the work or handler returns`,
+    );
+  }
+
+  close(): void {
+    this.isClosed = true;
+  }
+
+  private get current(): Scope | undefined {
+    const scopes = active.getStore();
+    if (scopes !== undefined) for (const scope of scopes) if (scope.owner === this) return scope;
+    return undefined;
+  }
+
+  private get others(): readonly Scope[] {
+    return active.getStore()?.filter(({ owner }) => owner !== this && !owner.isClosed) ?? [];
+  }
+}
