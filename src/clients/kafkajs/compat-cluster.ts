@@ -1,9 +1,10 @@
 import { getOrPut } from '../../base/get-or-put.ts';
-import { toInt64 } from '../../base/int64.ts';
+import { Lanes } from '../../base/lanes.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
+import { AdminCall } from '../kafka/admin/admin-call.ts';
+import { listOffsets } from '../kafka/admin/list-offsets.ts';
 import { Cluster, type RequestOptions, type Target } from '../kafka/cluster/cluster.ts';
 import type { ClusterMetadata, TopicInfo } from '../kafka/cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../kafka/cluster/cluster-options.ts';
@@ -20,8 +21,7 @@ import {
   KafkaJSNonRetriableError,
   KafkaJSTopicMetadataNotLoaded,
 } from './errors.ts';
-import { Limiter } from './limiter.ts';
-import { Bail, createRetrier, type Retrier } from './retrier.ts';
+import { type Attempt, Bail, createRetrier, type Retrier } from './retrier.ts';
 import type {
   BrokerMetadata,
   KafkaConfig,
@@ -54,8 +54,6 @@ const DEFAULT_CONNECTION_TIMEOUT_MS = 1000;
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000;
 /** For requests that are never late (`enforceRequestTimeout: false`): a day. */
 const NEVER_MS = 86_400_000;
-/** One offset for each timestamp. */
-const LIST_OFFSETS_VERSIONS = { min: 1, max: 7 };
 
 export function requestTimeoutOf(config: KafkaConfig): number {
   return config.enforceRequestTimeout === false
@@ -96,22 +94,32 @@ async function brokersOf({ brokers }: KafkaConfig): Promise<string[]> {
   );
 }
 
+/** One attempt of a call of the native admin client. The facade retries it as kafkajs's `retry` option says. */
+export class SingleAttempt extends AdminCall {
+  constructor(cluster: Cluster) {
+    super(cluster, { timeoutMs: 0 });
+  }
+
+  override get requestTimeoutMs(): number {
+    return this.cluster.settings.requestTimeoutMs;
+  }
+}
+
 /**
- * A cluster as the parts of the façade, and assigners written for kafkajs, ask it: one of ours behind kafkajs's calls,
- * with errors and metadata in its shapes. Connecting again after `disconnect` makes a new one.
+ * The native {@link Cluster} with kafkajs's methods, errors and retries. Connections, metadata and coordinators are the
+ * native cluster's; `connect` after `disconnect` creates a new one. The error of a topic fails only calls that name it.
  */
 export class CompatCluster implements KafkaJSCluster {
   readonly env: Env;
   readonly options: CompatClusterOptions;
-  readonly targetTopics = new Set<string>();
+  /** The topics that `refreshMetadata` covers. */
+  private readonly targetTopics = new Set<string>();
   private readonly retrier: Retrier;
-  private readonly limiters = new Map<string, Limiter>();
+  private readonly limiters = new Map<string, Lanes>();
   private cluster: Cluster | undefined;
-  /** The addresses that it was connected by last. */
+  /** The addresses of the last connect. */
   private addresses: readonly string[] = [];
-  private connecting: Promise<void> | undefined;
-  /** When the metadata of all topics was had last, on the monotonic clock. */
-  private refreshedAtMs = Number.NEGATIVE_INFINITY;
+  private connecting: Promise<Cluster> | undefined;
 
   constructor(env: Env, options: CompatClusterOptions) {
     this.env = env;
@@ -127,32 +135,31 @@ export class CompatCluster implements KafkaJSCluster {
     return this.cluster !== undefined;
   }
 
-  connect(): Promise<void> {
-    if (this.cluster !== undefined) return Promise.resolve();
-    this.connecting ??= this.open().finally(() => {
-      this.connecting = undefined;
-    });
-    return this.connecting;
+  async connect(): Promise<void> {
+    await this.connected();
   }
 
+  /** Takes effect at once: a `connect` that follows gets a new cluster, even if this call is not awaited. */
   async disconnect(): Promise<void> {
-    await this.connecting?.catch(() => undefined);
-    this.cluster?.close();
+    const { connecting } = this;
+    this.connecting = undefined;
     this.cluster = undefined;
+    // The caller of `connect` gets its error.
+    (await connecting?.catch(() => undefined))?.close();
   }
 
-  /** Sends a request and gives the answer; what fails on the way rejects as kafkajs would. */
+  /** Sends a request and returns the response. Rejects with kafkajs's errors. */
   async request<Q extends Message, R extends Message>(
     target: Target,
     messages: ApiMessages<Q, R>,
     body: Draft<Q> | ((version: number) => Draft<Q>),
     options: RequestOptions = {},
   ): Promise<Infer<R>> {
-    const { maxInFlightRequests: most = 0 } = this.options;
-    const send = async () => (await this.opened()).request(target, messages, body, options);
+    const { maxInFlightRequests: max = 0 } = this.options;
+    const send = async () => this.live.request(target, messages, body, options);
     try {
-      if (!(most >= 1)) return await send();
-      return await getOrPut(this.limiters, JSON.stringify(target), () => new Limiter(Math.floor(most))).run(
+      if (!(max >= 1)) return await send();
+      return await getOrPut(this.limiters, JSON.stringify(target), () => new Lanes(Math.floor(max))).run(
         send,
       );
     } catch (error) {
@@ -160,126 +167,127 @@ export class CompatCluster implements KafkaJSCluster {
     }
   }
 
-  /** Forgets the coordinator of a group when this error says that it is another. */
+  /**
+   * Retries `attempt` with backoff while `isTransient` holds for its error, and until `disconnect`. Other errors reach the
+   * caller unwrapped.
+   */
+  async retrying<T>(
+    attempt: (cluster: Cluster) => Promise<T>,
+    isTransient: (error: Error, facts: Attempt) => boolean = isRetriable,
+    retrier = this.retrier,
+  ): Promise<T> {
+    const cluster = this.options.connectsItself === true ? await this.connected() : this.live;
+    return retrier(async (facts) => {
+      try {
+        return await attempt(cluster);
+      } catch (thrown) {
+        const error = toKafkaJSError(thrown);
+        throw !cluster.isClosed && isTransient(error, facts) ? error : new Bail(error);
+      }
+    });
+  }
+
+  /** Forgets the coordinator of a group when this error says that it has moved. */
   coordinatorMoved(groupId: string, errorCode: number): void {
     this.cluster?.coordinatorMoved('group', groupId, errorCode);
   }
 
+  /** Creates no topic. A topic that has been deleted has no partitions afterwards. */
   async refreshMetadata(): Promise<void> {
-    await this.askTopics([...this.targetTopics]);
+    await this.retrying((cluster) => cluster.askMetadata([...this.targetTopics], false));
   }
 
   async refreshMetadataIfNecessary(): Promise<void> {
-    const { topics } = (await this.opened()).metadata;
-    const isMissing =
-      this.known.brokers.size === 0 || [...this.targetTopics].some((name) => !topics.has(name));
-    if (isMissing || this.isOld) await this.refreshMetadata();
+    await this.retrying((cluster) => {
+      const isComplete = [...this.targetTopics].every((name) =>
+        hasLeaders(cluster.metadata.topics.get(name)),
+      );
+      return isComplete ? cluster.freshMetadata({ timeoutMs: 0 }) : cluster.refresh();
+    });
   }
 
   addTargetTopic(topic: string): Promise<void> {
     return this.addMultipleTargetTopics([topic]);
   }
 
-  /** Topics to know of from now on. One that cannot be had is not kept. */
+  /** Rejects with the error of the first new topic that has one; none is added then. */
   async addMultipleTargetTopics(topics: string[]): Promise<void> {
-    const fresh = topics.filter((topic) => !this.targetTopics.has(topic));
-    for (const topic of fresh) this.targetTopics.add(topic);
-    if (fresh.length === 0 && (await this.opened()).metadata.brokers.size > 0) return;
-    try {
-      await this.refreshMetadata();
-    } catch (error) {
-      if (
-        hasType(error, 'INVALID_TOPIC_EXCEPTION', 'UNKNOWN_TOPIC_OR_PARTITION', 'TOPIC_AUTHORIZATION_FAILED')
-      ) {
-        for (const topic of fresh) this.targetTopics.delete(topic);
-      }
-      throw error;
-    }
+    const added = topics.filter((topic) => !this.targetTopics.has(topic));
+    if (added.length === 0) return;
+    await this.fetchTopics(added);
+    for (const topic of added) this.targetTopics.add(topic);
+    this.cluster?.track(this.targetTopics);
   }
 
-  /** Metadata of these topics, or of all; rejects while one has no leader yet. */
+  /** Current metadata of these topics. Rejects with the error of the first that has one. */
+  fetchTopics(topics: readonly string[]): Promise<ClusterMetadata> {
+    return this.retrying((cluster) => this.askForTopics(cluster, topics), isRetriableUnlessMissing);
+  }
+
+  /** Metadata of all topics, or of the named ones once their partitions have leaders. */
   async metadata({
     topics = [],
   }: {
     topics?: readonly string[];
   } = {}): Promise<BrokerMetadata & { clusterId: string; controllerId: number }> {
-    return this.retrier(async () => {
-      try {
-        const found = await this.askMetadata(topics.length === 0 ? null : topics);
-        const names = topics.length === 0 ? [...found.topics.keys()] : topics;
-        return {
-          brokers: [...found.brokers.values()].map(({ id, host, port, rack }) => ({
-            nodeId: id,
-            host,
-            port,
-            ...(rack !== null && { rack }),
-          })),
-          clusterId: found.clusterId ?? '',
-          controllerId: found.controllerId,
-          topicMetadata: names.map((topic) => ({
-            topicErrorCode: 0,
-            topic,
-            partitionMetadata: partitionsOf(found.topics.get(topic)),
-          })),
-        };
-      } catch (error) {
-        if (hasType(error, 'LEADER_NOT_AVAILABLE')) throw error;
-        throw new Bail(error);
-      }
-    });
+    const found = await this.retrying(async (cluster) => {
+      if (topics.length === 0) return cluster.askMetadata(null, false);
+      const named = await this.askForTopics(cluster, topics);
+      if (topics.every((topic) => hasLeaders(named.topics.get(topic)))) return named;
+      throw protocolError(ErrorCode.LEADER_NOT_AVAILABLE);
+    }, isRetriableUnlessMissing);
+    return {
+      brokers: [...found.brokers.values()].map(({ id, host, port, rack }) => ({
+        nodeId: id,
+        host,
+        port,
+        ...(rack !== null && { rack }),
+      })),
+      clusterId: found.clusterId ?? '',
+      controllerId: found.controllerId,
+      topicMetadata: (topics.length === 0 ? [...found.topics.keys()] : topics).map((topic) => ({
+        topicErrorCode: 0,
+        topic,
+        partitionMetadata: partitionsOf(found.topics.get(topic)),
+      })),
+    };
   }
 
   getNodeIds(): number[] {
-    return [...this.known.brokers.keys()];
-  }
-
-  get controllerId(): number {
-    return this.known.controllerId;
+    return [...this.live.metadata.brokers.keys()];
   }
 
   findTopicPartitionMetadata(topic: string): PartitionMetadata[] {
-    if (this.known.brokers.size === 0) {
-      throw new KafkaJSTopicMetadataNotLoaded('Topic metadata not loaded', { topic });
-    }
-    return partitionsOf(this.known.topics.get(topic));
+    const { brokers, topics } = this.live.metadata;
+    if (brokers.size === 0) throw new KafkaJSTopicMetadataNotLoaded('Topic metadata not loaded', { topic });
+    return partitionsOf(topics.get(topic));
   }
 
   findLeaderForPartitions(topic: string, partitions: readonly number[]): { [leader: string]: number[] } {
-    const byLeader: { [leader: string]: number[] } = {};
+    const wanted = new Set(partitions.map(Number));
+    const byLeader = new Map<number, number[]>();
     for (const { partitionId, leader } of this.findTopicPartitionMetadata(topic)) {
-      if (partitions.map(Number).includes(partitionId)) {
-        byLeader[leader] = [...(byLeader[leader] ?? []), partitionId];
-      }
+      if (wanted.has(partitionId)) getOrPut(byLeader, leader, () => []).push(partitionId);
     }
-    return byLeader;
+    return Object.fromEntries(byLeader);
   }
 
   async findGroupCoordinatorMetadata({ groupId }: { groupId: string }): Promise<CoordinatorMetadata> {
     const nodeId = await this.coordinatorOf(groupId);
-    const node = this.known.brokers.get(nodeId);
+    const node = this.live.metadata.brokers.get(nodeId);
     return { errorCode: 0, coordinator: { nodeId, host: node?.host ?? '', port: node?.port ?? -1 } };
   }
 
-  /** The broker that coordinates a group, asked for again while there is none. */
   coordinatorOf(groupId: string): Promise<number> {
-    return this.retrier(async () => {
-      try {
-        return await (await this.opened()).coordinatorOf('group', groupId);
-      } catch (thrown) {
-        const error = toKafkaJSError(thrown);
-        if (hasType(error, 'GROUP_COORDINATOR_NOT_AVAILABLE') || (error as KafkaJSError).retriable)
-          throw error;
-        throw new Bail(error);
-      }
-    });
+    return this.retrying((cluster) => cluster.coordinatorOf('group', groupId));
   }
 
   defaultOffset({ fromBeginning }: { fromBeginning: boolean }): number {
     return fromBeginning ? EARLIEST_OFFSET : LATEST_OFFSET;
   }
 
-  /** The offsets at a time, or at an end, of partitions by their leaders. */
-  async fetchTopicsOffset(
+  /** The offsets of partitions at a timestamp, or at the start or end of their logs. */
+  fetchTopicsOffset(
     topics: readonly {
       topic: string;
       partitions: readonly { partition: number }[];
@@ -287,57 +295,23 @@ export class CompatCluster implements KafkaJSCluster {
       fromTimestamp?: number | undefined;
     }[],
   ): Promise<TopicOffsets[]> {
+    const isolationLevel = this.options.isolationLevel === 0 ? 'read_uncommitted' : 'read_committed';
     return Promise.all(
       topics.map(async ({ topic, partitions, fromBeginning = false, fromTimestamp }) => {
-        const timestamp = fromTimestamp ?? this.defaultOffset({ fromBeginning });
-        const byLeader = this.findLeaderForPartitions(
+        const at = { timestampMs: fromTimestamp ?? this.defaultOffset({ fromBeginning }) };
+        const queries = partitions.map(({ partition }) => ({ topic, partition: Number(partition), at }));
+        const listed = await this.retrying((cluster) =>
+          listOffsets(new SingleAttempt(cluster), queries, { isolationLevel }),
+        );
+        return {
           topic,
-          partitions.map(({ partition }) => partition),
-        );
-        const found = await Promise.all(
-          Object.entries(byLeader).map(([leader, led]) =>
-            this.listOffsets(Number(leader), topic, led, timestamp),
-          ),
-        );
-        return { topic, partitions: found.flat() };
+          partitions: [...listed.values()].map(({ partition, offset }) => ({
+            partition,
+            offset: String(offset),
+          })),
+        };
       }),
     );
-  }
-
-  private async listOffsets(
-    leader: number,
-    topic: string,
-    partitions: readonly number[],
-    timestamp: number,
-  ): Promise<{ partition: number; offset: string }[]> {
-    const messages = { request: ListOffsetsRequest, response: ListOffsetsResponse };
-    const { topics } = await this.request(
-      leader,
-      messages,
-      (version) => ({
-        replicaId: -1,
-        ...(version >= 2 ? { isolationLevel: this.options.isolationLevel } : {}),
-        topics: [
-          {
-            name: topic,
-            partitions: partitions.map((partitionIndex) => ({
-              partitionIndex,
-              timestamp: toInt64(timestamp),
-            })),
-          },
-        ],
-      }),
-      { versions: LIST_OFFSETS_VERSIONS },
-    );
-    return (topics[0]?.partitions ?? []).map(({ partitionIndex, errorCode, offset }) => {
-      throwIfCode(errorCode);
-      return { partition: partitionIndex, offset: String(offset) };
-    });
-  }
-
-  private async opened(): Promise<Cluster> {
-    if (this.cluster === undefined && this.options.connectsItself === true) await this.connect();
-    return this.live;
   }
 
   /** Throws a KafkaJSError while there is no connection. */
@@ -347,77 +321,54 @@ export class CompatCluster implements KafkaJSCluster {
     return this.cluster;
   }
 
-  private get known(): ClusterMetadata {
-    return this.live.metadata;
+  private connected(): Promise<Cluster> {
+    if (this.connecting !== undefined) return this.connecting;
+    const connecting = this.open();
+    this.connecting = connecting;
+    connecting.then(
+      (cluster) => {
+        if (this.connecting === connecting) this.cluster = cluster;
+      },
+      () => {
+        if (this.connecting === connecting) this.connecting = undefined;
+      },
+    );
+    return connecting;
   }
 
-  private get isOld(): boolean {
-    const maxAgeMs = this.options.metadataMaxAge ?? DEFAULT_METADATA_MAX_AGE_MS;
-    return this.env.clock.monotonicMs() - this.refreshedAtMs >= maxAgeMs;
-  }
-
-  private async open(): Promise<void> {
-    const { logger } = this.options;
+  private async open(): Promise<Cluster> {
+    const log = this.options.logger.namespace('BrokerPool');
     this.addresses = await brokersOf(this.options.config);
-    await this.retrier(async ({ retryCount, retryTime }) => {
-      if (retryCount > 0) this.addresses = await brokersOf(this.options.config);
+    return this.retrier(async (facts) => {
+      if (facts.retryCount > 0) this.addresses = await brokersOf(this.options.config);
       const cluster = new Cluster(this.env, clusterOptions(this.options, this.addresses));
+      cluster.track(this.targetTopics);
       try {
-        await cluster.askMetadata([], false);
-        this.cluster = cluster;
+        await cluster.refresh();
+        return cluster;
       } catch (thrown) {
         cluster.close();
         const error = toKafkaJSError(thrown);
-        if (thrown instanceof AuthenticationError && (error as KafkaJSError).retriable !== true) {
-          logger.namespace('BrokerPool').error(error.message, { retryCount, retryTime });
+        if (thrown instanceof AuthenticationError && !isRetriable(error)) {
+          log.error(error.message, { ...facts });
           throw new Bail(error);
         }
-        logger
-          .namespace('BrokerPool')
-          .error(`Failed to connect to seed broker, trying another broker from the list: ${error.message}`, {
-            retryCount,
-            retryTime,
-          });
+        log.error(`Failed to connect to seed broker, trying another broker from the list: ${error.message}`, {
+          ...facts,
+        });
         throw error;
       }
     });
   }
 
-  /** Metadata of these topics, asked for again while they have no leaders. */
-  askTopics(topics: readonly string[]): Promise<ClusterMetadata> {
-    return this.retrier(async () => {
-      try {
-        const found = await this.askMetadata(topics);
-        this.refreshedAtMs = this.env.clock.monotonicMs();
-        return found;
-      } catch (error) {
-        if (hasType(error, 'LEADER_NOT_AVAILABLE') || isOfNetwork(error)) throw error;
-        throw new Bail(error);
-      }
-    });
-  }
-
-  /** Rejects with the error of the first topic, or partition, that has one. */
-  private async askMetadata(topics: readonly string[] | null): Promise<ClusterMetadata> {
-    let found: ClusterMetadata;
-    try {
-      const cluster = await this.opened();
-      found = await cluster.askMetadata(topics, topics !== null && this.options.allowAutoTopicCreation);
-    } catch (error) {
-      throw toKafkaJSError(error);
-    }
-    for (const topic of topics ?? []) {
-      const code = found.topicErrors.get(topic);
-      // A topic that is just being created has neither partitions nor an error.
-      if (code !== undefined) throw protocolError(code);
-      const leaderless = found.topics.get(topic)?.partitions.some(({ leader }) => leader < 0);
-      if (leaderless === true) throw protocolError(ErrorCode.LEADER_NOT_AVAILABLE);
-    }
+  private async askForTopics(cluster: Cluster, topics: readonly string[]): Promise<ClusterMetadata> {
+    const found = await cluster.askMetadata(topics, this.options.allowAutoTopicCreation);
+    for (const topic of topics) throwIfCode(found.topicErrors.get(topic) ?? ErrorCode.NONE);
     return found;
   }
 }
 
-function partitionsOf(topic: TopicInfo | undefined): PartitionMetadata[] {
+export function partitionsOf(topic: TopicInfo | undefined): PartitionMetadata[] {
   return (topic?.partitions ?? []).map(({ partition, leader, replicas, isr, offlineReplicas }) => ({
     partitionErrorCode: leader < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : 0,
     partitionId: partition,
@@ -428,6 +379,14 @@ function partitionsOf(topic: TopicInfo | undefined): PartitionMetadata[] {
   }));
 }
 
-function isOfNetwork(error: unknown): boolean {
-  return error instanceof KafkaJSError && error.retriable && !hasType(error, 'UNKNOWN_TOPIC_OR_PARTITION');
+export function hasLeaders(topic: TopicInfo | undefined): boolean {
+  return topic?.partitions.every(({ leader }) => leader >= 0) === true;
+}
+
+function isRetriable(error: Error): boolean {
+  return error instanceof KafkaJSError && error.retriable;
+}
+
+function isRetriableUnlessMissing(error: Error): boolean {
+  return isRetriable(error) && !hasType(error, 'UNKNOWN_TOPIC_OR_PARTITION');
 }

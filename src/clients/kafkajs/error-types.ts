@@ -1,5 +1,5 @@
 import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
-import { BrokerError, KafkaError } from '../kafka/kafka-error.ts';
+import { BrokerError, isKafkaError, KafkaError } from '../kafka/kafka-error.ts';
 import { AuthenticationError } from '../kafka/network/authentication-error.ts';
 import { NetworkError, OtherProtocolError } from '../kafka/network/network-error.ts';
 import {
@@ -25,8 +25,19 @@ const FORMER_NAMES: Readonly<Record<number, string>> = {
 /** What kafkajs does not know: errors of later versions of the protocol. */
 const LAST_KNOWN = ErrorCode.UNSTABLE_OFFSET_COMMIT;
 
+/** Newer errors that a broker reports under an older code to clients of kafkajs's protocol versions. */
+const OLDER_CODES: Readonly<Record<number, number>> = {
+  [ErrorCode.PRODUCER_FENCED]: ErrorCode.INVALID_PRODUCER_EPOCH,
+  [ErrorCode.UNKNOWN_TOPIC_ID]: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  [ErrorCode.INCONSISTENT_TOPIC_ID]: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  [ErrorCode.FENCED_MEMBER_EPOCH]: ErrorCode.ILLEGAL_GENERATION,
+  [ErrorCode.STALE_MEMBER_EPOCH]: ErrorCode.ILLEGAL_GENERATION,
+  [ErrorCode.TRANSACTION_ABORTABLE]: ErrorCode.INVALID_TXN_STATE,
+};
+
 /** An error of the protocol under kafkajs's name. */
-export function protocolErrorFacts(code: number): ProtocolErrorFacts {
+export function protocolErrorFacts(reported: number): ProtocolErrorFacts {
+  const code = OLDER_CODES[reported] ?? reported;
   const { name, text, retriable } = errorOf(code);
   if (code > LAST_KNOWN || code < ErrorCode.UNKNOWN_SERVER_ERROR) {
     return {
@@ -50,6 +61,12 @@ export function throwIfCode(code: number): void {
 
 /** An error of our clients as kafkajs would have thrown it; what is one of its own stays as it is. */
 export function toKafkaJSError(error: unknown): Error {
+  if (isFencing(error)) {
+    // The native message says when the cause is the transaction timeout.
+    return new KafkaJSProtocolError({ ...protocolErrorFacts(error.errorCode), message: error.message });
+  }
+  if (isKafkaError(error, 'TRANSACTION_ABORTABLE') && isFencing(error.cause))
+    return toKafkaJSError(error.cause);
   if (error instanceof BrokerError) return protocolError(error.errorCode);
   if (error instanceof AuthenticationError) return authenticationError(error);
   if (error instanceof NetworkError) return networkError(error);
@@ -57,6 +74,16 @@ export function toKafkaJSError(error: unknown): Error {
     return error.retriable ? new KafkaJSError(error) : new KafkaJSNonRetriableError(error);
   }
   return error instanceof Error ? error : new KafkaJSError(String(error));
+}
+
+/** Whether a broker has rejected the producer's epoch. */
+export function isFencing(
+  error: unknown,
+): error is BrokerError & { readonly code: 'PRODUCER_FENCED' | 'INVALID_PRODUCER_EPOCH' } {
+  return (
+    error instanceof BrokerError &&
+    (error.code === 'PRODUCER_FENCED' || error.code === 'INVALID_PRODUCER_EPOCH')
+  );
 }
 
 function authenticationError({ code, broker, reason, cause }: AuthenticationError): Error {

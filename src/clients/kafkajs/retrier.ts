@@ -5,6 +5,10 @@ import type { RetryOptions } from './types/common.ts';
 
 const DEFAULTS = { maxRetryTime: 30_000, initialRetryTime: 300, factor: 0.2, multiplier: 2, retries: 5 };
 
+/** After so many failures every pause is at least {@link MIN_BACKOFF_MS}, whatever the options say. */
+const FAST_RETRIES = 10;
+export const MIN_BACKOFF_MS = 100;
+
 /** Faults of a program: trying again would only hide them. */
 const PROGRAM_FAULTS: ReadonlySet<string> = new Set([
   'RangeError',
@@ -36,7 +40,7 @@ export type Retrier = <T>(attempt: (facts: Attempt) => Promise<T>) => Promise<T>
  * very error of a {@link Bail}.
  */
 export function createRetrier(env: Env, options: RetryOptions = {}): Retrier {
-  const { retries } = { ...DEFAULTS, ...options };
+  const { retries = DEFAULTS.retries } = options;
   return async (attempt) => {
     let retryTime = retryPauseMs(env, options, 1);
     for (let retryCount = 0; ; retryCount++) {
@@ -64,7 +68,8 @@ export function retryPauseMs({ random }: Env, options: RetryOptions, failures: n
   } = options;
   const timeMs = initialRetryTime * Math.min(multiplier ** (failures - 1), Number.MAX_SAFE_INTEGER);
   const variedMs = Math.ceil(timeMs * (1 - factor + 2 * factor * random.float()));
-  return failures === 1 ? variedMs : Math.min(variedMs, maxRetryTime);
+  const pauseMs = failures === 1 ? variedMs : Math.min(variedMs, maxRetryTime);
+  return failures <= FAST_RETRIES || pauseMs >= MIN_BACKOFF_MS ? pauseMs : MIN_BACKOFF_MS;
 }
 
 export const INITIAL_RETRY_TIME_MS = DEFAULTS.initialRetryTime;

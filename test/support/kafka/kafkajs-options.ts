@@ -399,19 +399,19 @@ const deleteTopics: Of<'deleteTopics'> = {
   timeout: sends(DeleteTopicsRequest, '"timeoutMs":1234', deleting),
 };
 
-const offsetAfterReset = (earliest: boolean, resolveOffsets: boolean) =>
+const offsetAfterReset = (earliest: boolean | undefined, resolveOffsets = false) =>
   onTopic(async (client, topic) => {
-    await client.resetOffsets({ groupId: topic, topic, earliest });
+    if (earliest !== undefined) await client.resetOffsets({ groupId: topic, topic, earliest });
     return (await client.fetchOffsets({ groupId: topic, topics: [topic], resolveOffsets }))[0]?.partitions[0]
       ?.offset;
   });
 
 const offsets: Of<'fetchOffsets'> & Of<'resetOffsets'> = {
-  groupId: sends(OffsetCommitRequest, '"groupId":"NAME"', offsetAfterReset(true, false)),
-  topic: sends(OffsetCommitRequest, '"name":"NAME"', offsetAfterReset(true, false)),
-  topics: gives('-1', offsetAfterReset(false, false)),
-  earliest: gives('0', offsetAfterReset(true, true)),
-  resolveOffsets: gives('1', offsetAfterReset(false, true)),
+  groupId: sends(OffsetCommitRequest, '"groupId":"NAME"', offsetAfterReset(true)),
+  topic: sends(OffsetCommitRequest, '"name":"NAME"', offsetAfterReset(true)),
+  topics: gives('-1', offsetAfterReset(undefined)),
+  earliest: gives('0', offsetAfterReset(true)),
+  resolveOffsets: gives('1', offsetAfterReset(undefined, true)),
 };
 
 const describing = onTopic((client, name) =>

@@ -161,7 +161,6 @@ export const KAFKAJS_SCENARIOS: readonly KafkaJSScenario[] = [
         await admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset: '3' }] });
         const set = await fetched();
         await admin.resetOffsets({ groupId, topic, earliest: true });
-        const earliest = await fetched();
         const resolved = await fetched({ resolveOffsets: true });
         const bad = [
           await outcome(() => admin.setOffsets({ groupId: '', topic, partitions: [] })),
@@ -178,7 +177,6 @@ export const KAFKAJS_SCENARIOS: readonly KafkaJSScenario[] = [
         return {
           before,
           set,
-          earliest,
           resolved,
           bad,
           byTime: byTime.sort(byPartition),

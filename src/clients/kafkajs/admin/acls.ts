@@ -9,20 +9,26 @@ import {
 } from '../constants.ts';
 import { throwIfCode } from '../error-types.ts';
 import type { AclEntry, AclFilter, DeleteAclResponse, DescribeAclResponse } from '../types/admin.ts';
-import { type AdminCalls, check } from './admin-calls.ts';
+import { type AdminCalls, check, checkEach } from './admin-calls.ts';
+
+const TEXT_FIELDS = ['principal', 'host', 'resourceName'] as const;
+const TYPE_FIELDS = [
+  ['operation', AclOperationTypes, 'operation'],
+  ['resourcePatternType', ResourcePatternTypes, 'resource pattern'],
+  ['permissionType', AclPermissionTypes, 'permission'],
+  ['resourceType', AclResourceTypes, 'resource'],
+] as const;
 
 export async function createAcls(calls: AdminCalls, { acl }: { acl: AclEntry[] }): Promise<boolean> {
   check(Array.isArray(acl), `Invalid ACL array ${acl}`);
   check(acl.length > 0, 'Empty ACL array');
-  for (const entry of acl) {
-    check(typeof entry.principal === 'string', 'Invalid ACL array, the principals have to be a valid string');
-    check(typeof entry.host === 'string', 'Invalid ACL array, the hosts have to be a valid string');
+  for (const field of TEXT_FIELDS) {
     check(
-      typeof entry.resourceName === 'string',
-      'Invalid ACL array, the resourceNames have to be a valid string',
+      acl.every((entry) => typeof entry[field] === 'string'),
+      `Invalid ACL array, the ${field}s have to be a valid string`,
     );
-    checkTypes(entry);
   }
+  checkTypes(acl);
   return calls.atController('create ACL', async () => {
     const { results } = await calls.cluster.request(
       'controller',
@@ -35,7 +41,13 @@ export async function createAcls(calls: AdminCalls, { acl }: { acl: AclEntry[] }
 }
 
 export async function describeAcls(calls: AdminCalls, filter: AclFilter): Promise<DescribeAclResponse> {
-  checkFilter(filter, 'Invalid');
+  for (const field of TEXT_FIELDS) {
+    check(isOptionalText(filter[field]), `Invalid ${field}, the ${field} have to be a valid string`);
+  }
+  for (const [field, types, what] of TYPE_FIELDS) {
+    const name = field === 'resourcePatternType' ? `${what} filter` : what;
+    check(isOneOf(types, filter[field]), `Invalid ${name} type ${filter[field]}`);
+  }
   return calls.atController('describe ACL', async () => {
     const answer = await calls.cluster.request(
       'controller',
@@ -59,7 +71,13 @@ export async function deleteAcls(
 ): Promise<DeleteAclResponse> {
   check(Array.isArray(filters), `Invalid ACL Filter array ${filters}`);
   check(filters.length > 0, 'Empty ACL Filter array');
-  for (const filter of filters) checkFilter(filter, 'Invalid ACL Filter array, the');
+  for (const field of TEXT_FIELDS) {
+    check(
+      filters.every((filter) => isOptionalText(filter[field])),
+      `Invalid ACL Filter array, the ${field}s have to be a valid string`,
+    );
+  }
+  checkTypes(filters);
   return calls.atController('delete ACL', async () => {
     const { filterResults } = await calls.cluster.request(
       'controller',
@@ -93,22 +111,20 @@ function filterOf(filter: AclFilter) {
   };
 }
 
-function checkFilter(filter: AclFilter, problem: string): void {
-  for (const name of ['principal', 'host', 'resourceName'] as const) {
-    const value: unknown = filter[name];
-    check(value === undefined || typeof value === 'string', `${problem} ${name} has to be a valid string`);
-  }
-  checkTypes(filter);
+function isOptionalText(value: unknown): boolean {
+  return value === undefined || typeof value === 'string';
 }
 
-function checkTypes(entry: AclFilter | AclEntry): void {
-  const text = JSON.stringify(entry);
-  for (const [value, types, what] of [
-    [entry.operation, AclOperationTypes, 'operation'],
-    [entry.resourcePatternType, ResourcePatternTypes, 'resource pattern'],
-    [entry.permissionType, AclPermissionTypes, 'permission'],
-    [entry.resourceType, AclResourceTypes, 'resource'],
-  ] as const) {
-    check((Object.values(types) as number[]).includes(value), `Invalid ${what} type ${value}: ${text}`);
+function isOneOf(types: Readonly<Record<string, number>>, value: number): boolean {
+  return Object.values(types).includes(value);
+}
+
+function checkTypes(entries: readonly AclFilter[]): void {
+  for (const [field, types, what] of TYPE_FIELDS) {
+    checkEach(
+      entries,
+      (entry) => isOneOf(types, entry[field]),
+      (entry) => `Invalid ${what} type ${entry[field]}: ${JSON.stringify(entry)}`,
+    );
   }
 }

@@ -1,8 +1,9 @@
 import type { Env } from '../../../env/env.ts';
+import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { CompatCluster } from '../compat-cluster.ts';
 import { hasType } from '../error-kinds.ts';
 import { KafkaJSNonRetriableError } from '../errors.ts';
-import { Bail, createRetrier, type Retrier } from '../retrier.ts';
+import { type Attempt, createRetrier, type Retrier } from '../retrier.ts';
 import type { RetryOptions } from '../types/common.ts';
 import type { Logger } from '../types/logging.ts';
 
@@ -17,7 +18,7 @@ export interface AdminParts {
 export class AdminCalls {
   readonly cluster: CompatCluster;
   readonly logger: Logger;
-  readonly retrier: Retrier;
+  private readonly retrier: Retrier;
 
   constructor({ env, cluster, logger, retry }: AdminParts) {
     this.cluster = cluster;
@@ -25,36 +26,57 @@ export class AdminCalls {
     this.retrier = createRetrier(env, retry);
   }
 
-  /** `attempt` asks the controller, of which the metadata is fresh. Errors but NOT_CONTROLLER and `passing` are final. */
-  atController<T>(what: string, attempt: () => Promise<T>, passing: readonly string[] = []): Promise<T> {
-    return this.retrier(async ({ retryCount, retryTime }) => {
-      try {
-        await this.cluster.refreshMetadata();
-        return await attempt();
-      } catch (error) {
-        if (error instanceof Bail || !hasType(error, 'NOT_CONTROLLER', ...passing)) throw bail(error);
-        this.logger.warn(`Could not ${what}`, { error: error.message, retryCount, retryTime });
-        throw error;
-      }
+  /** Retries `attempt` after every retriable error, as the admin client's `retry` option says. */
+  retrying<T>(attempt: (cluster: Cluster) => Promise<T>): Promise<T> {
+    return this.cluster.retrying(attempt, undefined, this.retrier);
+  }
+
+  /** As {@link retrying}, but a final error is wrapped in a KafkaJSNonRetriableError, as kafkajs does for some calls. */
+  retryingWrapped<T>(attempt: (cluster: Cluster) => Promise<T>): Promise<T> {
+    return this.cluster.retrying(
+      attempt,
+      (error) => !(error instanceof KafkaJSNonRetriableError),
+      this.retrier,
+    );
+  }
+
+  /** Retries `attempt` after these errors only, with a warning: repeating a change after a lost response is not safe. */
+  retryingAfter<T>(types: readonly string[], what: string, attempt: () => Promise<T>): Promise<T> {
+    const isTransient = (error: Error, facts: Attempt): boolean => {
+      if (!hasType(error, ...types)) return false;
+      this.logger.warn(`Could not ${what}`, { error: error.message, ...facts });
+      return true;
+    };
+    return this.cluster.retrying(attempt, isTransient, this.retrier);
+  }
+
+  /** Looks up the controller before each attempt. Errors other than NOT_CONTROLLER and `transient` are final. */
+  atController<T>(what: string, attempt: () => Promise<T>, transient: readonly string[] = []): Promise<T> {
+    return this.retryingAfter(['NOT_CONTROLLER', ...transient], what, async () => {
+      await this.cluster.refreshMetadata();
+      return attempt();
     });
   }
 
-  /** Numbers of a topic's partitions, ascending. */
+  /** The current partition numbers of a topic, ascending. */
   async partitionsOf(topic: string): Promise<number[]> {
-    await this.cluster.addTargetTopic(topic);
-    await this.cluster.refreshMetadataIfNecessary();
-    const partitions = this.cluster.findTopicPartitionMetadata(topic).map(({ partitionId }) => partitionId);
-    return partitions.sort((a, b) => a - b);
+    const { topics } = await this.cluster.fetchTopics([topic]);
+    return (topics.get(topic)?.partitions ?? []).map(({ partition }) => partition);
   }
-}
-
-function bail(error: unknown): Bail {
-  return error instanceof Bail ? error : new Bail(error);
 }
 
 /** Throws a KafkaJSNonRetriableError unless it is so. */
 export function check(isSo: boolean, problem: string): void {
   if (!isSo) throw new KafkaJSNonRetriableError(problem);
+}
+
+/** Throws for the first item that is not valid. kafkajs applies each rule to all items before the next rule. */
+export function checkEach<T>(
+  items: readonly T[],
+  isValid: (item: T) => boolean,
+  problem: (item: T) => string,
+): void {
+  for (const item of items) if (!isValid(item)) throw new KafkaJSNonRetriableError(problem(item));
 }
 
 export function checkGroupAndTopic(groupId: unknown, topic: unknown): void {

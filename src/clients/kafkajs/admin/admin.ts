@@ -66,10 +66,10 @@ export class CompatAdmin implements Admin {
   }
 
   async fetchTopicMetadata({ topics: names = [] }: { topics?: string[] } = {}) {
-    for (const name of names) {
+    for (const name of names ?? []) {
       if (!name || typeof name !== 'string') throw new KafkaJSNonRetriableError(`Invalid topic ${name}`);
     }
-    const { topicMetadata } = await this.calls.cluster.metadata({ topics: names });
+    const { topicMetadata } = await this.calls.cluster.metadata({ topics: names ?? [] });
     return {
       topics: topicMetadata.map(({ topic, partitionMetadata }) => ({
         name: topic,
@@ -120,7 +120,7 @@ export class CompatAdmin implements Admin {
   }
 
   async describeGroups(groupIds: string[]) {
-    return { groups: await this.calls.retrier(() => describeGroups(this.calls.cluster, groupIds)) };
+    return { groups: await this.calls.retryingWrapped(() => describeGroups(this.calls.cluster, groupIds)) };
   }
 
   deleteGroups(groupIds: string[]) {

@@ -14,20 +14,18 @@ import type {
   IResourceConfig,
   ResourceConfigQuery,
 } from '../types/admin.ts';
-import { type AdminCalls, check } from './admin-calls.ts';
+import { type AdminCalls, check, checkEach } from './admin-calls.ts';
 
 export async function describeConfigs(
   calls: AdminCalls,
   { resources, includeSynonyms = false }: { resources: ResourceConfigQuery[]; includeSynonyms?: boolean },
 ): Promise<DescribeConfigResponse> {
   checkResources(resources);
-  for (const resource of resources) {
-    const { configNames } = resource;
-    check(
-      configNames === undefined || configNames === null || Array.isArray(configNames),
-      `Invalid resource configNames ${configNames}: ${JSON.stringify(resource)}`,
-    );
-  }
+  checkEach(
+    resources,
+    ({ configNames }) => Array.isArray(configNames ?? []),
+    (resource) => `Invalid resource configNames ${resource.configNames}: ${JSON.stringify(resource)}`,
+  );
   return calls.atController('describe configs', async () => {
     const answers = await Promise.all(
       [...byTarget(resources)].map(([target, wanted]) =>
@@ -38,7 +36,7 @@ export async function describeConfigs(
             resources: wanted.map(({ type, name, configNames }) => ({
               resourceType: type,
               resourceName: name,
-              configurationKeys: configNames !== undefined && configNames.length > 0 ? configNames : null,
+              configurationKeys: configNames?.length ? configNames : null,
             })),
             includeSynonyms,
           },
@@ -81,17 +79,17 @@ export async function alterConfigs(
   { resources, validateOnly = false }: { resources: IResourceConfig[]; validateOnly?: boolean },
 ): Promise<AlteredConfigs> {
   checkResources(resources);
-  for (const resource of resources) {
-    const { configEntries } = resource;
-    check(
-      Array.isArray(configEntries),
-      `Invalid resource configEntries ${configEntries}: ${JSON.stringify(resource)}`,
-    );
-    check(
+  checkEach(
+    resources,
+    ({ configEntries }) => Array.isArray(configEntries),
+    (resource) => `Invalid resource configEntries ${resource.configEntries}: ${JSON.stringify(resource)}`,
+  );
+  checkEach(
+    resources,
+    ({ configEntries }) =>
       configEntries.every(({ name, value }) => typeof name === 'string' && typeof value === 'string'),
-      `Invalid resource config value: ${JSON.stringify(resource)}`,
-    );
-  }
+    (resource) => `Invalid resource config value: ${JSON.stringify(resource)}`,
+  );
   return calls.atController('alter configs', async () => {
     const answers = await Promise.all(
       [...byTarget(resources)].map(([target, wanted]) =>
@@ -135,14 +133,14 @@ function byTarget<R extends { type: ConfigResourceTypes; name: string }>(
 function checkResources(resources: readonly { type: ConfigResourceTypes; name: string }[]): void {
   check(Array.isArray(resources), `Invalid resources array ${resources}`);
   check(resources.length > 0, 'Resources array cannot be empty');
-  for (const resource of resources) {
-    check(
-      Object.values(ConfigResourceTypes).includes(resource.type),
-      `Invalid resource type ${resource.type}: ${JSON.stringify(resource)}`,
-    );
-    check(
-      typeof resource.name === 'string' && resource.name !== '',
-      `Invalid resource name ${resource.name}: ${JSON.stringify(resource)}`,
-    );
-  }
+  checkEach(
+    resources,
+    ({ type }) => Object.values(ConfigResourceTypes).includes(type),
+    (resource) => `Invalid resource type ${resource.type}: ${JSON.stringify(resource)}`,
+  );
+  checkEach(
+    resources,
+    ({ name }) => typeof name === 'string' && name !== '',
+    (resource) => `Invalid resource name ${resource.name}: ${JSON.stringify(resource)}`,
+  );
 }

@@ -1,23 +1,32 @@
+import { toInt64 } from '../../../base/int64.ts';
+import { OffsetCommitRequest, OffsetCommitResponse } from '../../../wire/kafka/messages/08-offset-commit.ts';
+import { OffsetFetchRequest, OffsetFetchResponse } from '../../../wire/kafka/messages/09-offset-fetch.ts';
+import { partitionKey } from '../../kafka/admin/item-results.ts';
+import { listOffsets } from '../../kafka/admin/list-offsets.ts';
+import type { Cluster } from '../../kafka/cluster/cluster.ts';
+import { SingleAttempt } from '../compat-cluster.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET } from '../constants.ts';
-import { GroupSession } from '../consumer/group-session.ts';
 import { describeGroups } from '../describe-groups.ts';
-import { hasType } from '../error-kinds.ts';
-import { Bail } from '../retrier.ts';
+import { throwIfCode } from '../error-types.ts';
 import type { Admin, FetchOffsetsPartition, SeekEntry } from '../types/admin.ts';
 import { type AdminCalls, check, checkGroupAndTopic } from './admin-calls.ts';
 
 type TopicOffset = SeekEntry & { high: string; low: string };
+type Committed = { topic: string; partitions: FetchOffsetsPartition[] };
+
+/** The native admin client's group offsets are numbers and leave out negative ones; kafkajs's are exact strings. */
+const OFFSET_VERSIONS = { min: 2, max: 7 };
 
 /** Both ends of every partition of a topic. */
 export function fetchTopicOffsets(calls: AdminCalls, topic: string): Promise<TopicOffset[]> {
-  return ofTopic(calls, topic, async (partitions) => {
-    const high = await offsetsAt(calls, topic, partitions, { fromBeginning: false });
-    const low = await offsetsAt(calls, topic, partitions, { fromBeginning: true });
-    return [...high].map(([partition, offset]) => ({
+  return ofTopic(calls, topic, async (offsetsAt) => {
+    const high = await offsetsAt(LATEST_OFFSET);
+    const low = await offsetsAt(EARLIEST_OFFSET);
+    return high.map((offset, partition) => ({
       partition,
       offset,
       high: offset,
-      low: low.get(partition) ?? offset,
+      low: low[partition] ?? offset,
     }));
   });
 }
@@ -28,119 +37,137 @@ export function fetchTopicOffsetsByTimestamp(
   topic: string,
   timestamp?: number,
 ): Promise<SeekEntry[]> {
-  return ofTopic(calls, topic, async (partitions) => {
-    const high = await offsetsAt(calls, topic, partitions, { fromBeginning: false });
-    const found = await offsetsAt(calls, topic, partitions, {
-      fromBeginning: false,
-      fromTimestamp: timestamp,
-    });
-    return [...found].map(([partition, offset]) => ({
+  return ofTopic(calls, topic, async (offsetsAt) => {
+    const high = await offsetsAt(LATEST_OFFSET);
+    const found = await offsetsAt(timestamp ?? LATEST_OFFSET);
+    return found.map((offset, partition) => ({
       partition,
-      offset: Number(offset) >= 0 ? offset : (high.get(partition) ?? offset),
+      offset: Number(offset) >= 0 ? offset : (high[partition] ?? offset),
     }));
   });
 }
 
+/** `ask` gets a function that lists the offsets of all partitions at a timestamp, in partition order. */
 async function ofTopic<T>(
   calls: AdminCalls,
   topic: string,
-  ask: (partitions: number[]) => Promise<T>,
+  ask: (offsetsAt: (timestampMs: number) => Promise<string[]>) => Promise<T>,
 ): Promise<T> {
   check(typeof topic === 'string' && topic !== '', `Invalid topic ${topic}`);
-  return calls.retrier(async () => {
-    try {
-      return await ask(await calls.partitionsOf(topic));
-    } catch (error) {
-      if (!hasType(error, 'UNKNOWN_TOPIC_OR_PARTITION')) throw new Bail(error);
-      throw error;
-    }
+  return calls.retrying(async (cluster) => {
+    const partitions = await calls.partitionsOf(topic);
+    return ask(async (timestampMs) => {
+      const queries = partitions.map((partition) => ({ topic, partition, at: { timestampMs } }));
+      const listed = await listOffsets(new SingleAttempt(cluster), queries, {});
+      return [...listed.values()].map(({ offset }) => String(offset));
+    });
   });
 }
 
-async function offsetsAt(
-  calls: AdminCalls,
-  topic: string,
-  partitions: readonly number[],
-  where: { fromBeginning: boolean; fromTimestamp?: number | undefined },
-): Promise<Map<number, string>> {
-  const asked = partitions.map((partition) => ({ partition }));
-  const [found] = await calls.cluster.fetchTopicsOffset([{ topic, partitions: asked, ...where }]);
-  const entries = (found?.partitions ?? []).map(({ partition, offset }): [number, string] => [
-    partition,
-    offset,
-  ]);
-  return new Map(entries.sort(([a], [b]) => a - b));
-}
-
-/** What a group has committed: -1 for nothing, or in the place of the ends that {@link resetOffsets} has put there. */
+/** What a group has committed, -1 for nothing. `resolveOffsets` replaces -1 and -2 by real offsets and commits them. */
 export async function fetchOffsets(
   calls: AdminCalls,
-  options: Parameters<Admin['fetchOffsets']>[0],
-): Promise<{ topic: string; partitions: FetchOffsetsPartition[] }[]> {
-  const { groupId, topics = [], resolveOffsets = false } = options;
+  { groupId, topics, resolveOffsets = false }: Parameters<Admin['fetchOffsets']>[0],
+): Promise<Committed[]> {
   check(Boolean(groupId), `Invalid groupId ${groupId}`);
-  check(Array.isArray(topics), 'Expected topics array to be set');
-  const asked = await Promise.all(
-    topics.map(async (topic) => ({ topic, partitions: await calls.partitionsOf(topic) })),
+  check(Array.isArray(topics || []), 'Expected topics array to be set');
+  const named = await Promise.all(
+    (topics || []).map(async (name) => ({ name, partitionIndexes: await calls.partitionsOf(name) })),
   );
-  await calls.cluster.coordinatorOf(groupId);
-  const session = new GroupSession(calls.cluster, groupId);
-  const committed = await session.fetchOffsets(topics.length === 0 ? null : asked);
-  const resolved = resolveOffsets
-    ? await Promise.all(committed.map((each) => resolve(calls, groupId, each)))
-    : committed;
-  return resolved.map(({ topic, partitions }) => ({
-    topic,
-    partitions: partitions.map(({ partition, offset, metadata }) => ({
-      partition,
-      offset,
-      metadata: metadata || null,
-    })),
-  }));
-}
-
-async function resolve<T extends { topic: string; partitions: FetchOffsetsPartition[] }>(
-  calls: AdminCalls,
-  groupId: string,
-  { topic, partitions }: T,
-): Promise<{ topic: string; partitions: FetchOffsetsPartition[] }> {
-  const ends = await fetchTopicOffsets(calls, topic);
-  const resolved = partitions.map((entry) => {
-    const end = ends.find(({ partition }) => partition === entry.partition);
-    if (Number(entry.offset) === EARLIEST_OFFSET) return { ...entry, offset: end?.low ?? entry.offset };
-    return Number(entry.offset) === LATEST_OFFSET ? { ...entry, offset: end?.high ?? entry.offset } : entry;
+  const committed = await calls.retrying(async (cluster) => {
+    const response = await cluster.request(
+      { coordinator: 'group', key: groupId },
+      { request: OffsetFetchRequest, response: OffsetFetchResponse },
+      { groupId, topics: named.length === 0 ? null : named },
+      { versions: OFFSET_VERSIONS },
+    );
+    throwIfGroupError(cluster, groupId, response.errorCode);
+    return response.topics.map(({ name, partitions }) => ({
+      topic: name,
+      partitions: partitions.map(({ partitionIndex, committedOffset, metadata, errorCode }) => {
+        throwIfGroupError(cluster, groupId, errorCode);
+        return { partition: partitionIndex, offset: String(committedOffset), metadata: metadata || null };
+      }),
+    }));
   });
-  await setOffsets(calls, { groupId, topic, partitions: resolved });
-  return { topic, partitions: resolved };
+  if (!resolveOffsets) return committed;
+  return Promise.all(
+    committed.map(async ({ topic, partitions }) => ({
+      topic,
+      partitions: await commit(calls, groupId, topic, partitions),
+    })),
+  );
 }
 
-/** Puts a group without members somewhere else. */
+/** Moves a group that has no members. -2 stands for the start of a partition, -1 for its end. */
 export async function setOffsets(
   calls: AdminCalls,
-  options: { groupId: string; topic: string; partitions: SeekEntry[] },
+  { groupId, topic, partitions }: { groupId: string; topic: string; partitions: SeekEntry[] },
 ): Promise<void> {
-  const { groupId, topic, partitions } = options;
   checkGroupAndTopic(groupId, topic);
-  check(Array.isArray(partitions) && partitions.length > 0, 'Invalid partitions');
-  const known = await calls.partitionsOf(topic);
-  const [description] = await describeGroups(calls.cluster, [groupId]);
-  const state = description?.state ?? 'Dead';
+  check(Boolean(partitions) && partitions.length !== 0, 'Invalid partitions');
   check(
-    state === 'Empty' || state === 'Dead',
-    `The consumer group must have no running instances, current state: ${state}`,
+    typeof topic === 'string',
+    `Invalid topic ${topic} (${typeof topic}), the topic name has to be a String or a RegExp`,
   );
-  const wanted = partitions.filter(({ partition }) => known.includes(partition));
-  if (wanted.length === 0) return;
-  await calls.retrier(() => new GroupSession(calls.cluster, groupId).commit([{ topic, partitions: wanted }]));
+  check(Array.isArray(partitions), 'Invalid partitions');
+  const count = (await calls.partitionsOf(topic)).length;
+  const existing = partitions.filter(({ partition }) => partition >= 0 && partition < count);
+  await commit(calls, groupId, topic, existing);
 }
 
-/** Lets a group begin at an end of a topic: it gets -2 or -1 as its offset, as with kafkajs. */
 export async function resetOffsets(
   calls: AdminCalls,
   { groupId, topic, earliest = false }: { groupId: string; topic: string; earliest?: boolean },
 ): Promise<void> {
   checkGroupAndTopic(groupId, topic);
-  const offset = String(calls.cluster.defaultOffset({ fromBeginning: earliest }));
+  const offset = String(earliest ? EARLIEST_OFFSET : LATEST_OFFSET);
   const partitions = (await calls.partitionsOf(topic)).map((partition) => ({ partition, offset }));
-  await setOffsets(calls, { groupId, topic, partitions });
+  await commit(calls, groupId, topic, partitions);
+}
+
+/** Returns the entries as committed. -1 and -2 become real offsets, because consumers read both as "no offset". */
+function commit<T extends SeekEntry & { metadata?: string | null }>(
+  calls: AdminCalls,
+  groupId: string,
+  topic: string,
+  entries: readonly T[],
+): Promise<T[]> {
+  return calls.retryingWrapped(async (cluster) => {
+    const [description] = await describeGroups(calls.cluster, [groupId]);
+    const state = description?.state ?? 'Dead';
+    check(
+      state === 'Empty' || state === 'Dead',
+      `The consumer group must have no running instances, current state: ${state}`,
+    );
+    if (entries.length === 0) return [];
+    const queries = entries
+      .map(({ partition, offset }) => ({ topic, partition, at: { timestampMs: Number(offset) } }))
+      .filter(({ at }) => at.timestampMs === EARLIEST_OFFSET || at.timestampMs === LATEST_OFFSET);
+    const listed = await listOffsets(new SingleAttempt(cluster), queries, {});
+    const resolved = entries.map((entry) => {
+      const found = listed.get(partitionKey({ topic, partition: entry.partition }));
+      return found === undefined ? entry : { ...entry, offset: String(found.offset) };
+    });
+    const partitions = resolved.map(({ partition, offset, metadata = null }) => ({
+      partitionIndex: Number(partition),
+      committedOffset: toInt64(BigInt(offset)),
+      committedMetadata: metadata,
+    }));
+    const response = await cluster.request(
+      { coordinator: 'group', key: groupId },
+      { request: OffsetCommitRequest, response: OffsetCommitResponse },
+      { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: topic, partitions }] },
+      { versions: OFFSET_VERSIONS },
+    );
+    for (const { errorCode } of response.topics.flatMap((each) => each.partitions)) {
+      throwIfGroupError(cluster, groupId, errorCode);
+    }
+    return resolved;
+  });
+}
+
+function throwIfGroupError(cluster: Cluster, groupId: string, errorCode: number): void {
+  cluster.coordinatorMoved('group', groupId, errorCode);
+  throwIfCode(errorCode);
 }

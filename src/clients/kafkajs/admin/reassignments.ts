@@ -68,7 +68,7 @@ export async function listPartitionReassignments(
   calls: AdminCalls,
   { topics, timeout }: Parameters<Admin['listPartitionReassignments']>[0],
 ): Promise<Listed> {
-  if (topics !== undefined && topics !== null) {
+  if (topics) {
     checkTopicEntries(topics, 'topics');
     for (const { topic, partitions } of topics) {
       const which = `Invalid partition array: ${partitions} for topic: ${topic}`;
@@ -85,8 +85,9 @@ export async function listPartitionReassignments(
       { request: ListPartitionReassignmentsRequest, response: ListPartitionReassignmentsResponse },
       {
         timeoutMs: timeout ?? DEFAULT_TIMEOUT_MS,
-        topics:
-          topics?.map(({ topic, partitions }) => ({ name: topic, partitionIndexes: partitions })) ?? null,
+        topics: topics
+          ? topics.map(({ topic, partitions }) => ({ name: topic, partitionIndexes: partitions }))
+          : null,
       },
     );
     throwIfCode(answer.errorCode);

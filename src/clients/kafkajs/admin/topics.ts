@@ -1,33 +1,33 @@
 import { pause } from '../../../base/pause.ts';
-import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { CreateTopicsRequest, CreateTopicsResponse } from '../../../wire/kafka/messages/19-create-topics.ts';
 import { DeleteTopicsRequest, DeleteTopicsResponse } from '../../../wire/kafka/messages/20-delete-topics.ts';
-import {
-  DeleteRecordsRequest,
-  DeleteRecordsResponse,
-} from '../../../wire/kafka/messages/21-delete-records.ts';
 import {
   CreatePartitionsRequest,
   CreatePartitionsResponse,
 } from '../../../wire/kafka/messages/37-create-partitions.ts';
+import { partitionKey } from '../../kafka/admin/item-results.ts';
+import { deleteRecords } from '../../kafka/admin/topics.ts';
+import { hasLeaders, SingleAttempt } from '../compat-cluster.ts';
 import { hasType } from '../error-kinds.ts';
-import { protocolError } from '../error-types.ts';
+import { protocolError, throwIfCode, toKafkaJSError } from '../error-types.ts';
 import {
   KafkaJSAggregateError,
   KafkaJSBrokerNotFound,
   KafkaJSCreateTopicError,
   KafkaJSDeleteTopicRecordsError,
-  type KafkaJSDeleteTopicRecordsErrorPartition,
+  type KafkaJSError,
   KafkaJSTimeout,
 } from '../errors.ts';
-import { Bail } from '../retrier.ts';
 import type { Admin, ITopicConfig, SeekEntry } from '../types/admin.ts';
 import { type AdminCalls, check, checkTopicEntries } from './admin-calls.ts';
 
 const DEFAULT_TIMEOUT_MS = 5000;
 const LEADER_POLL_MS = 100;
-const CREATE_VERSIONS = { min: 2, max: 6 };
-const DELETE_VERSIONS = { min: 1, max: 5 };
+/** Later versions can fail with THROTTLING_QUOTA_EXCEEDED, which kafkajs does not know. With these the broker delays the client. */
+const CREATE_VERSIONS = { min: 2, max: 5 };
+const DELETE_VERSIONS = { min: 1, max: 4 };
+const CREATE_PARTITIONS_VERSIONS = { min: 0, max: 2 };
 
 type Options<Method extends keyof Admin> = Admin[Method] extends (options: infer O) => unknown ? O : never;
 
@@ -42,7 +42,7 @@ export async function createTopics(calls: AdminCalls, options: Options<'createTo
     } catch (error) {
       if (!(error instanceof KafkaJSAggregateError)) throw error;
       if (error.errors.every((each) => hasType(each, 'TOPIC_ALREADY_EXISTS'))) return false;
-      throw new Bail(error);
+      throw error;
     }
     if (waitForLeaders && !validateOnly) await untilLed(calls, topics, timeout);
     return true;
@@ -91,13 +91,14 @@ async function untilLed(calls: AdminCalls, topics: readonly ITopicConfig[], time
   const { cluster } = calls;
   const { clock, timers } = cluster.env;
   const endMs = clock.monotonicMs() + (timeout ?? 10_000);
+  const names = topics.map(({ topic }) => topic);
   for (;;) {
-    try {
-      await cluster.askTopics(topics.map(({ topic }) => topic));
-      return;
-    } catch (error) {
-      if (!hasType(error, 'LEADER_NOT_AVAILABLE', 'UNKNOWN_TOPIC_OR_PARTITION')) throw error;
+    const found = await cluster.retrying((native) => native.askMetadata(names, false));
+    for (const name of names) {
+      const errorCode = found.topicErrors.get(name) ?? ErrorCode.NONE;
+      if (!errorOf(errorCode).retriable) throwIfCode(errorCode);
     }
+    if (names.every((name) => hasLeaders(found.topics.get(name)))) return;
     if (clock.monotonicMs() >= endMs) throw new KafkaJSTimeout('Timed out while waiting for topic leaders');
     await pause(timers, LEADER_POLL_MS);
   }
@@ -134,8 +135,6 @@ export async function deleteTopics(
     );
     const failed = responses.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failed !== undefined) throw protocolError(failed.errorCode);
-    for (const topic of topics) calls.cluster.targetTopics.delete(topic);
-    await calls.cluster.refreshMetadata();
   };
   await calls.atController('delete topics', attempt, ['UNKNOWN_TOPIC_OR_PARTITION']);
 }
@@ -159,6 +158,7 @@ export async function createPartitions(
         timeoutMs: timeout ?? DEFAULT_TIMEOUT_MS,
         validateOnly,
       },
+      { versions: CREATE_PARTITIONS_VERSIONS },
     );
     const failed = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failed !== undefined) throw protocolError(failed.errorCode);
@@ -185,53 +185,16 @@ export async function deleteTopicRecords(
     });
   }
   let left = partitions;
-  await calls.retrier(async () => {
-    const errors = await askToDeleteRecords(calls, topic, left);
-    left = left.filter(({ partition }) => errors.some((error) => error.partition === partition));
-    if (errors.length === 0) return;
-    const failure = new KafkaJSDeleteTopicRecordsError({ topic, partitions: errors });
-    if (failure.retriable) await calls.cluster.refreshMetadata();
-    throw failure;
+  await calls.retryingWrapped(async (cluster) => {
+    const wanted = left.map(({ partition, offset }) => ({ topic, partition, beforeOffset: Number(offset) }));
+    const outcomes = await deleteRecords(new SingleAttempt(cluster), wanted).settled();
+    const failed = left.flatMap(({ partition, offset }) => {
+      const outcome = outcomes.get(partitionKey({ topic, partition }));
+      return outcome instanceof Error
+        ? [{ partition, offset, error: toKafkaJSError(outcome) as KafkaJSError }]
+        : [];
+    });
+    left = failed;
+    if (failed.length > 0) throw new KafkaJSDeleteTopicRecordsError({ topic, partitions: failed });
   });
-}
-
-async function askToDeleteRecords(
-  calls: AdminCalls,
-  topic: string,
-  partitions: readonly SeekEntry[],
-): Promise<KafkaJSDeleteTopicRecordsErrorPartition[]> {
-  const byLeader = calls.cluster.findLeaderForPartitions(
-    topic,
-    partitions.map(({ partition }) => partition),
-  );
-  const errors = await Promise.all(
-    Object.entries(byLeader).map(async ([leader, led]) => {
-      const wanted = partitions.filter(({ partition }) => led.includes(partition));
-      const { topics } = await calls.cluster.request(
-        Number(leader),
-        { request: DeleteRecordsRequest, response: DeleteRecordsResponse },
-        {
-          topics: [
-            {
-              name: topic,
-              partitions: wanted.map(({ partition, offset }) => ({
-                partitionIndex: partition,
-                offset: Number(offset),
-              })),
-            },
-          ],
-          timeoutMs: DEFAULT_TIMEOUT_MS,
-        },
-      );
-      const failed = topics
-        .flatMap((each) => each.partitions)
-        .filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
-      return failed.map(({ partitionIndex, errorCode }) => ({
-        partition: partitionIndex,
-        offset: wanted.find(({ partition }) => partition === partitionIndex)?.offset ?? '',
-        error: protocolError(errorCode),
-      }));
-    }),
-  );
-  return errors.flat();
 }

@@ -2,29 +2,20 @@ import { getOrPut } from '../../../base/get-or-put.ts';
 import { toInt64 } from '../../../base/int64.ts';
 import type { Env } from '../../../env/env.ts';
 import { COMPRESSION_NAMES } from '../../../wire/kafka/records/batch.ts';
+import type { TopicInfo } from '../../kafka/cluster/cluster-metadata.ts';
 import { isRetriable } from '../../kafka/kafka-error.ts';
 import type { RecordMetadata as Acknowledged } from '../../kafka/producer/prepared-record.ts';
-import { Producer } from '../../kafka/producer/producer.ts';
 import type { ProducerRecord as Outgoing } from '../../kafka/producer/producer-record.ts';
 import { type TimestampFields, timestampFields } from '../../kafka/timestamp-fields.ts';
-import { type CompatCluster, clusterOptions } from '../compat-cluster.ts';
+import { type CompatCluster, clusterOptions, partitionsOf } from '../compat-cluster.ts';
 import { toKafkaJSError } from '../error-types.ts';
-import {
-  KafkaJSMetadataNotLoaded,
-  KafkaJSNonRetriableError,
-  KafkaJSNumberOfRetriesExceeded,
-} from '../errors.ts';
-import { createRetrier, retryPauseMs } from '../retrier.ts';
+import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts';
+import { MIN_BACKOFF_MS, retryPauseMs } from '../retrier.ts';
 import type { IHeaders, Message, RetryOptions } from '../types/common.ts';
 import type { PartitionerArgs, ProducerBatch, RecordMetadata, TopicMessages } from '../types/producer.ts';
+import { NativeProducer } from './native-producer.ts';
 import type { ProducerTally } from './producer-tally.ts';
 import { isTimeout, SendTimeouts } from './send-timeouts.ts';
-
-/** What one producer of ours is made for; kafkajs lets every call choose. */
-export interface SendMode {
-  readonly acks: number;
-  readonly compression: number;
-}
 
 export interface MessageSenderParts {
   readonly env: Env;
@@ -42,16 +33,17 @@ const BATCH_BYTES = 512 * 1024;
 /** Whether a record is too large is the broker's to say. */
 const MAX_REQUEST_BYTES = 128 * 1024 * 1024;
 const DEFAULT_RETRIES = 5;
-/** Brokers know so many batches of a producer again. */
-const MOST_IDEMPOTENT_IN_FLIGHT = 5;
-const LEAST_DELIVERY_TIMEOUT_MS = 120_000;
+/** Brokers recognize duplicates of so many batches of a producer. */
+const MAX_IDEMPOTENT_IN_FLIGHT = 5;
+const MIN_DELIVERY_TIMEOUT_MS = 120_000;
 
-/** Sends messages by producers of ours, one for each mode that was asked for. */
+/** Chooses the partitions of messages and hands them to native producers, in the order of the calls for each topic. */
 export class MessageSender {
   private readonly parts: MessageSenderParts;
-  private readonly producers = new Map<string, Producer>();
-  /** By topic, what resolves when all calls so far have their messages on the way. */
-  private readonly tails = new Map<string, Promise<void>>();
+  /** By `acks`, which kafkajs lets each call choose. */
+  private readonly producers = new Map<number, NativeProducer>();
+  /** By topic, while calls wait for metadata: resolves when the last of them has been handed over or has failed. */
+  private readonly tails = new Map<string, Promise<unknown>>();
   private readonly timeouts: SendTimeouts;
 
   constructor(parts: MessageSenderParts) {
@@ -60,127 +52,118 @@ export class MessageSender {
   }
 
   async sendBatch(batch: ProducerBatch): Promise<RecordMetadata[]> {
-    const { acks = -1, compression = 0, timeout, topicMessages = [] } = batch;
+    const { acks = -1, timeout } = batch;
     if (!isTimeout(timeout ?? 0)) throw new KafkaJSNonRetriableError(`Invalid timeout ${timeout}`);
-    const producer = this.producerFor({ acks, compression });
-    return this.timeouts.during(timeout, false, () => this.sendBy(producer, topicMessages, acks));
+    if (acks !== 0 && acks !== 1 && acks !== -1) throw new KafkaJSNonRetriableError(`Invalid acks ${acks}`);
+    const producer = getOrPut(this.producers, acks, () => this.createProducer({ acks }));
+    return this.timeouts.during(timeout, false, () => this.sendBy(producer, batch));
   }
 
+  /** `throwIfEnded` keeps messages that have waited for metadata out of the next transaction. */
   sendInTransaction(
-    producer: Producer,
-    { timeout, topicMessages = [] }: ProducerBatch,
+    producer: NativeProducer,
+    batch: ProducerBatch,
+    throwIfEnded: () => void,
   ): Promise<RecordMetadata[]> {
-    return this.timeouts.during(timeout, true, () => this.sendBy(producer, topicMessages, -1));
+    return this.timeouts.during(batch.timeout, true, () => this.sendBy(producer, batch, throwIfEnded));
   }
 
-  /** Places messages and sends them, behind those of earlier calls to the same topics. */
+  /** Sends the messages of all earlier calls first. */
+  async close(): Promise<void> {
+    const producers = [...this.producers.values()];
+    this.producers.clear();
+    if (producers.length > 0) await Promise.all(this.tails.values());
+    await Promise.all(producers.map((producer) => this.parts.tally.close(producer)));
+  }
+
+  createProducer(
+    mode: { acks: 0 | 1 | -1 } | { transactionalId: string; transactionTimeoutMs: number },
+  ): NativeProducer {
+    const { env, cluster, maxInFlightRequests, retry, tally } = this.parts;
+    const idempotence = this.parts.isIdempotent || 'transactionalId' in mode;
+    const common = clusterOptions(cluster.options, cluster.brokers);
+    const maxInFlight = idempotence ? MAX_IDEMPOTENT_IN_FLIGHT : Number.POSITIVE_INFINITY;
+    const options = {
+      ...common,
+      ...mode,
+      deliveryTimeoutMs: Math.max(MIN_DELIVERY_TIMEOUT_MS, 2 * (common.requestTimeoutMs ?? 0)),
+      pace: {
+        timeouts: this.timeouts,
+        retryPauseMs: (failures: number) => retryPauseMs(env, retry, failures),
+      },
+      idempotence,
+      ...(maxInFlightRequests ? { maxInFlightRequests: Math.min(maxInFlightRequests, maxInFlight) } : {}),
+      retries: Math.min(retry.retries ?? DEFAULT_RETRIES, 0x7fff_ffff),
+      retryBackoffMs: Math.max(1, retry.initialRetryTime ?? 300),
+      retryBackoffMaxMs: Math.max(MIN_BACKOFF_MS, retry.maxRetryTime ?? 30_000),
+      batchBytes: BATCH_BYTES,
+      maxRequestBytes: MAX_REQUEST_BYTES,
+      allowAutoTopicCreation: cluster.options.allowAutoTopicCreation,
+    };
+    return tally.add(new NativeProducer(env, options, retry));
+  }
+
   private async sendBy(
-    producer: Producer,
-    topicMessages: readonly TopicMessages[],
-    acks: number,
+    producer: NativeProducer,
+    { acks = -1, compression: type, topicMessages = [] }: ProducerBatch,
+    throwIfEnded?: () => void,
   ): Promise<RecordMetadata[]> {
+    const compression = COMPRESSION_NAMES[type ?? 0];
+    if (compression === undefined) throw new KafkaJSNonRetriableError(`Invalid compression type ${type}`);
     const merged = merge(topicMessages);
-    const topics = merged.map(({ topic }) => topic);
-    const started = Promise.all(topics.map((topic) => this.tails.get(topic))).then(async () => {
-      const records = await this.place(merged);
-      return { records, acknowledged: this.send(producer, records) };
+    const { records, acknowledged } = await this.inOrder(producer, [...merged.keys()], (topics) => {
+      throwIfEnded?.();
+      const placed = topics.flatMap((topic) => this.place(topic, merged.get(topic.name) ?? []));
+      return { records: placed, acknowledged: producer.sendMany(placed, { compression }) };
     });
-    const tail = started.then(
-      ({ acknowledged }) => void acknowledged.catch(() => undefined),
-      () => undefined,
-    );
-    for (const topic of topics) this.tails.set(topic, tail);
-    const { records, acknowledged } = await started;
-    return reportsOf(records, await acknowledged, acks);
-  }
-
-  /** Sends placed records by a producer of ours; what comes of it in kafkajs's errors. */
-  private async send(
-    producer: Producer,
-    records: readonly Outgoing<Buffer | string, Buffer | string>[],
-  ): Promise<Acknowledged[]> {
     try {
-      return await producer.sendMany(records);
+      return reportsOf(records, await acknowledged, acks);
     } catch (thrown) {
       const error = toKafkaJSError(thrown);
-      // Our producer has tried again by then.
+      // The native producer has used up the retries by then.
       const { retries: retryCount = DEFAULT_RETRIES, maxRetryTime: retryTime = 30_000 } = this.parts.retry;
       if (isRetriable(thrown)) throw new KafkaJSNumberOfRetriesExceeded(error, { retryCount, retryTime });
       throw error;
     }
   }
 
-  /** Chooses a partition for each message, with what is known of their topics, which is asked for until it is there. */
-  async place(
-    topicMessages: readonly TopicMessages[],
-  ): Promise<Outgoing<Buffer | string, Buffer | string>[]> {
-    const { env, cluster, retry } = this.parts;
-    const retrier = createRetrier(env, retry);
-    await retrier(async () => {
-      await cluster.addMultipleTargetTopics(topicMessages.map(({ topic }) => topic));
-      await cluster.refreshMetadataIfNecessary();
-      if (topicMessages.some(({ topic }) => cluster.findTopicPartitionMetadata(topic).length === 0)) {
-        await cluster.refreshMetadata();
-        throw new KafkaJSMetadataNotLoaded('Producing to topic without metadata');
-      }
+  /** Calls `handOver` with the metadata of the topics, after the earlier calls for any of them. */
+  private inOrder<T>(
+    producer: NativeProducer,
+    names: readonly string[],
+    handOver: (topics: readonly TopicInfo[]) => T,
+  ): T | Promise<T> {
+    const known = names.flatMap((name) => (this.tails.has(name) ? [] : (producer.knownTopic(name) ?? [])));
+    if (known.length === names.length) return handOver(known);
+    const topics = Promise.all(names.map((name) => producer.lookUpTopic(name)));
+    const earlier = names.map((name) => this.tails.get(name));
+    const done = Promise.allSettled([topics, Promise.all(earlier)]).then(async () => handOver(await topics));
+    const tail = Promise.allSettled([done]).then(() => {
+      for (const name of names) if (this.tails.get(name) === tail) this.tails.delete(name);
     });
-    const now = env.clock.nowMs();
-    return topicMessages.flatMap(({ topic, messages }) => {
-      const partitionMetadata = cluster.findTopicPartitionMetadata(topic);
-      return messages.map((message) => {
-        const partition = Number(this.parts.partitioner({ topic, partitionMetadata, message }));
-        return { topic, partition, ...contentOf(message, now) };
-      });
+    for (const name of names) this.tails.set(name, tail);
+    return done;
+  }
+
+  private place(info: TopicInfo, messages: readonly Message[]): Outgoing<Buffer | string, Buffer | string>[] {
+    const { name: topic } = info;
+    const partitionMetadata = partitionsOf(info);
+    const nowMs = this.parts.env.clock.nowMs();
+    return messages.map((message) => {
+      const partition = Number(this.parts.partitioner({ topic, partitionMetadata, message }));
+      return { topic, partition, ...contentOf(message, nowMs) };
     });
-  }
-
-  async close(): Promise<void> {
-    const producers = [...this.producers.values()];
-    this.producers.clear();
-    await Promise.all(producers.map((producer) => this.parts.tally.close(producer)));
-  }
-
-  private producerFor(mode: SendMode): Producer {
-    const { env, tally } = this.parts;
-    return getOrPut(this.producers, JSON.stringify(mode), () =>
-      tally.add(new Producer(env, this.optionsFor(mode))),
-    );
-  }
-
-  /** The options of a producer of ours that does what was asked for. */
-  optionsFor({ acks, compression }: SendMode, isIdempotent = this.parts.isIdempotent) {
-    const { env, cluster, maxInFlightRequests, retry } = this.parts;
-    const codec = COMPRESSION_NAMES[compression];
-    if (codec === undefined) throw new KafkaJSNonRetriableError(`Invalid compression type ${compression}`);
-    if (acks !== 0 && acks !== 1 && acks !== -1) throw new KafkaJSNonRetriableError(`Invalid acks ${acks}`);
-    const common = clusterOptions(cluster.options, cluster.brokers);
-    const mostInFlight = isIdempotent ? MOST_IDEMPOTENT_IN_FLIGHT : Number.POSITIVE_INFINITY;
-    return {
-      ...common,
-      deliveryTimeoutMs: Math.max(LEAST_DELIVERY_TIMEOUT_MS, 2 * (common.requestTimeoutMs ?? 0)),
-      pace: {
-        timeouts: this.timeouts,
-        retryPauseMs: (failures: number) => retryPauseMs(env, retry, failures),
-      },
-      acks,
-      compression: codec,
-      idempotence: isIdempotent,
-      ...(maxInFlightRequests ? { maxInFlightRequests: Math.min(maxInFlightRequests, mostInFlight) } : {}),
-      retries: Math.min(retry.retries ?? DEFAULT_RETRIES, 0x7fff_ffff),
-      retryBackoffMs: retry.initialRetryTime ?? 300,
-      retryBackoffMaxMs: retry.maxRetryTime ?? 30_000,
-      batchBytes: BATCH_BYTES,
-      maxRequestBytes: MAX_REQUEST_BYTES,
-      allowAutoTopicCreation: cluster.options.allowAutoTopicCreation,
-    } as const;
   }
 }
 
-/** One entry for a topic, in the order in which topics come first. */
-function merge(topicMessages: readonly TopicMessages[]): TopicMessages[] {
+/** The messages of each topic, in the order in which the topics first appear. */
+function merge(topicMessages: readonly TopicMessages[]): Map<string, Message[]> {
   const merged = new Map<string, Message[]>();
-  for (const { topic, messages } of topicMessages) getOrPut(merged, topic, () => []).push(...messages);
-  return [...merged].map(([topic, messages]) => ({ topic, messages }));
+  for (const { topic, messages } of topicMessages) {
+    const list = getOrPut(merged, topic, () => []);
+    for (const message of messages) list.push(message);
+  }
+  return merged;
 }
 
 function contentOf(message: Message, nowMs: number) {

@@ -13,10 +13,9 @@ export class ProducerTally {
     return producer;
   }
 
-  async close(producer: Producer | undefined, options?: Parameters<Producer['close']>[0]): Promise<void> {
-    if (producer === undefined) return;
+  async close(producer: Producer): Promise<void> {
     try {
-      await producer.close(options);
+      await producer.close();
     } finally {
       if (this.open.delete(producer)) this.ofClosed = sum(this.ofClosed, producer.metrics());
     }

@@ -41,9 +41,10 @@ export interface ProducerParts {
 }
 
 /**
- * kafkajs's producer, upon ours: messages of calls at the same time share batches and requests.
+ * kafkajs's producer on the native one: concurrent calls share batches and requests. Of `connect` and `disconnect` the
+ * last call decides, awaited or not.
  *
- *     disconnected --connect--> connected --disconnect: what is under way is sent--> disconnected
+ *     disconnected --connect--> connected --disconnect--> disconnecting --earlier sends done--> disconnected
  */
 export class CompatProducer implements Producer {
   readonly events = PRODUCER_EVENTS;
@@ -55,6 +56,8 @@ export class CompatProducer implements Producer {
   private status: 'connected' | 'disconnecting' | 'disconnected' = 'disconnected';
   /** From `disconnect` to the next `connect`. */
   private isClosed = false;
+  /** The last call of `disconnect`. */
+  private disconnecting: Promise<void> | undefined;
 
   /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
   constructor(parts: ProducerParts, config: ProducerConfig) {
@@ -81,9 +84,10 @@ export class CompatProducer implements Producer {
     if (transactionalId) {
       this.transactions = new Transactions({
         sender: this.sender,
-        parts: senderParts,
+        tally: senderParts.tally,
         transactionalId,
         transactionTimeoutMs: transactionTimeout,
+        connect: () => this.connectCluster(),
         check: (batch) => this.check(batch, true),
         committedOf: parts.committedOf,
       });
@@ -100,19 +104,16 @@ export class CompatProducer implements Producer {
 
   async connect(): Promise<void> {
     this.isClosed = false;
-    await this.parts.cluster.connect();
+    if (!(await this.connectCluster())) return;
     this.status = 'connected';
     this.parts.instrumentation.emit(this.events.CONNECT);
   }
 
-  async disconnect(): Promise<void> {
+  disconnect(): Promise<void> {
     this.status = 'disconnecting';
     this.isClosed = true;
-    await this.transactions?.close();
-    await this.sender.close();
-    await this.parts.cluster.disconnect();
-    this.status = 'disconnected';
-    this.parts.instrumentation.emit(this.events.DISCONNECT);
+    this.disconnecting = this.close(this.disconnecting);
+    return this.disconnecting;
   }
 
   isIdempotent(): boolean {
@@ -132,6 +133,7 @@ export class CompatProducer implements Producer {
     if (this.transactions === undefined) {
       throw new KafkaJSNonRetriableError('Must provide transactional id for transactional producer');
     }
+    if (this.isClosed) throw new KafkaJSError('The producer is disconnected');
     return this.transactions.begin();
   }
 
@@ -141,6 +143,21 @@ export class CompatProducer implements Producer {
 
   logger(): Logger {
     return this.log;
+  }
+
+  /** Returns false if `disconnect` has been called meanwhile. */
+  private async connectCluster(): Promise<boolean> {
+    const { disconnecting } = this;
+    await disconnecting;
+    if (this.disconnecting === disconnecting) await this.parts.cluster.connect();
+    return this.disconnecting === disconnecting;
+  }
+
+  private async close(earlier: Promise<void> | undefined): Promise<void> {
+    await Promise.all([earlier, this.transactions?.close(), this.sender.close()]);
+    await this.parts.cluster.disconnect();
+    this.status = 'disconnected';
+    this.parts.instrumentation.emit(this.events.DISCONNECT);
   }
 
   private check(batch: ProducerBatch, isIdempotent: boolean): void {

@@ -1,41 +1,49 @@
-import { Producer } from '../../kafka/producer/producer.ts';
+import { getOrPut } from '../../../base/get-or-put.ts';
 import type { OffsetTable } from '../consumer/offset-tracker.ts';
 import { toKafkaJSError } from '../error-types.ts';
-import { KafkaJSNonRetriableError } from '../errors.ts';
+import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
 import type { Offsets } from '../types/common.ts';
 import type { ProducerBatch, RecordMetadata, Transaction } from '../types/producer.ts';
-import type { MessageSender, MessageSenderParts } from './message-sender.ts';
+import type { MessageSender } from './message-sender.ts';
+import type { NativeProducer, Predecessor } from './native-producer.ts';
+import type { ProducerTally } from './producer-tally.ts';
 
 export interface TransactionsParts {
   readonly sender: MessageSender;
-  readonly parts: MessageSenderParts;
+  readonly tally: ProducerTally;
   readonly transactionalId: string;
   readonly transactionTimeoutMs: number;
+  readonly connect: () => Promise<unknown>;
   /** Throws what is wrong with a batch, or with the producer. */
   readonly check: (batch: ProducerBatch) => void;
   readonly committedOf: (groupId: string) => OffsetTable;
 }
 
-class LenientProducer extends Producer {
-  protected override recordRefused(): void {
-    // In kafkajs a send that has failed leaves it to the program whether to commit.
-  }
+/** One transaction, from the call of `transaction()` on. */
+interface Current {
+  /** `ended` from the call of `abort` on. */
+  phase: 'open' | 'committing' | 'ended';
+  /** The last call of `commit` or `abort`. */
+  ending?: Promise<void>;
+  /** Calls of `send` and `sendOffsets` that have not settled. */
+  readonly calls: Set<Promise<unknown>>;
+  /** Restores the offsets that consumers took for committed before `sendOffsets`. */
+  readonly undo: (() => void)[];
 }
 
 /**
- * The transactions of one producer, one after another, upon one transactional producer of ours.
+ * The transactions of one producer, one after another, on one native producer. That is replaced only after `disconnect`
+ * or a fatal error, and its replacement is fenced if it was.
  *
- *     ended --begin--> active --commit, abort--> ended
- *
- * A producer of ours has one codec. When a transaction begins with another one, the producer is made anew, which
- * fences the old one; within a transaction the first call's codec stays.
+ *     open --commit--> committing --committed--> ended
+ *     committing --failed--> open --abort, disconnect--> ended
  */
 export class Transactions {
   private readonly given: TransactionsParts;
-  private producer: Producer | undefined;
-  private codec = 0;
-  private hasSent = false;
-  private current: object | undefined;
+  private producer: NativeProducer | undefined;
+  private predecessor: Predecessor | undefined;
+  private retiring: Promise<void> = Promise.resolve();
+  private current: Current | undefined;
 
   constructor(given: TransactionsParts) {
     this.given = given;
@@ -47,84 +55,100 @@ export class Transactions {
         'There is already an ongoing transaction for this producer. Please end the transaction before beginning another.',
       );
     }
-    const own = {};
+    const own: Current = { phase: 'open', calls: new Set(), undo: [] };
     this.current = own;
-    this.hasSent = false;
     try {
-      await this.open(this.codec);
+      return this.transactionOf(own, await this.open(own));
     } catch (error) {
-      this.current = undefined;
-      throw error;
-    }
-    return this.transactionOf(own);
-  }
-
-  async close(): Promise<void> {
-    await this.given.parts.tally.close(this.producer);
-    this.producer = undefined;
-    this.current = undefined;
-  }
-
-  private transactionOf(own: object): Transaction {
-    const isActive = (): boolean => this.current === own;
-    const guarded =
-      <A extends unknown[], R>(call: (...args: A) => Promise<R>) =>
-      async (...args: A): Promise<R> => {
-        if (!isActive()) throw new KafkaJSNonRetriableError('Cannot continue to use transaction once ended');
-        return call(...args);
-      };
-    const sendBatch = guarded((batch: ProducerBatch) => this.send(batch));
-    return {
-      send: ({ topic, messages, ...how }) => sendBatch({ ...how, topicMessages: [{ topic, messages }] }),
-      sendBatch,
-      sendOffsets: guarded((offsets) => this.sendOffsets(offsets)),
-      commit: guarded(() => this.end((producer) => producer.commitTransaction())),
-      abort: guarded(() => this.abort()),
-      isActive,
-    };
-  }
-
-  /** A producer of this codec, in a transaction. */
-  private async open(codec: number): Promise<Producer> {
-    const { parts, sender, transactionalId, transactionTimeoutMs } = this.given;
-    try {
-      if (this.producer !== undefined && this.codec !== codec) {
-        await parts.tally.close(this.producer);
-        this.producer = undefined;
-      }
-      if (this.producer === undefined) {
-        const mode = sender.optionsFor({ acks: -1, compression: codec }, true);
-        const { env } = parts;
-        const producer = new LenientProducer(env, {
-          ...mode,
-          transactionalId,
-          transactionTimeoutMs,
-        });
-        this.codec = codec;
-        this.producer = parts.tally.add(producer);
-        await producer.initTransactions();
-      }
-      this.producer.beginTransaction();
-      return this.producer;
-    } catch (error) {
-      await this.given.parts.tally.close(this.producer);
-      this.producer = undefined;
+      this.release(own);
       throw toKafkaJSError(error);
     }
   }
 
-  private async send(batch: ProducerBatch): Promise<RecordMetadata[]> {
-    this.given.check(batch);
-    const { compression = this.codec } = batch;
-    const producer =
-      !this.hasSent && compression !== this.codec ? await this.open(compression) : this.producer;
-    if (producer === undefined) throw new KafkaJSNonRetriableError('The producer is disconnected');
-    this.hasSent = true;
-    return this.given.sender.sendInTransaction(producer, batch);
+  /** Waits for a commit or abort in progress, and aborts a transaction that is open. */
+  async close(): Promise<void> {
+    const own = this.current;
+    if (own?.phase === 'open') this.giveUp(own);
+    // Its caller gets the error.
+    else await own?.ending?.catch(() => this.giveUp(own));
+    if (own !== undefined) this.release(own);
+    await this.retire();
   }
 
-  private async sendOffsets(offsets: Offsets & { consumerGroupId: string }): Promise<void> {
-    const { consumerGroupId: groupId, topics } = offsets;
+  private async open(own: Current): Promise<NativeProducer> {
+    const { sender, connect, transactionalId, transactionTimeoutMs } = this.given;
+    const throwIfDisconnected = (): void => {
+      if (own.phase === 'ended') throw new KafkaJSError('The producer is disconnected');
+    };
+    await connect();
+    throwIfDisconnected();
+    await (this.producer?.hasFailed === true ? this.retire() : this.retiring);
+    throwIfDisconnected();
+    this.producer ??= sender.createProducer({ transactionalId, transactionTimeoutMs });
+    const { producer } = this;
+    await producer.prepareTransaction(this.predecessor);
+    throwIfDisconnected();
+    producer.beginTransaction();
+    return producer;
+  }
+
+  private retire(): Promise<void> {
+    const { producer } = this;
+    if (producer === undefined) return this.retiring;
+    this.producer = undefined;
+    this.retiring = this.given.tally.close(producer).then(() => {
+      this.predecessor = producer.asPredecessor ?? this.predecessor;
+    });
+    return this.retiring;
+  }
+
+  private transactionOf(own: Current, producer: NativeProducer): Transaction {
+    const isActive = (): boolean => own.phase === 'open';
+    const guarded =
+      <A extends unknown[], R>(call: (...args: A) => Promise<R>) =>
+      async (...args: A): Promise<R> => {
+        if (!isActive()) throw ended();
+        try {
+          return await call(...args);
+        } catch (error) {
+          throw toKafkaJSError(error);
+        }
+      };
+    const tracked = <R>(call: Promise<R>): Promise<R> => {
+      own.calls.add(call);
+      return call.finally(() => own.calls.delete(call));
+    };
+    const ending = (call: Promise<void>): Promise<void> => {
+      own.ending = call;
+      return call;
+    };
+    const sendBatch = guarded((batch: ProducerBatch) => tracked(this.send(own, producer, batch)));
+    return {
+      send: ({ topic, messages, ...how }) => sendBatch({ ...how, topicMessages: [{ topic, messages }] }),
+      sendBatch,
+      sendOffsets: guarded((offsets) => tracked(this.sendOffsets(own, producer, offsets))),
+      commit: guarded(() => ending(this.commit(own, producer))),
+      abort: guarded(() => ending(this.abort(own, producer))),
+      isActive,
+    };
+  }
+
+  private async send(
+    own: Current,
+    producer: NativeProducer,
+    batch: ProducerBatch,
+  ): Promise<RecordMetadata[]> {
+    this.given.check(batch);
+    return this.given.sender.sendInTransaction(producer, batch, () => {
+      if (own.phase === 'ended') throw ended();
+    });
+  }
+
+  private async sendOffsets(
+    own: Current,
+    producer: NativeProducer,
+    { consumerGroupId: groupId, topics }: Offsets & { consumerGroupId: string },
+  ): Promise<void> {
     if (!groupId) throw new KafkaJSNonRetriableError('Missing consumerGroupId');
     if (!topics) throw new KafkaJSNonRetriableError('Missing offset topics');
     const entries = topics.flatMap(({ topic, partitions }) =>
@@ -134,38 +158,55 @@ export class Transactions {
         offset: Number(offset),
       })),
     );
-    try {
-      await this.producer?.sendOffsetsToTransaction(entries, { groupId });
-    } catch (error) {
-      throw toKafkaJSError(error);
-    }
-    this.hasSent = true;
+    await producer.sendOffsetsToTransaction(entries, { groupId });
+    if (own.phase === 'ended') return;
     // A consumer of the same `Kafka` need not commit them again.
-    const committed = this.given.committedOf(groupId);
     for (const { topic, partition, offset } of entries) {
-      committed.set(topic, (committed.get(topic) ?? new Map<number, number>()).set(partition, offset));
+      const committed = getOrPut(this.given.committedOf(groupId), topic, () => new Map<number, number>());
+      const before = committed.get(partition);
+      committed.set(partition, offset);
+      own.undo.push(() => {
+        if (committed.get(partition) !== offset) return;
+        if (before === undefined) committed.delete(partition);
+        else committed.set(partition, before);
+      });
     }
   }
 
-  /** What this producer cannot end is aborted when the next one begins under the same id. */
-  private async abort(): Promise<void> {
-    const { producer } = this;
+  /** Fails if an earlier call fails that had not settled yet: the program could not take that failure into account. */
+  private async commit(own: Current, producer: NativeProducer): Promise<void> {
+    own.phase = 'committing';
     try {
-      await this.end((current) => current.abortTransaction());
+      await Promise.all(own.calls);
+      await producer.commitTransaction();
     } catch (error) {
-      this.current = undefined;
-      this.producer = undefined;
-      await this.given.parts.tally.close(producer, { timeoutMs: 0 });
+      own.phase = 'open';
       throw error;
     }
+    this.release(own);
   }
 
-  private async end(how: (producer: Producer) => Promise<void>): Promise<void> {
+  /** If the abort fails, the next transaction waits for it or repeats it. */
+  private async abort(own: Current, producer: NativeProducer): Promise<void> {
+    this.giveUp(own);
     try {
-      if (this.producer !== undefined) await how(this.producer);
-    } catch (error) {
-      throw toKafkaJSError(error);
+      await producer.abortTransaction();
+    } finally {
+      this.release(own);
     }
-    this.current = undefined;
   }
+
+  private giveUp(own: Current): void {
+    own.phase = 'ended';
+    for (const undo of own.undo.splice(0).reverse()) undo();
+  }
+
+  private release(own: Current): void {
+    own.phase = 'ended';
+    if (this.current === own) this.current = undefined;
+  }
+}
+
+function ended(): Error {
+  return new KafkaJSNonRetriableError('Cannot continue to use transaction once ended');
 }
