@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ClientMetrics } from './consumer-metrics.ts';
-import type { ConsumerSettings } from './consumer-options.ts';
+import type { ConsumerSettings, OffsetReset } from './consumer-options.ts';
 import type { ConsumerTraces } from './consumer-traces.ts';
 import type { Subscription } from './subscription.ts';
 
@@ -19,4 +19,6 @@ export interface ConsumerContext {
   fail(error: unknown): void;
   /** What is known of the cluster is outdated. */
   refreshMetadata(): void;
+  /** @internal Replaces `autoOffsetReset`: kafkajs has a policy per topic. */
+  resetPolicyOf?(topic: string): OffsetReset;
 }

@@ -2,6 +2,7 @@ import { getOrPut } from '../../../base/get-or-put.ts';
 import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
 import type { AssignedPartition, ResetTarget } from './assigned-partition.ts';
+import type { OffsetReset } from './consumer-options.ts';
 import type { ConsumerContext } from './consumer-ports.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import type { CommittedOffsets } from './group/committed-offsets.ts';
@@ -127,6 +128,7 @@ export class Positions {
       if (partition.phase !== 'unknown' && isUnchanged) continue;
       if (partition.perhapsCommitted !== undefined && known?.offset !== partition.perhapsCommitted)
         partition.jump(partition.position, partition.positionEpoch);
+      else if (known?.offset === EARLIEST_TIMESTAMP) partition.reset('earliest');
       else if (known !== undefined) {
         partition.jump(known.offset, known.leaderEpoch);
         partition.leaderEpoch = -1;
@@ -176,9 +178,13 @@ export class Positions {
     this.resetByPolicy(partition, `offset ${position} is not there, or not any more`);
   }
 
+  private policyOf({ topic }: AssignedPartition): OffsetReset {
+    return this.context.resetPolicyOf?.(topic) ?? this.context.settings.autoOffsetReset;
+  }
+
   /** Rejects who asks for records when there is no policy. */
   private resetByPolicy(partition: AssignedPartition, why: string): void {
-    const { autoOffsetReset } = this.context.settings;
+    const autoOffsetReset = this.policyOf(partition);
     if (autoOffsetReset !== 'none') {
       partition.reset(autoOffsetReset);
       return;
@@ -194,7 +200,7 @@ export class Positions {
 
   /** The log was cut off below the position: records that were handed out are gone (KIP-320). */
   private truncate(partition: AssignedPartition, endOffset: number | undefined): void {
-    const { autoOffsetReset } = this.context.settings;
+    const autoOffsetReset = this.policyOf(partition);
     if (autoOffsetReset === 'none') {
       this.hold(partition);
       this.context.fail(

@@ -46,6 +46,14 @@ const ASK_AGAIN: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_SERVER_ERROR,
 ]);
 
+/** @internal Lets the kafkajs facade emit its events and limit prefetching. */
+export interface FetchHooks {
+  /** Whether to send a fetch now for these partitions of one broker. */
+  mayFetch(partitions: readonly AssignedPartition[]): boolean;
+  started(nodeId: number): void;
+  ended(nodeId: number): void;
+}
+
 /**
  * Asks brokers for the records of assigned partitions, one fetch under way per broker, ahead of what is handed out.
  * What waits is bounded: a broker is not asked while one of its partitions has `maxPartitionFetchBytes` waiting, and
@@ -54,6 +62,7 @@ const ASK_AGAIN: ReadonlySet<number> = new Set([
  */
 export class Fetcher {
   private readonly context: ConsumerContext;
+  private readonly hooks: FetchHooks | undefined;
   private readonly sessions = new Map<number, FetchSession>();
   private readonly busy = new Set<number>();
   private readonly notBeforeMs = new Map<number, number>();
@@ -62,14 +71,17 @@ export class Fetcher {
   /** The row of those that have something to hand out. */
   private readonly line: AssignedPartition[] = [];
 
-  constructor(context: ConsumerContext) {
+  constructor(context: ConsumerContext, hooks?: FetchHooks) {
     this.context = context;
+    this.hooks = hooks;
   }
 
   /** Asks those brokers that have something to be asked for. */
   pump(): void {
     if (this.context.cluster.isClosed) return;
-    for (const [nodeId, partitions] of this.askable()) void this.fetch(nodeId, partitions);
+    for (const [nodeId, partitions] of this.askable()) {
+      if (this.hooks?.mayFetch(partitions) !== false) void this.fetch(nodeId, partitions);
+    }
   }
 
   /** The next partition that has something to hand out, those in turn. */
@@ -179,7 +191,7 @@ export class Fetcher {
     return leader?.id;
   }
 
-  private async fetch(nodeId: number, partitions: readonly AssignedPartition[]): Promise<void> {
+  private async fetch(nodeId: number, partitions: AssignedPartition[]): Promise<void> {
     const { cluster, metrics } = this.context;
     const { clock } = cluster.env;
     const session = getOrPut(this.sessions, nodeId, () => new FetchSession());
@@ -188,9 +200,12 @@ export class Fetcher {
       const { jumps, fetchOffset, leaderEpoch } = partition;
       asked.set(String(partition), { partition, jumps, fetchOffset, leaderEpoch });
     }
+    // A broker fills its response in the order of the request. It rotates that order only within a fetch session.
+    partitions.sort((a, b) => a.fetchedAtMs - b.fetchedAtMs);
     const request = session.next(partitions.map((partition) => this.wanted(partition)));
     this.busy.add(nodeId);
     const startMs = clock.monotonicMs();
+    this.hooks?.started(nodeId);
     try {
       const { response, version } = await this.ask(nodeId, request, session.usesTopicIds);
       metrics.fetched(0, clock.monotonicMs() - startMs);
@@ -207,6 +222,7 @@ export class Fetcher {
       this.requestFailed(nodeId, error);
     } finally {
       this.busy.delete(nodeId);
+      this.hooks?.ended(nodeId);
       this.context.drive();
     }
   }

@@ -54,6 +54,8 @@ const NOTHING = Buffer.alloc(0);
 export class RecordDecoder<R> {
   /** Where to go on after what has been given and passed over. */
   nextOffset: number;
+  /** @internal The batch of the last record. */
+  batch: RecordBatch | undefined;
   private readonly source: FetchedRecords;
   private readonly make: MakeRecord<R>;
   private readonly aborted: AbortedTransactions | undefined;
@@ -156,6 +158,7 @@ export class RecordDecoder<R> {
   }
 
   private open(batch: RecordBatch): void {
+    this.batch = batch;
     this.raw.timestampType = batch.timestampType;
     this.raw.leaderEpoch = batch.leaderEpoch;
     this.batchEnd = batch.nextOffset;

@@ -8,7 +8,8 @@ import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
 import { isRefusal } from '../../network/authentication-error.ts';
 import type { GroupMetadata } from '../consumer-offsets.ts';
 import { type Assignor, type MemberAssignment, protocolOf } from './assignors/assignor.ts';
-import { ClassicRequests, type Joined } from './classic-requests.ts';
+import type { ClassicHooks } from './classic-hooks.ts';
+import { ClassicRequests, type Joined, type JoinOptions } from './classic-requests.ts';
 import { decodeAssignment, encodeSubscription } from './consumer-protocol.ts';
 import { GroupLeader } from './group-leader.ts';
 import type { Goodbye, GroupMembership, MembershipHost } from './group-membership.ts';
@@ -51,6 +52,8 @@ export class ClassicMembership implements GroupMembership {
   private readonly cluster: Cluster;
   private readonly options: ClassicOptions;
   private readonly host: MembershipHost;
+  private readonly hooks: ClassicHooks | undefined;
+  private readonly rebalanceTimeoutMs: number;
   private readonly requests: ClassicRequests;
   private readonly leader: GroupLeader;
   private readonly cooperative: boolean;
@@ -71,18 +74,21 @@ export class ClassicMembership implements GroupMembership {
   private joins = 0;
   private joining: Promise<void> = Promise.resolve();
   private heartbeats: Timer | undefined;
-  private heartbeatUnderWay = false;
+  private heartbeatInFlight: Promise<void> | undefined;
+  private heartbeatSentMs = 0;
   private wasPolled = true;
   private polledAtMs = 0;
 
-  constructor(cluster: Cluster, options: ClassicOptions, host: MembershipHost) {
+  constructor(cluster: Cluster, options: ClassicOptions, host: MembershipHost, hooks?: ClassicHooks) {
     this.cluster = cluster;
     this.options = options;
     this.host = host;
-    this.tenure = new Tenure(options.maxPollIntervalMs);
+    this.hooks = hooks;
+    this.rebalanceTimeoutMs = hooks?.rebalanceTimeoutMs ?? options.maxPollIntervalMs;
+    this.tenure = new Tenure(this.rebalanceTimeoutMs);
     this.requests = new ClassicRequests(cluster, options.groupId);
     this.leader = new GroupLeader(cluster, options, host.subscription);
-    this.cooperative = protocolOf(options.assignors) === 'cooperative';
+    this.cooperative = hooks?.assignment.isCooperative ?? protocolOf(options.assignors) === 'cooperative';
   }
 
   get needsTurn(): boolean {
@@ -96,6 +102,31 @@ export class ClassicMembership implements GroupMembership {
       default:
         return false;
     }
+  }
+
+  get isJoining(): boolean {
+    return this.state === 'joining';
+  }
+
+  /** Whether other members may own the partitions that the next turn will drop. */
+  get isLost(): boolean {
+    return this.lost;
+  }
+
+  get mustRejoin(): boolean {
+    return this.rejoinReason !== undefined;
+  }
+
+  get hasFailed(): boolean {
+    return this.state === 'failed';
+  }
+
+  /** For callers that block the event loop, and with it the timer: the heartbeat to wait for, if one is overdue. */
+  heartbeatIfOverdue(nowMs: number): Promise<void> | undefined {
+    if (nowMs <= this.heartbeatSentMs + this.options.heartbeatIntervalMs) return undefined;
+    if (this.heartbeats === undefined || this.isJoining) return undefined;
+    this.beat();
+    return this.heartbeatInFlight;
   }
 
   get identity(): GroupMetadata {
@@ -207,6 +238,7 @@ export class ClassicMembership implements GroupMembership {
           return;
         }
         failures = isRebalance(error) ? 0 : failures + 1;
+        if (failures > 0) this.hooks?.onRetry();
         const waitMs = backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, failures);
         if (failures > 0) await pause(env.timers, waitMs);
       }
@@ -215,23 +247,12 @@ export class ClassicMembership implements GroupMembership {
 
   /** Undefined when it has got a member id to come back with. */
   private async joinOnce(attempt: number, reason: string): Promise<MemberAssignment | undefined> {
-    const { subscription } = this.host;
-    const topics = subscription.topics;
     this.joinedTopics = this.topicsNow();
     const answer = await this.requests.join(this.identity, {
       sessionTimeoutMs: this.options.sessionTimeoutMs,
-      rebalanceTimeoutMs: this.options.maxPollIntervalMs,
+      rebalanceTimeoutMs: this.rebalanceTimeoutMs,
       reason,
-      protocols: this.options.assignors.map((assignor) => ({
-        name: assignor.name,
-        metadata: encodeSubscription({
-          topics: [...topics],
-          userData: assignor.userData?.(topics) ?? null,
-          ownedPartitions: [...subscription.partitions],
-          generationId: this.generationId,
-          rackId: this.options.clientRack === '' ? null : this.options.clientRack,
-        }),
-      })),
+      protocols: this.protocols(),
     });
     if (attempt !== this.attempt) {
       await this.leaveAsVoid(answer);
@@ -239,16 +260,35 @@ export class ClassicMembership implements GroupMembership {
     }
     this.memberId = answer.memberId;
     if (answer.errorCode === ErrorCode.MEMBER_ID_REQUIRED) return undefined;
+    // A static member that misses a rebalance stays a member, but others may have owned its partitions in between.
+    if (this.host.subscription.size > 0 && answer.generationId > this.generationId + 1) this.lost = true;
     this.generationId = answer.generationId;
     this.protocolName = answer.protocolName;
     this.startHeartbeats();
     const isLeader = answer.leader === answer.memberId;
-    const assignments = isLeader ? await this.leader.assign(answer) : this.leader.follow();
+    const custom = this.hooks?.assignment;
+    const assignments = isLeader ? await this.leader.assign(answer, custom) : this.leader.follow();
     const askedMs = this.cluster.env.clock.monotonicMs();
     const bytes = await this.requests.sync(this.identity, answer.protocolName, assignments);
     const { sessionTimeoutMs, heartbeatIntervalMs } = this.options;
     if (attempt === this.attempt) this.tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
-    return readAssignment(bytes, this.options.groupId);
+    return custom?.readAssignment(bytes, answer) ?? readAssignment(bytes, this.options.groupId);
+  }
+
+  private protocols(): JoinOptions['protocols'] {
+    const { topics, partitions } = this.host.subscription;
+    const own = {
+      topics: [...topics],
+      userData: null,
+      ownedPartitions: [...partitions],
+      generationId: this.generationId,
+      rackId: this.options.clientRack === '' ? null : this.options.clientRack,
+    };
+    if (this.hooks !== undefined) return this.hooks.assignment.protocols(own);
+    return this.options.assignors.map((assignor) => ({
+      name: assignor.name,
+      metadata: encodeSubscription({ ...own, userData: assignor.userData?.(topics) ?? null }),
+    }));
   }
 
   /** The consumer was closed while it was joining: nobody is to wait for this member. */
@@ -289,7 +329,8 @@ export class ClassicMembership implements GroupMembership {
 
   private startHeartbeats(): void {
     this.wasPolled = true;
-    const { timers } = this.cluster.env;
+    const { timers, clock } = this.cluster.env;
+    this.heartbeatSentMs = clock.monotonicMs();
     const { heartbeatIntervalMs } = this.options;
     this.heartbeats ??= together(
       timers.every(heartbeatIntervalMs, () => this.beat(), { inBackground: true }),
@@ -314,7 +355,9 @@ export class ClassicMembership implements GroupMembership {
       void this.leaveForNow();
       return;
     }
-    if (!this.heartbeatUnderWay) void this.heartbeat();
+    this.heartbeatInFlight ??= this.heartbeat().finally(() => {
+      this.heartbeatInFlight = undefined;
+    });
   }
 
   private async heartbeat(): Promise<void> {
@@ -323,18 +366,19 @@ export class ClassicMembership implements GroupMembership {
     const askedMs = this.cluster.env.clock.monotonicMs();
     const isStale = (): boolean =>
       identity.memberId !== this.memberId || identity.generationId !== this.generationId;
-    this.heartbeatUnderWay = true;
+    this.heartbeatSentMs = askedMs;
     try {
       await this.requests.heartbeat(identity, sessionTimeoutMs);
-      if (!isStale()) tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
+      if (isStale()) return;
+      tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
+      this.hooks?.onHeartbeat();
     } catch (error) {
       if (isStale()) return;
       if (isRebalance(error)) tenure.prolong(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
       if (this.state === 'joining') return;
       if (error instanceof BrokerError) this.refused(error.errorCode, 'a heartbeat');
       else if (!isRetriable(error)) this.fail(error);
-    } finally {
-      this.heartbeatUnderWay = false;
+      if (isRetriable(error)) this.hooks?.onRetry();
     }
   }
 

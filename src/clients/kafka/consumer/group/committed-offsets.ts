@@ -9,6 +9,7 @@ import type { Cluster, RetryOptions } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import { BrokerError, isRetriable, KafkaError, throwIfError } from '../../kafka-error.ts';
 import type { CommittedPosition, GroupMetadata, OffsetToCommit } from '../consumer-offsets.ts';
+import { EARLIEST_TIMESTAMP } from '../list-offsets.ts';
 
 const COMMIT = { request: OffsetCommitRequest, response: OffsetCommitResponse };
 const FETCH = { request: OffsetFetchRequest, response: OffsetFetchResponse };
@@ -33,6 +34,8 @@ export interface CommitPorts {
   readonly groupId: string;
   /** Whether identities are those of the new protocol (KIP-848): reading offsets shows them then, too. */
   readonly hasEpochs: boolean;
+  /** @internal Whether an offset of -2, which kafkajs commits to mean the beginning, is returned instead of ignored. */
+  readonly keepsEarliest?: boolean;
   identity(): GroupMetadata;
   /** Whom to commit as, once that is certain. */
   settled(): Promise<GroupMetadata>;
@@ -147,7 +150,8 @@ export class CommittedOffsets {
         const key = `${name}-${one.partitionIndex}`;
         if (one.errorCode !== ErrorCode.NONE)
           errors.set(key, new BrokerError(one.errorCode, `offset of group ${groupId} in ${key}`));
-        if (one.errorCode !== ErrorCode.NONE || one.committedOffset < 0) continue;
+        const isEarliest = this.ports.keepsEarliest === true && one.committedOffset === EARLIEST_TIMESTAMP;
+        if (one.errorCode !== ErrorCode.NONE || (one.committedOffset < 0 && !isEarliest)) continue;
         offsets.set(key, {
           offset: Number(one.committedOffset),
           leaderEpoch: one.committedLeaderEpoch,

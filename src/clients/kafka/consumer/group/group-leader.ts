@@ -9,6 +9,7 @@ import type {
   MemberAssignment,
   MemberSubscription,
 } from './assignors/assignor.ts';
+import type { CustomAssignment, EncodedAssignments } from './classic-hooks.ts';
 import type { Joined } from './classic-requests.ts';
 import { decodeSubscription, encodeAssignment } from './consumer-protocol.ts';
 
@@ -18,8 +19,6 @@ interface LeaderOptions {
   readonly allowAutoCreateTopics: boolean;
   readonly clientRack: string;
 }
-
-export type EncodedAssignments = readonly { readonly memberId: string; readonly assignment: Buffer }[];
 
 /** What the leader of a classic group does for all: divides the partitions, and watches for others to divide. */
 export class GroupLeader {
@@ -43,16 +42,18 @@ export class GroupLeader {
   }
 
   /** Divides the partitions by the assignor that all members have, and gives each member's share. */
-  async assign(joined: Joined): Promise<EncodedAssignments> {
+  async assign(joined: Joined, custom?: CustomAssignment): Promise<EncodedAssignments> {
+    if (custom !== undefined) {
+      await this.watch(new Set(joined.members.flatMap(({ metadata }) => custom.topicsOf(metadata))));
+      return joined.skipAssignment ? [] : custom.assign(joined);
+    }
     const assignor = this.options.assignors.find(({ name }) => name === joined.protocolName);
     if (assignor === undefined) {
       throw new BrokerError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, `assignor ${joined.protocolName}`);
     }
     const members = joined.members.map((member) => this.subscriptionOf(member));
     const wanted = new Set(members.flatMap(({ topics }) => topics));
-    this.subscription.groupTopics = wanted;
-    await this.cluster.askMetadata([...wanted], this.options.allowAutoCreateTopics);
-    this.snapshot = this.takeSnapshot();
+    await this.watch(wanted);
     // A static leader has come back, and everything stays as it is (KIP-814).
     if (joined.skipAssignment) return [];
     const topics = this.assignable(wanted);
@@ -64,6 +65,13 @@ export class GroupLeader {
       memberId,
       assignment: encodeAssignment(shares.get(memberId) ?? { partitions: [], userData: null }),
     }));
+  }
+
+  /** Loads the metadata of the group's topics, and records it for {@link seesChange}. */
+  private async watch(topics: ReadonlySet<string>): Promise<void> {
+    this.subscription.groupTopics = topics;
+    await this.cluster.askMetadata([...topics], this.options.allowAutoCreateTopics);
+    this.snapshot = this.takeSnapshot();
   }
 
   /** A partition must be given up before somebody else gets it (KIP-429): an assignor of the user's own may not know. */
