@@ -246,6 +246,8 @@ export class TransactionCoordinator {
     for (;;) {
       const result = await attempt().catch((error: unknown) => this.attemptFailed(kind, error));
       if (result?.errorCode === ErrorCode.NONE) return;
+      if (kind === 'end' && (result === undefined || INDEFINITE.has(result.errorCode)))
+        state.mayHaveEnded = true;
       if (result !== undefined) {
         if (kind === 'add' && INDEFINITE.has(result.errorCode)) state.mayHaveBegun = true;
         this.judge(result, env.clock.monotonicMs() >= topicDeadlineMs);

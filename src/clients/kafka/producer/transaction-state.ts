@@ -68,6 +68,8 @@ export class TransactionState implements BatchWatcher {
   hasBegun = false;
   /** A request that begins the transaction at the coordinator has failed, but may have taken effect. */
   mayHaveBegun = false;
+  /** An EndTxn attempt has failed, but may have taken effect. */
+  mayHaveEnded = false;
   /** Whether brokers add partitions to the transaction as they are written (KIP-890, transaction version 2). */
   isNew = false;
   /** Whether the producer can ask for the next epoch (InitProducerId of version 3, KIP-360). */
@@ -99,6 +101,11 @@ export class TransactionState implements BatchWatcher {
   /** Whether the next transaction can have another epoch, which makes all requests of this one invalid. */
   get canChangeEpoch(): boolean {
     return this.canBumpEpoch || this.isNew;
+  }
+
+  /** Whether the last transaction began longer ago than its timeout. */
+  get isOverdue(): boolean {
+    return this.limits.nowMs() - this.openedAtMs >= this.limits.timeoutMs;
   }
 
   /** Whether records that wait are not to be sent any more. */
@@ -174,6 +181,7 @@ export class TransactionState implements BatchWatcher {
     this.toAdd.clear();
     this.hasBegun = false;
     this.mayHaveBegun = false;
+    this.mayHaveEnded = false;
     this.lastError = undefined;
     this.current = this.needsBump ? 'initializing' : 'ready';
     this.needsBump = false;

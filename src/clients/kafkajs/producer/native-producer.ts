@@ -18,8 +18,13 @@ type Options = ProducerOptions & { readonly deliveryTimeoutMs: number };
 export interface Predecessor {
   readonly producer: ProducerIdAndEpoch;
   readonly canBumpEpoch: boolean;
-  /** Set if it knows that it is fenced. */
+  /** Set if it knows that it is fenced, and its own transaction timeout cannot be the cause. */
   readonly fencedBy: Error | undefined;
+  /**
+   * Its transaction is overdue, and was certainly open at the coordinator. The next epoch can then only be that of the
+   * coordinator's abort: a successor would have the one after it.
+   */
+  readonly mayHaveTimedOut: boolean;
 }
 
 /** Version 5 would bump the epoch. */
@@ -30,6 +35,8 @@ export class NativeProducer extends Producer {
   private readonly given: Options;
   private readonly retry: RetryOptions;
   private readonly lookups = new Map<string, Promise<TopicInfo>>();
+  /** How many records were acknowledged before the last transaction. */
+  private acknowledgedBefore = 0;
 
   constructor(env: Env, options: Options, retry: RetryOptions) {
     super(env, options);
@@ -46,8 +53,10 @@ export class NativeProducer extends Producer {
   get asPredecessor(): Predecessor | undefined {
     if (this.transactions?.producer.hasId !== true) return undefined;
     const { producer, state } = this.transactions;
-    const fencedBy = this.hasFailed && isFencing(state.error) ? state.error : undefined;
-    return { producer: producer.producer, canBumpEpoch: state.canBumpEpoch, fencedBy };
+    const wasOpen = state.isNew ? this.metrics().recordsAcknowledged > this.acknowledgedBefore : true;
+    const mayHaveTimedOut = state.hasBegun && wasOpen && !state.mayHaveEnded && state.isOverdue;
+    const fencedBy = this.hasFailed && isFencing(state.error) && !mayHaveTimedOut ? state.error : undefined;
+    return { producer: producer.producer, canBumpEpoch: state.canBumpEpoch, fencedBy, mayHaveTimedOut };
   }
 
   knownTopic(name: string): TopicInfo | undefined {
@@ -69,11 +78,12 @@ export class NativeProducer extends Producer {
   async prepareTransaction(predecessor: Predecessor | undefined): Promise<void> {
     const { transactions } = this;
     await transactions?.finish();
+    this.acknowledgedBefore = this.metrics().recordsAcknowledged;
     if (transactions?.state.phase !== 'uninitialized') return;
     if (predecessor !== undefined && !transactions.producer.hasId) {
-      await this.throwIfFenced(predecessor);
+      const producer = await this.currentEpochOf(predecessor);
       // InitProducerId then names the epoch, and fails if another producer has taken over since the check (KIP-360).
-      if (predecessor.canBumpEpoch) transactions.producer.setProducer(predecessor.producer);
+      if (predecessor.canBumpEpoch) transactions.producer.setProducer(producer);
     }
     await this.initTransactions();
   }
@@ -82,15 +92,32 @@ export class NativeProducer extends Producer {
     // In kafkajs a send that has failed leaves it to the program whether to commit.
   }
 
-  /**
-   * Checks the epoch with an abort, which changes nothing if the epoch is old. InitProducerId cannot do that: the
-   * coordinator aborts a successor's open transaction, and fences it, before it compares epochs.
-   */
-  private async throwIfFenced({ producer, fencedBy }: Predecessor): Promise<void> {
+  /** Rejects if another producer has taken over. */
+  private async currentEpochOf({
+    producer,
+    fencedBy,
+    mayHaveTimedOut,
+  }: Predecessor): Promise<ProducerIdAndEpoch> {
     if (fencedBy !== undefined) throw fencedBy;
+    if (mayHaveTimedOut) {
+      const afterTimeout = { id: producer.id, epoch: producer.epoch + 1 };
+      try {
+        return await this.checkEpoch(afterTimeout);
+      } catch (error) {
+        if (!isFencing(error)) throw error;
+      }
+    }
+    return this.checkEpoch(producer);
+  }
+
+  /**
+   * Checks the epoch with an abort, which changes nothing if the epoch is wrong. InitProducerId cannot do that: Apache's
+   * coordinator (3.9) aborts a successor's open transaction, and fences it, before it compares epochs.
+   */
+  private async checkEpoch(producer: ProducerIdAndEpoch): Promise<ProducerIdAndEpoch> {
     const { cluster } = this;
     const { transactionalId = '' } = this.given;
-    await cluster.retry(async () => {
+    return cluster.retry(async () => {
       const { errorCode } = await cluster.request(
         { coordinator: 'transaction', key: transactionalId },
         { request: EndTxnRequest, response: EndTxnResponse },
@@ -100,7 +127,7 @@ export class NativeProducer extends Producer {
       // Other errors mean that there is nothing to abort, or InitProducerId reports them too.
       const isFenced =
         errorCode === ErrorCode.PRODUCER_FENCED || errorCode === ErrorCode.INVALID_PRODUCER_EPOCH;
-      if (!isFenced && !errorOf(errorCode).retriable) return;
+      if (!isFenced && !errorOf(errorCode).retriable) return producer;
       cluster.coordinatorMoved('transaction', transactionalId, errorCode);
       throw new BrokerError(errorCode, `transactional id ${transactionalId}`);
     });

@@ -135,6 +135,24 @@ describe('the producer and admin client of the kafkajs facade', { timeout: 120_0
     },
   );
 
+  for (const hasSuccessor of [false, true]) {
+    scenario(
+      `a transaction timeout ${hasSuccessor ? 'does not undo fencing' : 'does not fence for good'}`,
+      async (t) => {
+        const producer = await t.producer({ transactionalId: t.name, transactionTimeout: 1000 });
+        const slow = await producer.transaction();
+        await slow.send(one(t, 'slow'));
+        await world.sim.advance(15_000);
+        if (hasSuccessor) await write(t, await transactional(t), 'next');
+        await assert.rejects(slow.commit(), { ...FENCED, message: /longer than transactionTimeoutMs/ });
+        await assert.rejects(slow.abort(), FENCED);
+        if (hasSuccessor) await assert.rejects(write(t, producer, 'zombie'), FENCED);
+        else await write(t, producer, 'next');
+        assert.deepEqual(await committedValues(t), ['next']);
+      },
+    );
+  }
+
   scenario('a producer goes on after a fatal error that is not fencing', async (t) => {
     const producer = await transactional(t);
     const errorCode = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
