@@ -1,5 +1,4 @@
 import { getOrPut } from '../../base/get-or-put.ts';
-import { Lanes } from '../../base/lanes.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
@@ -41,8 +40,6 @@ export interface CompatClusterOptions {
   readonly metadataMaxAge?: number | undefined;
   readonly allowAutoTopicCreation: boolean;
   readonly isolationLevel: number;
-  /** To one broker or coordinator; no limit unless it is a number from 1 on. */
-  readonly maxInFlightRequests?: number | undefined;
   /** Whether whoever asks is connected first, as kafkajs's admin client is. */
   readonly connectsItself?: boolean;
   readonly observer: RequestObserver;
@@ -115,7 +112,6 @@ export class CompatCluster implements KafkaJSCluster {
   /** The topics that `refreshMetadata` covers. */
   private readonly targetTopics = new Set<string>();
   private readonly retrier: Retrier;
-  private readonly limiters = new Map<string, Lanes>();
   private cluster: Cluster | undefined;
   /** The addresses of the last connect. */
   private addresses: readonly string[] = [];
@@ -155,13 +151,8 @@ export class CompatCluster implements KafkaJSCluster {
     body: Draft<Q> | ((version: number) => Draft<Q>),
     options: RequestOptions = {},
   ): Promise<Infer<R>> {
-    const { maxInFlightRequests: max = 0 } = this.options;
-    const send = async () => this.live.request(target, messages, body, options);
     try {
-      if (!(max >= 1)) return await send();
-      return await getOrPut(this.limiters, JSON.stringify(target), () => new Lanes(Math.floor(max))).run(
-        send,
-      );
+      return await this.live.request(target, messages, body, options);
     } catch (error) {
       throw toKafkaJSError(error);
     }
@@ -315,7 +306,7 @@ export class CompatCluster implements KafkaJSCluster {
   }
 
   /** Throws a KafkaJSError while there is no connection. */
-  private get live(): Cluster {
+  get live(): Cluster {
     if (this.cluster === undefined)
       throw new KafkaJSError('The client is not connected: call connect() first');
     return this.cluster;

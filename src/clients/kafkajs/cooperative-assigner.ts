@@ -41,13 +41,13 @@ export class CooperativeAssigner implements Assigner {
     return { name: this.name, metadata: encodeSubscription({ topics, userData, rackId: null, ...claim }) };
   }
 
-  async assign(group: { members: GroupMember[]; topics: string[] }): Promise<GroupMemberAssignment[]> {
+  async assign(group: { members: GroupMember[] }): Promise<GroupMemberAssignment[]> {
     const members = group.members.map(({ memberId, memberMetadata }) => ({
       memberId,
       groupInstanceId: null,
       ...decodeSubscription(memberMetadata),
     }));
-    const topics = await this.partitionsOf(new Set(members.flatMap((member) => member.topics)), group.topics);
+    const topics = this.partitionsOf(new Set(members.flatMap((member) => member.topics)));
     const shares = this.assignor.assign({ topics, members });
     return members.map(({ memberId }) => ({
       memberId,
@@ -55,23 +55,18 @@ export class CooperativeAssigner implements Assigner {
     }));
   }
 
-  /** Topics of other members are looked up among all, so that none is created and a missing one is no failure. */
-  private async partitionsOf(
-    wanted: ReadonlySet<string>,
-    own: readonly string[],
-  ): Promise<Map<string, AssignablePartition[]>> {
-    const { cluster } = this;
-    const known = [...wanted].every((topic) => own.includes(topic))
-      ? own.map((topic) => ({ topic, partitionMetadata: cluster.findTopicPartitionMetadata(topic) }))
-      : (await cluster.metadata()).topicMetadata;
-    return new Map(
-      known
-        .filter(({ topic, partitionMetadata }) => wanted.has(topic) && partitionMetadata.length > 0)
-        .map(({ topic, partitionMetadata }) => [
+  /** The group leader has loaded the metadata of all members' topics. */
+  private partitionsOf(wanted: ReadonlySet<string>): Map<string, AssignablePartition[]> {
+    const topics = new Map<string, AssignablePartition[]>();
+    for (const topic of wanted) {
+      const partitions = this.cluster.findTopicPartitionMetadata(topic);
+      if (partitions.length > 0)
+        topics.set(
           topic,
-          partitionMetadata.map((_, partition) => ({ partition, replicaRacks: [] })),
-        ]),
-    );
+          partitions.map((_, partition) => ({ partition, replicaRacks: [] })),
+        );
+    }
+    return topics;
   }
 }
 

@@ -1,13 +1,8 @@
 import { KafkaJSProtocolError } from './errors.ts';
 
-/** Whether a group's member has to join again. */
-export function isRebalancing(error: unknown): boolean {
-  return hasType(error, 'REBALANCE_IN_PROGRESS', 'NOT_COORDINATOR_FOR_GROUP', 'ILLEGAL_GENERATION');
-}
-
 /** Whether the group, or this member's place in it, has changed. */
 export function isOfMembership(error: unknown): boolean {
-  return isRebalancing(error) || hasType(error, 'UNKNOWN_MEMBER_ID');
+  return hasType(error, 'REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID');
 }
 
 /** Whether a broker answered with one of these errors. */

@@ -5,11 +5,11 @@ import { ADMIN_EVENTS, CompatAdmin } from './admin/admin.ts';
 import { CompatCluster, type CompatClusterOptions } from './compat-cluster.ts';
 import { logLevel } from './constants.ts';
 import { CONSUMER_EVENTS, CompatConsumer } from './consumer/consumer.ts';
-import type { OffsetTable } from './consumer/offset-tracker.ts';
 import { Instrumentation } from './instrumentation.ts';
 import { type KafkaHost, withSocketFactory } from './kafka-host.ts';
 import { createLogger, intoLog } from './logger.ts';
 import { networkEvents } from './network-events.ts';
+import type { OffsetTable } from './offset-table.ts';
 import { CompatProducer, PRODUCER_EVENTS } from './producer/producer.ts';
 import { securityOf } from './security.ts';
 import type { Admin, AdminConfig } from './types/admin.ts';
@@ -86,7 +86,6 @@ export class CompatKafka {
       retry: this.config.retry,
       metadataMaxAge: config?.metadataMaxAge,
       allowAutoTopicCreation: config?.allowAutoTopicCreation ?? true,
-      maxInFlightRequests: config?.maxInFlightRequests,
       isolationLevel,
       observer: networkEvents(() => instrumentation),
     });

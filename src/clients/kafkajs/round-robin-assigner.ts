@@ -5,23 +5,29 @@ import type { Assignment, PartitionAssigner } from './types/consumer.ts';
 const NAME = 'RoundRobinAssigner';
 const VERSION = 0;
 
-/** All partitions of all topics dealt out to the members in the order of their ids. kafkajs's only own assigner. */
+/** kafkajs's default assigner, except that a partition goes only to a member that subscribes to its topic. */
 export const roundRobin: PartitionAssigner = ({ cluster }) => ({
   name: NAME,
   version: VERSION,
   async assign({ members, topics }) {
-    const memberIds = members.map(({ memberId }) => memberId).sort();
+    const subscribers = members
+      .map(({ memberId, memberMetadata }) => ({
+        memberId,
+        wanted: new Set(
+          memberMetadata?.length ? AssignerProtocol.MemberMetadata.decode(memberMetadata)?.topics : topics,
+        ),
+      }))
+      .sort((a, b) => (a.memberId < b.memberId ? -1 : 1));
     const assignments = new Map<string, Assignment>();
     let position = 0;
-    for (const topic of topics) {
+    for (const topic of new Set([...topics, ...subscribers.flatMap(({ wanted }) => [...wanted])])) {
+      if (!subscribers.some(({ wanted }) => wanted.has(topic))) continue;
       for (const { partitionId } of cluster.findTopicPartitionMetadata(topic)) {
-        const assignment = getOrPut(
-          assignments,
-          memberIds[position % memberIds.length] ?? '',
-          (): Assignment => ({}),
-        );
-        assignment[topic] = [...(assignment[topic] ?? []), partitionId];
-        position++;
+        let member = subscribers[position++ % subscribers.length];
+        while (member?.wanted.has(topic) !== true) member = subscribers[position++ % subscribers.length];
+        const assignment = getOrPut(assignments, member.memberId, (): Assignment => Object.create(null));
+        assignment[topic] ??= [];
+        assignment[topic].push(partitionId);
       }
     }
     return [...assignments].map(([memberId, assignment]) => ({

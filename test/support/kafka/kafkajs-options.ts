@@ -305,7 +305,11 @@ const consumer: Table<theirs.ConsumerConfig> = {
 };
 
 const subscribe: Table<theirs.ConsumerSubscribeTopics> = {
-  topics: sends(FetchRequest, '"topic":"NAME"', consuming({})),
+  topics: gives(['x'], async (t) => {
+    await t.send();
+    await t.consume();
+    return t.seen.map(({ value }) => String(value));
+  }),
   fromBeginning: sends(FetchRequest, '"fetchOffset":1', (t) => t.send().then(() => t.consume({}, {}, false))),
 };
 

@@ -1,147 +1,160 @@
+import type { AssignedPartition, FetchedChunk } from '../../kafka/consumer/assigned-partition.ts';
+import { isOfMembership } from '../error-kinds.ts';
 import { KafkaJSError } from '../errors.ts';
 import type { BatchFacts, EachBatchPayload } from '../types/consumer.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
-import type { FetchedBatch } from './fetched-batch.ts';
-import type { GroupConsumer } from './group-consumer.ts';
-import type { Fetched } from './partition-fetcher.ts';
+import { FetchedBatch } from './fetched-batch.ts';
+import type { GroupMember } from './group-member.ts';
 
-/** Gives batches to the user's handlers, and resolves and commits around them. */
+export interface HandlerContext {
+  readonly settings: ConsumerSettings;
+  readonly run: RunSettings;
+  readonly member: GroupMember;
+  pause(topic: string, partition: number): () => void;
+}
+
+/** Passes one fetched batch to the application's handler, and resolves and commits its offsets. */
 export class BatchHandler {
-  private readonly settings: ConsumerSettings;
-  private readonly run: RunSettings;
-  private readonly group: GroupConsumer;
-  private readonly isRunning: () => boolean;
-  private readonly heartbeat: () => Promise<void>;
+  private readonly context: HandlerContext;
+  private readonly member: GroupMember;
+  private readonly partition: AssignedPartition;
+  private readonly chunk: FetchedChunk;
+  private readonly seeks: number;
+  private readonly jumps: number;
+  private readonly heartbeat = (): Promise<void> => this.member.heartbeat(this.partition);
+  private readonly pause = (): (() => void) =>
+    this.context.pause(this.partition.topic, this.partition.partition);
+  private hasEnded = false;
 
-  constructor(
-    settings: ConsumerSettings,
-    run: RunSettings,
-    group: GroupConsumer,
-    calls: { readonly isRunning: () => boolean; readonly heartbeat: () => Promise<void> },
-  ) {
-    this.settings = settings;
-    this.run = run;
-    this.group = group;
-    this.isRunning = calls.isRunning;
-    this.heartbeat = calls.heartbeat;
+  constructor(context: HandlerContext, partition: AssignedPartition, chunk: FetchedChunk) {
+    this.context = context;
+    this.member = context.member;
+    this.partition = partition;
+    this.chunk = chunk;
+    this.seeks = partition.seeks;
+    this.jumps = partition.jumps;
+    partition.position = chunk.endOffset;
+    partition.positionEpoch = chunk.leaderEpoch;
   }
 
-  async handle(fetched: Fetched): Promise<void> {
-    const { tenure } = fetched;
-    // One whose seek is still pending goes to `eachBatch`, as in kafkajs: `isStale()` says so.
-    if (!this.isRunning() || tenure.state !== 'held' || tenure.moves !== fetched.moves) return;
-    tenure.work = this.work(fetched);
+  /** Rejects with the handler's error, after committing what was resolved before it. */
+  async handle(): Promise<void> {
+    const { settings, run } = this.context;
+    const { instrumentation, env } = settings;
     try {
-      await tenure.work;
-    } finally {
-      tenure.work = undefined;
-    }
-  }
-
-  private async work(fetched: Fetched): Promise<void> {
-    const { batch } = fetched;
-    if (batch.isEmpty() && !batch.isEmptyDueToFiltering()) {
-      await this.heartbeat();
-      return;
-    }
-    const { instrumentation, env } = this.settings;
-    const startMs = env.clock.nowMs();
-    const facts = factsOf(batch);
-    instrumentation.emit(instrumentation.events.START_BATCH_PROCESS, facts);
-    if (batch.isEmpty()) {
-      // Nothing of it is for the user, and yet the group has to get past it.
-      this.group.resolveOffset(fetched, Number(batch.lastOffset()));
-      if (this.run.autoCommit) await this.group.commitOffsetsIfNecessary();
-    } else if (this.run.eachMessage !== null) await this.eachMessage(fetched);
-    else if (this.run.eachBatch !== null) await this.eachBatch(fetched);
-    const duration = env.clock.nowMs() - startMs;
-    instrumentation.emit(instrumentation.events.END_BATCH_PROCESS, { ...facts, duration });
-    if (!batch.isEmpty()) await this.autoCommit();
-    await this.heartbeat();
-  }
-
-  private async eachMessage(fetched: Fetched): Promise<void> {
-    const { batch, tenure } = fetched;
-    const { topic, partition } = batch;
-    const { group, heartbeat } = this;
-    const pause = this.pauseOf(batch);
-    for (const message of batch.messages) {
-      if (!this.isRunning() || tenure.state !== 'held' || group.isSoughtSince(fetched)) return;
-      this.settings.counts.records++;
-      try {
-        await this.run.eachMessage?.({ topic, partition, message, heartbeat, pause });
-      } catch (error) {
-        this.tellOf(error, 'eachMessage', { topic, partition, offset: message.offset });
-        await this.autoCommit();
-        throw error;
-      }
-      const isLast = message === batch.messages.at(-1);
-      group.resolveOffset(fetched, isLast ? Number(batch.lastOffset()) : Number(message.offset));
-      await heartbeat();
-      if (this.run.autoCommit) await group.commitOffsetsIfNecessary();
-      if (group.subscriptions.isPaused(topic, partition)) return;
-    }
-  }
-
-  private async eachBatch(fetched: Fetched): Promise<void> {
-    const { batch, tenure } = fetched;
-    const { topic, partition } = batch;
-    // A handler that has heard of the partition's end may have left the rest to the next member.
-    let hasHeardOfEnd = false;
-    const isStale = (): boolean => {
-      hasHeardOfEnd = tenure.state !== 'held';
-      return hasHeardOfEnd || this.group.isSoughtSince(fetched);
-    };
-    this.settings.counts.records += batch.messages.length;
-    try {
-      await this.run.eachBatch?.(this.payloadOf(fetched, isStale));
+      const batch = new FetchedBatch(this.partition, this.chunk);
+      const startMs = env.clock.nowMs();
+      const facts = factsOf(batch);
+      instrumentation.emit(instrumentation.events.START_BATCH_PROCESS, facts);
+      // Transaction markers and aborted records are skipped, and the group's offset moves past them.
+      if (batch.isEmpty()) this.resolve(this.chunk.endOffset);
+      else if (run.eachMessage !== null) await this.eachMessage(batch);
+      else if (run.eachBatch !== null) await this.eachBatch(batch);
+      const duration = env.clock.nowMs() - startMs;
+      instrumentation.emit(instrumentation.events.END_BATCH_PROCESS, { ...facts, duration });
     } catch (error) {
-      this.tellOf(error, 'eachBatch', { topic, partition, offset: batch.firstOffset() });
-      await this.autoCommit();
-      throw error;
+      // From `heartbeat()` or a commit. The membership has seen the error and rejoins.
+      if (!isOfMembership(error)) throw error;
+    } finally {
+      this.end();
+      if (run.autoCommit) await this.member.commits.commitResolved();
     }
-    if (this.run.eachBatchAutoResolve && !hasHeardOfEnd)
-      this.group.resolveOffset(fetched, Number(batch.lastOffset()));
   }
 
-  private payloadOf(fetched: Fetched, isStale: () => boolean): EachBatchPayload {
-    const { batch } = fetched;
-    const { group } = this;
+  /** Whether the position has been moved, by a seek or a reset, or the partition is lost. */
+  private get isOutdated(): boolean {
+    const { gone, seeks, hasPosition, position } = this.partition;
+    return gone || seeks !== this.seeks || !hasPosition || position !== this.chunk.endOffset;
+  }
+
+  private resolve(nextOffset: number): void {
+    const { partition } = this;
+    const isValid = this.hasEnded
+      ? partition.seeks === this.seeks && partition.hasPosition && nextOffset > partition.consumed
+      : !this.isOutdated;
+    if (isValid && Number.isSafeInteger(nextOffset) && nextOffset >= 0)
+      this.member.commits.resolve(partition, nextOffset);
+  }
+
+  /** As in kafkajs, the next fetch starts at the resolved offset. */
+  private end(): void {
+    const { partition, member } = this;
+    this.hasEnded = true;
+    if (partition.jumps === this.jumps) member.core.fetcher.release(partition, this.chunk);
+    if (!this.isOutdated) member.commits.followCommitted(partition);
+    if (!this.isOutdated && partition.consumed !== partition.position) partition.jump(partition.consumed);
+    member.core.drive();
+  }
+
+  private async eachMessage({ topic, messages }: FetchedBatch): Promise<void> {
+    const { member, partition, heartbeat, pause } = this;
+    const { settings, run } = this.context;
+    const { clock } = settings.env;
+    const last = messages.at(-1);
+    for (const message of messages) {
+      if (member.isStopping || partition.isWithheld || this.isOutdated) return;
+      const nextOffset = message === last ? this.chunk.endOffset : Number(message.offset) + 1;
+      settings.counts.records++;
+      try {
+        await run.eachMessage?.({ topic, partition: partition.partition, message, heartbeat, pause });
+      } catch (error) {
+        throw this.logged(error, 'eachMessage', message.offset);
+      }
+      this.resolve(nextOffset);
+      let nowMs = clock.monotonicMs();
+      const overdue = member.progressed(nowMs);
+      const isDue = run.autoCommit && member.commits.isDue(nowMs);
+      if (overdue !== undefined || isDue) {
+        await overdue;
+        if (isDue) await member.commits.commitResolved();
+        nowMs = clock.monotonicMs();
+      }
+      if (!member.mayDeliver(nowMs)) return;
+    }
+  }
+
+  private async eachBatch(batch: FetchedBatch): Promise<void> {
+    const { member, partition, heartbeat, pause } = this;
+    const { settings, run } = this.context;
+    const { commits } = member;
     const lastSeen = batch.messages.at(-1)?.offset;
-    return {
+    // A handler that has seen the revocation may have left the rest of the batch to the next owner.
+    let hasSeenRevocation = false;
+    const payload: EachBatchPayload = {
       batch,
-      // Behind the last message there may be records that users do not see, such as a transaction's end.
-      resolveOffset: (offset) => {
-        group.resolveOffset(fetched, Number(String(offset) === lastSeen ? batch.lastOffset() : offset));
+      // Records that the application does not see, such as a transaction marker, may follow the last message.
+      resolveOffset: (offset) =>
+        this.resolve(String(offset) === lastSeen ? this.chunk.endOffset : Number(offset) + 1),
+      heartbeat,
+      pause,
+      commitOffsetsIfNecessary: async (offsets) => {
+        if (offsets !== undefined) await member.commit(offsets.topics);
+        else if (commits.isDue(settings.env.clock.monotonicMs())) await commits.commitResolved();
       },
-      heartbeat: this.heartbeat,
-      pause: this.pauseOf(batch),
-      commitOffsetsIfNecessary: (offsets) =>
-        offsets === undefined ? group.commitOffsetsIfNecessary() : group.commitOffsets(offsets),
-      uncommittedOffsets: () => group.uncommittedOffsets(),
-      isRunning: this.isRunning,
-      isStale,
+      uncommittedOffsets: () => ({ topics: commits.uncommitted() }),
+      isRunning: () => !member.isStopping,
+      isStale: () => {
+        hasSeenRevocation = settings.isCooperative && member.revoked.has(partition);
+        return hasSeenRevocation || this.isOutdated;
+      },
     };
+    settings.counts.records += batch.messages.length;
+    try {
+      await run.eachBatch?.(payload);
+    } catch (error) {
+      throw this.logged(error, 'eachBatch', batch.firstOffset());
+    }
+    if (run.eachBatchAutoResolve && !hasSeenRevocation) this.resolve(this.chunk.endOffset);
   }
 
-  private pauseOf({ topic, partition }: FetchedBatch): () => () => void {
-    const which = [{ topic, partitions: [partition] }];
-    return () => {
-      this.group.subscriptions.pause(which);
-      return () => this.group.subscriptions.resume(which);
-    };
-  }
-
-  private autoCommit(): Promise<void> {
-    return this.run.autoCommit ? this.group.commitOffsets() : Promise.resolve();
-  }
-
-  private tellOf(error: unknown, handler: string, where: object): void {
-    if (error instanceof KafkaJSError) return;
+  private logged(error: unknown, handler: string, offset: string | null): unknown {
+    if (error instanceof KafkaJSError) return error;
+    const { topic, partition } = this.partition;
     const stack = error instanceof Error ? error.stack : undefined;
-    this.settings.logger
+    this.context.settings.logger
       .namespace('Runner')
-      .error(`Error when calling ${handler}`, { ...where, stack, error });
+      .error(`Error when calling ${handler}`, { topic, partition, offset, stack, error });
+    return error;
   }
 }
 
@@ -153,7 +166,7 @@ function factsOf(batch: FetchedBatch): BatchFacts {
     offsetLag: batch.offsetLag(),
     offsetLagLow: batch.offsetLagLow(),
     batchSize: batch.messages.length,
-    firstOffset: batch.firstOffset() as string,
+    firstOffset: batch.firstOffset(),
     lastOffset: batch.lastOffset(),
   };
 }

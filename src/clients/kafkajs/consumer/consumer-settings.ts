@@ -1,11 +1,12 @@
 import type { Env } from '../../../env/env.ts';
 import type { ClientMetrics } from '../../kafka/consumer/consumer-metrics.ts';
+import type { IsolationLevel } from '../../kafka/consumer/consumer-options.ts';
 import type { CompatCluster } from '../compat-cluster.ts';
 import type { Instrumentation } from '../instrumentation.ts';
+import type { OffsetTable } from '../offset-table.ts';
 import type { RetryOptions } from '../types/common.ts';
 import type { Assigner, ConsumerEvents, EachBatchHandler, EachMessageHandler } from '../types/consumer.ts';
 import type { Logger } from '../types/logging.ts';
-import type { OffsetTable } from './offset-tracker.ts';
 
 /** What all parts of one consumer know. */
 export interface ConsumerSettings {
@@ -22,12 +23,16 @@ export interface ConsumerSettings {
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
-  readonly maxBytesPerPartition: number;
-  readonly minBytes: number;
-  readonly maxBytes: number;
-  readonly maxWaitMs: number;
-  readonly isolationLevel: number;
-  readonly rackId: string;
+  /** As the native consumer's options. */
+  readonly fetch: {
+    readonly maxPartitionFetchBytes: number;
+    readonly fetchMinBytes: number;
+    readonly fetchMaxBytes: number;
+    readonly fetchMaxWaitMs: number;
+    readonly isolationLevel: IsolationLevel;
+    readonly clientRack: string;
+    readonly allowAutoCreateTopics: boolean;
+  };
   /** Whether a topic begins at its beginning for a group that has committed nothing. */
   readonly fromBeginning: ReadonlyMap<string, boolean>;
   readonly committed: OffsetTable;

@@ -1,3 +1,4 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { ClientMetrics } from '../../kafka/consumer/consumer-metrics.ts';
@@ -6,16 +7,17 @@ import { type CompatCluster, DEFAULT_CLIENT_ID } from '../compat-cluster.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET } from '../constants.ts';
 import { CooperativeAssigner } from '../cooperative-assigner.ts';
 import { describeGroups } from '../describe-groups.ts';
+import { hasType } from '../error-kinds.ts';
 import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts';
 import type { Instrumentation } from '../instrumentation.ts';
 import { measuredConsumers } from '../measured.ts';
+import type { OffsetTable } from '../offset-table.ts';
 import { createRetrier, INITIAL_RETRY_TIME_MS } from '../retrier.ts';
 import { roundRobin } from '../round-robin-assigner.ts';
 import type { RetryOptions } from '../types/common.ts';
 import type { Consumer, ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts';
 import type { Logger } from '../types/logging.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
-import type { OffsetTable } from './offset-tracker.ts';
 import { Runner } from './runner.ts';
 
 export const CONSUMER_EVENTS: ConsumerEvents = {
@@ -65,6 +67,8 @@ export class CompatConsumer implements Consumer {
   private readonly fromBeginning = new Map<string, boolean>();
   private runner: Runner | undefined;
   private stopping: Promise<void> | undefined;
+  /** Calls of `subscribe` and `disconnect` in progress, which the next `run` waits for. */
+  private readonly inProgress = new Set<Promise<void>>();
   private restartTimer: Timer | undefined;
   /** Whether the user has called `run`, and neither `stop` nor `disconnect` since. */
   private isWanted = false;
@@ -79,10 +83,12 @@ export class CompatConsumer implements Consumer {
     bindMethods(this);
     measuredConsumers.set(this, {
       metrics: () => ({
-        ...this.settings.counts.snapshot([], false),
+        ...this.settings.counts.snapshot(
+          this.runner?.member?.subscription.partitions ?? [],
+          parts.isolationLevel !== 0,
+        ),
         clientId: parts.cluster.options.config.clientId ?? DEFAULT_CLIENT_ID,
         isClosed: this.isClosed,
-        partitions: this.runner?.group.partitionMetrics() ?? [],
       }),
     });
   }
@@ -104,17 +110,25 @@ export class CompatConsumer implements Consumer {
     return this.endOnce();
   }
 
-  private async shutDown(): Promise<void> {
-    await this.endOnce();
-    await this.parts.cluster.disconnect();
-    this.parts.instrumentation.emit(this.events.DISCONNECT);
+  private shutDown(): Promise<void> {
+    return this.tracked(async () => {
+      await this.endOnce();
+      await this.parts.cluster.disconnect();
+      this.parts.instrumentation.emit(this.events.DISCONNECT);
+    });
   }
 
-  /** Calls at the same time share one end. */
+  private tracked(call: () => Promise<void>): Promise<void> {
+    const done = call().finally(() => this.inProgress.delete(done));
+    this.inProgress.add(done);
+    return done;
+  }
+
+  /** Concurrent calls share one stop. */
   private endOnce(): Promise<void> {
-    this.stopping ??= this.end().finally(() => {
-      this.stopping = undefined;
-    });
+    this.restartTimer?.cancel();
+    if (this.runner === undefined) return this.end();
+    this.stopping ??= this.end();
     return this.stopping;
   }
 
@@ -134,10 +148,21 @@ export class CompatConsumer implements Consumer {
       if (typeof each === 'string' || each instanceof RegExp) continue;
       throw invalid(`Invalid topic ${each} (${typeof each}), the topic name has to be a String or a RegExp`);
     }
-    await this.parts.cluster.connect();
-    const names = await this.namesOf(wanted);
-    for (const name of names) this.fromBeginning.set(name, fromBeginning);
-    await this.parts.cluster.addMultipleTargetTopics(names);
+    // Names count from this call on, so that `run` may follow without an `await`.
+    const added = wanted.filter((each) => typeof each === 'string' && !this.fromBeginning.has(each));
+    for (const each of wanted) if (typeof each === 'string') this.fromBeginning.set(each, fromBeginning);
+    await this.tracked(async () => {
+      await this.parts.cluster.connect();
+      const names = await this.namesOf(wanted);
+      for (const name of names) if (!wanted.includes(name)) this.fromBeginning.set(name, fromBeginning);
+      try {
+        await this.parts.cluster.addMultipleTargetTopics(names);
+      } catch (error) {
+        if (hasType(error, 'INVALID_TOPIC_EXCEPTION', 'TOPIC_AUTHORIZATION_FAILED'))
+          for (const name of added) this.fromBeginning.delete(String(name));
+        throw error;
+      }
+    });
   }
 
   async run(config: ConsumerRunConfig = {}): Promise<void> {
@@ -162,11 +187,10 @@ export class CompatConsumer implements Consumer {
       if (metadata !== null && typeof metadata !== 'string') {
         throw invalid(`Invalid offset metadata, expected string or null, received ${metadata}`);
       }
-      const commits = byTopic.get(topic) ?? [];
-      byTopic.set(topic, [...commits, { partition, offset: String(number), metadata }]);
+      getOrPut(byTopic, topic, () => []).push({ partition, offset: String(number), metadata });
     }
     const topics = [...byTopic].map(([topic, partitions]) => ({ topic, partitions }));
-    await this.active.commitOffsets({ topics });
+    await this.active.commitOffsets(topics);
   }
 
   seek({ topic, partition, offset }: { topic: string; partition: number; offset: string }): void {
@@ -175,8 +199,7 @@ export class CompatConsumer implements Consumer {
     if (number < 0 && number !== EARLIEST_OFFSET && number !== LATEST_OFFSET) {
       throw invalid('Offset must not be a negative number');
     }
-    this.active.group.seek(topic, Number(partition), number);
-    this.active.wake();
+    this.active.seek(topic, Number(partition), number);
   }
 
   async describeGroup() {
@@ -189,17 +212,16 @@ export class CompatConsumer implements Consumer {
 
   pause(topics: { topic: string; partitions?: number[] }[] = []): void {
     checkTopics(topics, 'pause');
-    this.active.group.subscriptions.pause(topics);
+    this.active.pause(topics);
   }
 
   resume(topics: { topic: string; partitions?: number[] }[] = []): void {
     checkTopics(topics, 'resume');
-    this.active.group.subscriptions.resume(topics);
-    this.active.wake();
+    this.active.resume(topics);
   }
 
   paused() {
-    return this.runner?.group.subscriptions.paused() ?? [];
+    return this.runner?.paused.list() ?? [];
   }
 
   on(eventName: string, listener: (event: never) => void): () => void {
@@ -220,14 +242,15 @@ export class CompatConsumer implements Consumer {
     const { topicMetadata } = await this.parts.cluster.metadata();
     return wanted.flatMap((each) => {
       if (typeof each === 'string') return [each];
-      return topicMetadata.map(({ topic }) => topic).filter((name) => each.test(name));
+      return topicMetadata.map(({ topic }) => topic).filter((name) => name.search(each) >= 0);
     });
   }
 
   private async start(run: RunSettings): Promise<void> {
+    this.restartTimer?.cancel();
     this.log.info('Starting', { groupId: this.settings.groupId });
     this.runner = new Runner(this.settings, run, (error) => this.crashed(error, run));
-    await this.runner.start();
+    await this.runner.start(Promise.allSettled(this.inProgress));
   }
 
   private async end(): Promise<void> {
@@ -236,14 +259,14 @@ export class CompatConsumer implements Consumer {
       const warning = this.parts.env.timers.after(LONG_STOP_MS, () => this.warnOfHandlers(runner));
       await runner.stop().finally(() => warning.cancel());
       this.runner = undefined;
+      this.stopping = undefined;
       this.parts.instrumentation.emit(this.events.STOP);
     }
-    this.restartTimer?.cancel();
     this.log.info('Stopped', { groupId: this.settings.groupId });
   }
 
   private warnOfHandlers(runner: Runner): void {
-    if (!runner.isAtWork) return;
+    if (runner.active.size === 0) return;
     this.log.warn(
       'consumer#stop waits for a handler to end. Where the handler itself awaits it, neither ever does: call it there without await',
       { groupId: this.settings.groupId },
@@ -258,9 +281,11 @@ export class CompatConsumer implements Consumer {
     await this.shutDown();
     const restart = (await this.mayRestart(error)) && this.isWanted;
     this.parts.instrumentation.emit(this.events.CRASH, { error, groupId, restart });
-    if (!restart) return;
+    // A listener may have called `run` or `stop`.
+    if (!restart || !this.isWanted || this.runner !== undefined) return;
     const afterMs = retryTime ?? this.parts.retry.initialRetryTime ?? INITIAL_RETRY_TIME_MS;
     this.log.error(`Restarting the consumer in ${afterMs}ms`, { retryCount, retryTime: afterMs, groupId });
+    this.restartTimer?.cancel();
     this.restartTimer = env.timers.after(afterMs, () => void this.start(run));
   }
 
@@ -328,19 +353,27 @@ function consumerSettings(
     assigners,
     isCooperative:
       assigners.length > 0 && assigners.every((assigner) => assigner instanceof CooperativeAssigner),
-    sessionTimeoutMs: sessionTimeout,
-    rebalanceTimeoutMs: config.rebalanceTimeout ?? 60_000,
-    heartbeatIntervalMs: heartbeatInterval,
-    maxBytesPerPartition: config.maxBytesPerPartition ?? 1_048_576,
-    minBytes: config.minBytes ?? 1,
-    maxBytes: config.maxBytes ?? 10_485_760,
-    maxWaitMs: config.maxWaitTimeInMs ?? 5000,
-    isolationLevel: parts.isolationLevel,
-    rackId: config.rackId ?? '',
+    sessionTimeoutMs: clamped(1, sessionTimeout),
+    rebalanceTimeoutMs: clamped(0, config.rebalanceTimeout ?? 60_000),
+    heartbeatIntervalMs: clamped(1, heartbeatInterval),
+    fetch: {
+      maxPartitionFetchBytes: clamped(1, config.maxBytesPerPartition ?? 1_048_576),
+      fetchMinBytes: clamped(0, config.minBytes ?? 1),
+      fetchMaxBytes: clamped(1, config.maxBytes ?? 10_485_760),
+      fetchMaxWaitMs: clamped(0, config.maxWaitTimeInMs ?? 5000),
+      isolationLevel: parts.isolationLevel === 0 ? 'read_uncommitted' : 'read_committed',
+      clientRack: config.rackId ?? '',
+      allowAutoCreateTopics: config.allowAutoTopicCreation ?? true,
+    },
     fromBeginning,
     committed: parts.committed,
     counts: new ClientMetrics(),
   };
+}
+
+/** kafkajs does not validate numbers, so programs pass zeros, and strings from the environment. */
+function clamped(min: number, value: number): number {
+  return Math.min(0x7fff_ffff, Math.max(min, Math.trunc(Number(value)) || 0));
 }
 
 function runSettings(config: ConsumerRunConfig): RunSettings {
@@ -349,7 +382,7 @@ function runSettings(config: ConsumerRunConfig): RunSettings {
     autoCommitInterval: config.autoCommitInterval ?? null,
     autoCommitThreshold: config.autoCommitThreshold ?? null,
     eachBatchAutoResolve: config.eachBatchAutoResolve ?? true,
-    concurrency: config.partitionsConsumedConcurrently ?? 1,
+    concurrency: clamped(1, config.partitionsConsumedConcurrently ?? 1),
     eachBatch: config.eachBatch ?? null,
     eachMessage: config.eachMessage ?? null,
   };

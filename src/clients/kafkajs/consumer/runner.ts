@@ -1,328 +1,301 @@
-import { pause } from '../../../base/pause.ts';
-import { hasType, isOfMembership, isRebalancing } from '../error-kinds.ts';
-import {
-  KafkaJSFetcherRebalanceError,
-  KafkaJSNoBrokerAvailableError,
-  KafkaJSNotImplemented,
-} from '../errors.ts';
-import { Limiter } from '../limiter.ts';
-import { Bail, createRetrier, INITIAL_RETRY_TIME_MS, type Retrier } from '../retrier.ts';
+import type { Timer } from '../../../env/timers.ts';
+import type { Cluster } from '../../kafka/cluster/cluster.ts';
+import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
+import { Sleepers } from '../../kafka/consumer/rhythm.ts';
+import { isKafkaError } from '../../kafka/kafka-error.ts';
+import { hasType } from '../error-kinds.ts';
+import { toKafkaJSError } from '../error-types.ts';
+import { KafkaJSError, KafkaJSNotImplemented } from '../errors.ts';
+import { Bail, createRetrier, type Retrier } from '../retrier.ts';
 import { BatchHandler } from './batch-handler.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
-import { GroupConsumer } from './group-consumer.ts';
-import type { OffsetsToCommit } from './group-session.ts';
-import { type Fetched, PartitionFetcher } from './partition-fetcher.ts';
-import { partitionKey } from './tenures.ts';
+import { GroupMember, type MemberOwner } from './group-member.ts';
+import type { OffsetsToCommit } from './offset-commits.ts';
+import { PausedPartitions } from './paused-partitions.ts';
 
+/** How long `stop` waits for a join, which takes as long as the slowest member of the group. */
 const LAST_JOIN_MS = 5000;
+/** The backoff of a commit in the background, and the minimum interval of the fetch events of an idle consumer. */
+const BACKOFF_MS = 100;
+const MAX_BACKOFF_MS = 5000;
+
+type Topics = readonly { topic: string; partitions?: readonly number[] }[];
 
 /**
- * Drives a member: one loop for each broker, which fetches, has the batches worked on, and fetches again.
+ * One `run` of a consumer: starts handlers for fetched batches, and applies kafkajs's retry and crash rules.
  *
- *     idle --start: joined--> running
- *     idle --start, stop before it has joined--> stopped
- *     running --the group rebalances--> running, joined again: the loops end for it, unless the member is cooperative
- *     running --something fails, again and again--> crashed: its owner hears of it
- *     running --stop--> stopped, once the batches under way are done; the group is left
+ *     connecting --> joining --assigned--> running --stop--> stopped, after the handlers have ended
+ *     running --a handler fails--> backing off --> running, at the resolved offset
+ *     all --a fatal error, or the retries are used up--> crashed
  */
-export class Runner {
-  readonly group: GroupConsumer;
+export class Runner implements MemberOwner {
+  readonly paused = new PausedPartitions();
+  readonly active = new Map<
+    string,
+    { readonly partition: AssignedPartition; readonly done: Promise<void> }
+  >();
+  /** Undefined until the consumer is connected. */
+  member: GroupMember | undefined;
+  isRunning = true;
   private readonly settings: ConsumerSettings;
   private readonly run: RunSettings;
   private readonly retrier: Retrier;
-  private readonly fetcher: PartitionFetcher;
-  private readonly handler: BatchHandler;
-  private readonly limiter: Limiter;
   private readonly onCrash: (error: unknown) => Promise<void>;
-  /** Partitions whose batches are being worked on, as `topic partition`. */
-  private readonly busy = new Set<string>();
-  private running = false;
-  private isStopped = false;
-  /** From joining to leaving: offsets can be committed. */
+  private readonly sleepers: Sleepers;
+  /** Calls of `seek` before there is a member. */
+  private readonly earlySeeks: [topic: string, partition: number, offset: number][] = [];
+  private readonly deniedSubjects = new Set<string>();
+  /** From the first assignment until the member leaves. */
   private isMember = false;
-  /** The join under way. */
-  private joining: Promise<void> | undefined;
-  /** The joins of a cooperative member, which go on beside the loops. */
-  private rebalancing: Promise<void> | undefined;
-  /** What has ended the loops, or keeps the next ones from beginning. */
+  /** The error that the next retry is for. */
   private failure: { readonly error: unknown } | undefined;
-  private loop: Promise<void> = Promise.resolve();
-  private tellStopped: () => void = () => undefined;
-  /** Aborted to end the fetches under way. */
-  private round = new AbortController();
-  /** Aborted when somebody who waits for something to fetch should look again. */
-  private nudge = new AbortController();
+  /** The `topic-partition` of the last failed batch, until one of its batches succeeds. */
+  private failing: string | undefined;
+  private isCheckingCoordinator = false;
+  private commitNotBeforeMs = 0;
+  private commitFailures = 0;
+  private stopping: Promise<void> | undefined;
+  private started: (outcome?: Promise<void>) => void = () => undefined;
 
   constructor(settings: ConsumerSettings, run: RunSettings, onCrash: (error: unknown) => Promise<void>) {
     this.settings = settings;
     this.run = run;
     this.onCrash = onCrash;
     this.retrier = createRetrier(settings.env, settings.retry);
-    this.group = new GroupConsumer(settings, run);
-    this.fetcher = new PartitionFetcher(settings, this.group);
-    this.limiter = new Limiter(run.concurrency);
-    this.handler = new BatchHandler(settings, run, this.group, {
-      isRunning: () => this.running,
-      heartbeat: () => this.heartbeat(),
+    this.sleepers = new Sleepers(settings.env);
+  }
+
+  /** Starts after `ready`. Resolves when the group is joined, a crash has been handled, or `stop` is called. */
+  start(ready: Promise<unknown>): Promise<void> {
+    return new Promise((resolve) => {
+      this.started = resolve;
+      this.consume(ready).catch((error: unknown) => this.crash(error));
     });
   }
 
-  /** Whether handlers are at work, for whose end a stop waits. */
-  get isAtWork(): boolean {
-    return this.busy.size > 0;
+  /** Resolves when the handlers have ended and the member has left, as far as the coordinator can be reached. */
+  stop(): Promise<void> {
+    if (this.isRunning) this.started();
+    this.isRunning = false;
+    this.stopping ??= this.leave();
+    return this.stopping;
   }
 
-  /**
-   * Resolves when the group has been joined, the crash that kept it from that been dealt with, or `stop` been called
-   * meanwhile.
-   */
-  start(): Promise<void> {
-    const stopped = new Promise<void>((resolve) => {
-      this.tellStopped = resolve;
-    });
-    return Promise.race([this.begin(), stopped]);
-  }
-
-  /** Resolves when nothing is under way any more and the group has been left, as far as it can be reached. */
-  async stop(): Promise<void> {
-    this.isStopped = true;
-    this.running = false;
-    this.group.end();
-    this.round.abort();
-    this.nudge.abort();
-    this.tellStopped();
-    if (this.joining !== undefined) await this.joinedSoon(this.joining);
-    else await this.loop;
-    if (this.rebalancing !== undefined) await this.joinedSoon(this.rebalancing);
-    await this.leave();
-  }
-
-  private async begin(): Promise<void> {
-    try {
-      await this.group.connect();
-      await this.join();
-    } catch (error) {
-      if (!this.isStopped) await this.onCrash(error);
-      return;
-    }
-    if (this.isStopped) {
-      await this.leave();
-      return;
-    }
-    this.running = true;
-    this.loop = this.consume();
-  }
-
-  private async join(): Promise<void> {
-    const joining = this.group.joinAndSync();
-    this.joining = joining.catch(() => undefined);
-    try {
-      await joining;
-      this.isMember = true;
-    } finally {
-      this.joining = undefined;
-    }
-  }
-
-  /** A join waits for all members of the group. Who stops does not wait as long: the coordinator notices in time. */
-  private async joinedSoon(joining: Promise<void>): Promise<void> {
-    const over = new AbortController();
-    const late = pause(this.settings.env.timers, LAST_JOIN_MS, over.signal).catch(() => undefined);
-    await Promise.race([joining, late]);
-    over.abort();
-  }
-
-  /** Something may be fetched now that could not be before. */
-  wake(): void {
-    this.nudge.abort();
-    this.nudge = new AbortController();
-  }
-
-  /** Commits for users, tried again while it fails. Handlers that a stop waits for may do so. */
-  async commitOffsets(offsets: { readonly topics: readonly OffsetsToCommit[] }): Promise<void> {
-    if (!this.isMember) return;
-    const commit = this.group.commitOf(offsets.topics);
-    await this.retrier(async () => {
-      try {
-        await commit();
-      } catch (error) {
-        if (!this.isMember) return;
-        throw error instanceof KafkaJSNotImplemented ? new Bail(error) : error;
-      }
-    });
-  }
-
-  private async leave(): Promise<void> {
-    this.isMember = false;
-    if (this.settings.isCooperative && this.run.autoCommit) {
-      // What was left for after a join.
-      await this.group.commitOffsets().catch((error: unknown) => {
-        this.settings.logger
-          .namespace('Runner')
-          .warn('The last offsets were not committed', { error: String(error) });
-      });
-    }
-    try {
-      await this.group.leave();
-    } catch (error) {
-      this.settings.logger.namespace('Runner').debug('The group was not left', { error: String(error) });
-    }
-  }
-
-  private async consume(): Promise<void> {
-    while (this.running) {
-      try {
-        await this.retrier(() => this.consumeUntilFailure());
-      } catch (error) {
-        this.running = false;
-        this.group.end();
-        await this.leave();
-        // Whoever stops this now has nothing to wait for: the crash is dealt with apart.
-        if (!this.isStopped) void this.onCrash(error);
-      }
-    }
-  }
-
-  private async consumeUntilFailure(): Promise<void> {
-    if (!this.running) return;
-    const { logger, instrumentation, isCooperative } = this.settings;
-    try {
-      if (this.group.mustJoin && !isCooperative) await this.join();
-      await this.fetchFromAll();
-    } catch (error) {
-      if (isCooperative && isOfMembership(error)) {
-        // The member has taken note already. A coordinator that moves is given time.
-        if (hasType(error, 'NOT_COORDINATOR_FOR_GROUP'))
-          await pause(this.settings.env.timers, INITIAL_RETRY_TIME_MS);
-      } else if (isRebalancing(error)) {
-        const facts = this.group.memberFacts;
-        const { message } = error as Error;
-        logger.namespace('Runner').warn('The group is rebalancing, re-joining', { ...facts, error: message });
-        instrumentation.emit(instrumentation.events.REBALANCING, facts);
-        this.group.mustJoin = true;
-      } else if (hasType(error, 'UNKNOWN_MEMBER_ID')) {
-        logger
-          .namespace('Runner')
-          .error('The coordinator is not aware of this member, re-joining the group', {
-            ...this.group.memberFacts,
-            error: error.message,
-          });
-        this.group.takeNoteOf(error);
-      } else if (error instanceof KafkaJSNotImplemented || error instanceof KafkaJSNoBrokerAvailableError) {
-        throw new Bail(error);
-      } else if (!(error instanceof KafkaJSFetcherRebalanceError)) throw error;
-    }
-  }
-
-  /** Runs the loops of all brokers until one of them fails, then ends the others. */
-  private async fetchFromAll(): Promise<void> {
-    const nodeIds = this.settings.cluster.getNodeIds();
-    if (nodeIds.length === 0) throw new KafkaJSNoBrokerAvailableError();
-    const round = new AbortController();
-    this.round = round;
-    if (!this.running) return;
-    if (this.failure !== undefined) round.abort();
-    await Promise.all(
-      nodeIds.map(async (nodeId) => {
-        try {
-          while (!round.signal.aborted) await this.fetchOnce(nodeId, nodeIds, round.signal);
-        } catch (error) {
-          this.fail(error);
-        }
-      }),
-    );
-    const { failure } = this;
-    this.failure = undefined;
-    if (failure !== undefined) throw failure.error;
-  }
-
-  private fail(error: unknown): void {
-    this.failure ??= { error };
-    this.round.abort();
+  seek(topic: string, partition: number, offset: number): void {
+    if (this.member === undefined) this.earlySeeks.push([topic, partition, offset]);
+    this.member?.seeks.add(topic, partition, offset);
+    this.member?.core.drive();
     this.wake();
   }
 
-  /** Where a cooperative member must join, it does so beside its work. */
-  private rebalanceIfDue(): void {
-    if (!this.settings.isCooperative || !this.group.mustJoin || !this.running || this.failure !== undefined)
-      return;
-    this.rebalancing ??= this.rebalance()
-      .catch((error: unknown) => this.fail(error))
-      .finally(() => {
-        this.rebalancing = undefined;
+  pause(topics: Topics): void {
+    this.paused.pause(topics);
+    this.member?.updatePaused();
+  }
+
+  resume(topics: Topics): void {
+    this.paused.resume(topics);
+    this.member?.updatePaused();
+  }
+
+  /** Also for handlers that `stop` waits for. */
+  async commitOffsets(topics: readonly OffsetsToCommit[]): Promise<void> {
+    const { member } = this;
+    if (member === undefined || !this.isMember) return;
+    // The native commit retries by itself. The retrier only wraps the error as kafkajs does.
+    await createRetrier(this.settings.env, { retries: 0 })(() => member.commit(topics));
+  }
+
+  wake(): void {
+    this.sleepers.wake();
+  }
+
+  joined(): void {
+    this.isMember = true;
+    this.failing = undefined;
+    this.started();
+  }
+
+  fail(thrown: unknown): void {
+    const error = converted(thrown);
+    if (hasType(error, 'TOPIC_AUTHORIZATION_FAILED') && this.settings.fromBeginning.size > 1) {
+      const { message } = thrown as Error;
+      const subject = message.replace(/ at offset \d+/, '');
+      if (!this.deniedSubjects.has(subject))
+        this.settings.logger.namespace('Runner').error(message, { groupId: this.settings.groupId });
+      this.deniedSubjects.add(subject);
+    } else if (!this.isMember || this.member?.membership.hasFailed === true) this.crash(error);
+    else this.retryFor(error, '');
+  }
+
+  /** The native membership retries without limit. A consumer of kafkajs crashes when it cannot find its coordinator. */
+  coordinatorFailed(): void {
+    if (this.isCheckingCoordinator || !this.isRunning) return;
+    this.isCheckingCoordinator = true;
+    const { cluster, groupId } = this.settings;
+    this.retrier(async () => {
+      if (!this.isRunning) return;
+      await cluster.live
+        .coordinatorOf('group', groupId)
+        .catch((error: unknown) => Promise.reject(converted(error)));
+    }).then(
+      () => {
+        this.isCheckingCoordinator = false;
+      },
+      (error: unknown) => this.crash(error),
+    );
+  }
+
+  private async consume(ready: Promise<unknown>): Promise<void> {
+    const { cluster, instrumentation } = this.settings;
+    await ready;
+    if (this.isRunning) await cluster.connect();
+    if (!this.isRunning) return;
+    const native = cluster.live;
+    const member = new GroupMember(native, this.settings, this.run, this);
+    this.member = member;
+    for (const seek of this.earlySeeks.splice(0)) this.seek(...seek);
+    instrumentation.emit(instrumentation.events.CONNECT);
+    member.wake();
+    while (this.isRunning) await this.retrier(() => this.dispatch(member, native));
+  }
+
+  /** Rejects with a failure. Resolves when the partition that failed last has recovered, which resets the retries. */
+  private async dispatch(member: GroupMember, cluster: Cluster): Promise<void> {
+    const { env, fetch } = this.settings;
+    const isRetry = this.failing !== undefined;
+    const idleMs = Math.max(BACKOFF_MS, fetch.fetchMaxWaitMs);
+    let idleAtMs = env.clock.monotonicMs() + idleMs;
+    while (this.isRunning) {
+      const nowMs = env.clock.monotonicMs();
+      const { failure } = this;
+      if (failure === undefined) {
+        if (isRetry && this.failing === undefined) return;
+        if (member.mayDeliver(nowMs)) this.startBatches(member);
+        if (member.isStable) this.settle(member, nowMs);
+      } else if (this.active.size === 0) {
+        this.failure = undefined;
+        throw failure.error instanceof KafkaJSNotImplemented ? new Bail(failure.error) : failure.error;
+      }
+      if (nowMs >= idleAtMs) {
+        idleAtMs = nowMs + idleMs;
+        if (member.isStable && this.active.size === 0)
+          member.core.emitIdleFetches(cluster.metadata.brokers.keys());
+      }
+      const untilMs = this.commitNotBeforeMs > nowMs ? Math.min(idleAtMs, this.commitNotBeforeMs) : idleAtMs;
+      if (this.isRunning) await this.sleepers.sleep(untilMs, undefined);
+    }
+  }
+
+  private startBatches(member: GroupMember): void {
+    const { fetcher } = member.core;
+    while (this.active.size < this.run.concurrency) {
+      const partition = fetcher.ready();
+      if (partition === undefined) return;
+      const key = String(partition);
+      // One batch of a partition at a time, also when it was lost and assigned again during the batch.
+      if (this.active.has(key)) partition.isHeld = true;
+      else if (partition.consumed !== partition.position) {
+        // An offset was resolved or committed after the last batch.
+        partition.jump(partition.consumed);
+        member.core.drive();
+      } else this.active.set(key, { partition, done: this.handleNext(member, partition) });
+    }
+  }
+
+  private async handleNext(member: GroupMember, partition: AssignedPartition): Promise<void> {
+    const { settings, run } = this;
+    const { fetcher } = member.core;
+    const key = String(partition);
+    const chunk = fetcher.take(partition);
+    const pause = (topic: string, number: number): (() => void) => {
+      const topics = [{ topic, partitions: [number] }];
+      this.pause(topics);
+      return () => this.resume(topics);
+    };
+    const handler = chunk && new BatchHandler({ settings, run, member, pause }, partition, chunk);
+    member.seeks.delivered(partition);
+    try {
+      // The batch is registered as active before its handler can call `stop`.
+      await Promise.resolve();
+      await handler?.handle();
+      if (this.failure === undefined && (this.failing === key || this.failing === ''))
+        this.failing = undefined;
+    } catch (error) {
+      this.retryFor(isKafkaError(error, 'CORRUPT_MESSAGE') ? converted(error) : error, key);
+    }
+    await member.progressed(settings.env.clock.monotonicMs());
+    this.active.delete(key);
+    const current = member.subscription.find(partition);
+    if (current !== undefined && !member.revoked.has(current)) {
+      current.isHeld = false;
+      fetcher.lineUp(current);
+    }
+    member.wake();
+  }
+
+  /** Commits what no batch will commit: start positions, seeks, and offsets that a rebalance has held back. */
+  private settle(member: GroupMember, nowMs: number): void {
+    const { commits, subscription, seeks, membership } = member;
+    const { env, logger } = this.settings;
+    seeks.prune(membership.identity.generationId, this.run.autoCommit).catch((error: unknown) => {
+      logger
+        .namespace('Runner')
+        .debug('Cannot find the owners of sought partitions', { error: String(error) });
+    });
+    if (!this.run.autoCommit || nowMs < this.commitNotBeforeMs) return;
+    const due = [...subscription.partitions].filter(
+      (one) => commits.isUncommitted(one) && !this.active.has(String(one)),
+    );
+    if (due.length === 0) return;
+    this.commitNotBeforeMs = Number.POSITIVE_INFINITY;
+    void commits
+      .commitResolved(due)
+      .catch((error: unknown) => this.retryFor(error, ''))
+      .then((isCommitted) => {
+        this.commitFailures = isCommitted === true ? 0 : this.commitFailures + 1;
+        const backoffMs = Math.min(MAX_BACKOFF_MS, BACKOFF_MS * (2 ** this.commitFailures - 1));
+        this.commitNotBeforeMs = env.clock.monotonicMs() + backoffMs;
+        this.wake();
       });
   }
 
-  private async rebalance(): Promise<void> {
-    const { logger, instrumentation } = this.settings;
-    logger.namespace('Runner').info('The group is rebalancing, re-joining', this.group.memberFacts);
-    instrumentation.emit(instrumentation.events.REBALANCING, this.group.memberFacts);
-    await this.group.handOver();
-    while (this.group.mustJoin && this.running) {
-      await this.group.joinAndSync();
-      this.wake();
-      await this.group.handOver();
-    }
+  /** `key` is empty for an error that belongs to no batch. */
+  private retryFor(error: unknown, key: string): void {
+    if (this.failure === undefined) this.failing = key;
+    this.failure ??= { error };
+    this.wake();
   }
 
-  private async fetchOnce(nodeId: number, nodeIds: readonly number[], signal: AbortSignal): Promise<void> {
-    const { instrumentation, cluster, env, maxWaitMs } = this.settings;
-    const current = cluster.getNodeIds();
-    if (
-      current.length > 0 &&
-      (current.length !== nodeIds.length || nodeIds.some((id) => !current.includes(id)))
-    ) {
-      throw new KafkaJSFetcherRebalanceError();
-    }
-    if (this.group.mustJoin && !this.settings.isCooperative) throw new KafkaJSFetcherRebalanceError();
-    this.rebalanceIfDue();
-    const startMs = env.clock.nowMs();
-    instrumentation.emit(instrumentation.events.FETCH_START, { nodeId });
-    const nudge = this.nudge.signal;
-    const batches = await this.fetcher.fetch(nodeId, this.busy, signal);
-    if (batches === undefined && !signal.aborted)
-      await pauseUnless(nudge, () => pause(env.timers, maxWaitMs, nudge));
-    instrumentation.emit(instrumentation.events.FETCH, {
-      // kafkajs has not counted them since it has several loops, and keeps the field.
-      numberOfBatches: 0,
-      duration: env.clock.nowMs() - startMs,
-      nodeId,
-    });
-    if (signal.aborted) return;
-    if (batches === undefined || batches.length === 0) await this.heartbeat();
-    else await this.work(batches);
+  private crash(error: unknown): void {
+    if (!this.isRunning) return;
+    this.isRunning = false;
+    this.started(this.onCrash(error));
   }
 
-  private async work(batches: readonly Fetched[]): Promise<void> {
-    const keys = batches.map(({ batch }) => partitionKey(batch.topic, batch.partition));
-    for (const key of keys) this.busy.add(key);
-    try {
-      const outcomes = await Promise.allSettled(
-        batches.map((batch) => this.limiter.run(() => this.handler.handle(batch))),
-      );
-      const failed = outcomes.find((outcome) => outcome.status === 'rejected');
-      if (failed !== undefined) throw failed.reason;
-    } finally {
-      for (const key of keys) this.busy.delete(key);
-    }
-  }
-
-  private async heartbeat(): Promise<void> {
-    try {
-      await this.group.heartbeat();
-      this.rebalanceIfDue();
-    } catch (error) {
-      if (isRebalancing(error) && this.run.autoCommit) await this.group.commitOffsets();
-      throw error;
-    }
+  private async leave(): Promise<void> {
+    const { member } = this;
+    this.wake();
+    if (member === undefined) return;
+    for (const { done } of [...this.active.values()]) await done;
+    this.isMember = false;
+    let timer: Timer | undefined;
+    const isLate = await Promise.race([
+      member.membership.settled().then(
+        () => false,
+        () => false,
+      ),
+      new Promise<boolean>((resolve) => {
+        timer = this.settings.env.timers.after(LAST_JOIN_MS, () => resolve(true));
+      }),
+    ]);
+    timer?.cancel();
+    const left = member.leave();
+    if (!isLate) await left;
   }
 }
 
-/** Waits; being nudged is no failure. */
-async function pauseUnless(nudge: AbortSignal, wait: () => Promise<void>): Promise<void> {
-  try {
-    await wait();
-  } catch (error) {
-    if (!nudge.aborted) throw error;
-  }
+/** A corrupt batch is retried: it may have been damaged in transit. */
+function converted(error: unknown): Error {
+  return isKafkaError(error, 'CORRUPT_MESSAGE') ? new KafkaJSError(error.message) : toKafkaJSError(error);
 }

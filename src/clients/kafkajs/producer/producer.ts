@@ -1,10 +1,10 @@
 import type { Env } from '../../../env/env.ts';
 import { bindMethods } from '../bind-methods.ts';
 import { type CompatCluster, DEFAULT_CLIENT_ID } from '../compat-cluster.ts';
-import type { OffsetTable } from '../consumer/offset-tracker.ts';
 import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
 import type { Instrumentation } from '../instrumentation.ts';
 import { measuredProducers } from '../measured.ts';
+import type { OffsetTable } from '../offset-table.ts';
 import { partitionerWith } from '../partitioners.ts';
 import type { RetryOptions } from '../types/common.ts';
 import type { Logger } from '../types/logging.ts';

@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
-import type { OffsetTable } from '../consumer/offset-tracker.ts';
 import { toKafkaJSError } from '../error-types.ts';
 import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
+import type { OffsetTable } from '../offset-table.ts';
 import type { Offsets } from '../types/common.ts';
 import type { ProducerBatch, RecordMetadata, Transaction } from '../types/producer.ts';
 import type { MessageSender } from './message-sender.ts';

@@ -8,8 +8,8 @@ interface PauseState {
   readonly resumed: Set<number>;
 }
 
-/** Which partitions a member has, and which of them it does not want to read now. Pausing outlives assignments. */
-export class SubscriptionState {
+/** The state of `pause` and `resume`, which outlasts assignments. */
+export class PausedPartitions {
   private assignment: ReadonlyMap<string, readonly number[]> = new Map();
   private readonly states = new Map<string, PauseState>();
 
@@ -54,24 +54,14 @@ export class SubscriptionState {
     return state.paused.has(partition) || (state.isWholeTopic && !state.resumed.has(partition));
   }
 
-  assigned(): TopicPartitions[] {
-    return this.select(() => true);
-  }
-
-  active(): TopicPartitions[] {
-    return this.select((topic, partition) => !this.isPaused(topic, partition));
-  }
-
-  paused(): TopicPartitions[] {
-    const paused = this.select((topic, partition) => this.isPaused(topic, partition));
-    return paused.filter(({ partitions }) => partitions.length > 0);
-  }
-
-  private select(isWanted: (topic: string, partition: number) => boolean): TopicPartitions[] {
-    return [...this.assignment].map(([topic, partitions]) => ({
-      topic,
-      partitions: partitions.filter((partition) => isWanted(topic, partition)).sort((a, b) => a - b),
-    }));
+  /** Of the last assignment. */
+  list(): TopicPartitions[] {
+    return [...this.assignment]
+      .map(([topic, partitions]) => ({
+        topic,
+        partitions: partitions.filter((partition) => this.isPaused(topic, partition)),
+      }))
+      .filter(({ partitions }) => partitions.length > 0);
   }
 
   private stateOf(topic: string): PauseState {

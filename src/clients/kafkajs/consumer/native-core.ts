@@ -1,0 +1,124 @@
+import type { Cluster } from '../../kafka/cluster/cluster.ts';
+import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
+import { consumerSettings } from '../../kafka/consumer/consumer-options.ts';
+import type { ConsumerContext } from '../../kafka/consumer/consumer-ports.ts';
+import { ConsumerTraces } from '../../kafka/consumer/consumer-traces.ts';
+import { Fetcher } from '../../kafka/consumer/fetch/fetcher.ts';
+import type { CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
+import { MetadataKeeper } from '../../kafka/consumer/metadata-keeper.ts';
+import { Positions } from '../../kafka/consumer/positions.ts';
+import { Driver } from '../../kafka/consumer/rhythm.ts';
+import type { Subscription } from '../../kafka/consumer/subscription.ts';
+import type { ConsumerSettings } from './consumer-settings.ts';
+
+export interface CoreOwner {
+  readonly subscription: Subscription;
+  readonly offsets: CommittedOffsets;
+  wake(): void;
+  fail(error: unknown): void;
+  metadataRefreshed(): void;
+}
+
+/** The native consumer's metadata refresh, position lookup and fetcher, configured by kafkajs's options. */
+export class NativeCore {
+  readonly fetcher: Fetcher;
+  private readonly settings: ConsumerSettings;
+  private readonly metadata: MetadataKeeper;
+  private readonly driver: Driver;
+  /** The start of each fetch in flight, by broker. */
+  private readonly fetches = new Map<number, number>();
+  private isClosed = false;
+
+  constructor(cluster: Cluster, settings: ConsumerSettings, owner: CoreOwner) {
+    const { subscription } = owner;
+    const { env, groupId } = settings;
+    this.settings = settings;
+    const native = consumerSettings({ bootstrapServers: [], groupId, ...settings.fetch }, env.log);
+    const fail = (error: unknown): void => owner.fail(error);
+    this.metadata = new MetadataKeeper(cluster, subscription, {
+      ...native,
+      refreshed: () => {
+        owner.metadataRefreshed();
+        this.drive();
+      },
+      fail,
+      isHalted: () => this.isClosed,
+    });
+    const context: ConsumerContext = {
+      cluster,
+      settings: native,
+      subscription,
+      metrics: settings.counts,
+      traces: new ConsumerTraces(cluster.settings.clientId, groupId),
+      drive: (delayMs) => (delayMs === undefined ? this.driver.drive() : this.driver.driveIn(delayMs)),
+      wake: () => owner.wake(),
+      fail,
+      refreshMetadata: () => this.refreshMetadata(),
+      resetPolicyOf: (topic) => (settings.fromBeginning.get(topic) === true ? 'earliest' : 'latest'),
+    };
+    this.fetcher = new Fetcher(context, {
+      mayFetch: (partitions) => this.mayFetch(partitions),
+      started: (nodeId) => this.fetchStarted(nodeId),
+      ended: (nodeId) => this.fetchEnded(nodeId),
+    });
+    const positions = new Positions(context, this.fetcher, owner.offsets);
+    this.driver = new Driver(env, () => {
+      this.metadata.refreshIfMissing();
+      positions.advance();
+      this.fetcher.pump();
+    });
+  }
+
+  /** Starts the requests that are due. */
+  drive(): void {
+    this.driver.drive();
+  }
+
+  refreshMetadata(): void {
+    if (!this.isClosed) this.metadata.refresh();
+  }
+
+  /** kafkajs emits its fetch events also when there is nothing to fetch, and health checks rely on that. */
+  emitIdleFetches(nodeIds: Iterable<number>): void {
+    if (this.fetches.size > 0) return;
+    for (const nodeId of nodeIds) {
+      this.fetchStarted(nodeId);
+      this.fetchEnded(nodeId);
+    }
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.driver.stop();
+    this.metadata.close();
+    void this.fetcher.close();
+  }
+
+  /**
+   * Prefetches only a backlog. At the end of the log a fetch waits for `maxWaitTimeInMs`, 5 s by default, and would delay
+   * the fetch after a seek or after a batch that was not completely resolved.
+   */
+  private mayFetch(partitions: readonly AssignedPartition[]): boolean {
+    const end =
+      this.settings.fetch.isolationLevel === 'read_committed' ? 'lastStableOffset' : 'highWatermark';
+    return (
+      partitions.every(({ bufferedBytes }) => bufferedBytes === 0) ||
+      partitions.some((partition) => partition.fetchOffset < partition[end])
+    );
+  }
+
+  private fetchStarted(nodeId: number): void {
+    const { env, instrumentation } = this.settings;
+    this.fetches.set(nodeId, env.clock.nowMs());
+    instrumentation.emit(instrumentation.events.FETCH_START, { nodeId });
+  }
+
+  private fetchEnded(nodeId: number): void {
+    const { env, instrumentation } = this.settings;
+    const duration = env.clock.nowMs() - (this.fetches.get(nodeId) ?? 0);
+    this.fetches.delete(nodeId);
+    // `numberOfBatches` is always 0 in kafkajs 2.
+    if (!this.isClosed)
+      instrumentation.emit(instrumentation.events.FETCH, { numberOfBatches: 0, duration, nodeId });
+  }
+}

@@ -1,0 +1,170 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
+import type { TopicPartition } from '../../kafka/cluster/cluster-metadata.ts';
+import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
+import type { ClassicMembership } from '../../kafka/consumer/group/classic-membership.ts';
+import type { Commit, CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
+import type { Subscription } from '../../kafka/consumer/subscription.ts';
+import { hasType, isOfMembership } from '../error-kinds.ts';
+import { toKafkaJSError } from '../error-types.ts';
+import type { TopicOffsets } from '../types/common.ts';
+import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
+
+/** Offsets to commit, in the shape that applications pass. */
+export interface OffsetsToCommit {
+  readonly topic: string;
+  readonly partitions: readonly {
+    readonly partition: number;
+    readonly offset: string;
+    readonly metadata?: string | null;
+  }[];
+}
+
+interface CommitSource {
+  readonly subscription: Subscription;
+  readonly membership: ClassicMembership;
+  readonly offsets: CommittedOffsets;
+  readonly isStopping: boolean;
+}
+
+/** An unreachable coordinator must not delay `stop` for long. */
+const ATTEMPTS_WHILE_STOPPING = 3;
+
+/** kafkajs's rules for resolved offsets and commits. A partition's resolved offset is its `consumed`. */
+export class OffsetCommits {
+  private readonly settings: ConsumerSettings;
+  private readonly run: RunSettings;
+  private readonly member: CommitSource;
+  /** Partitions that the application has resolved an offset of, or moved by `seek`, since they were assigned. */
+  private readonly resolved = new WeakSet<AssignedPartition>();
+  private lastCommitMs: number;
+
+  constructor(settings: ConsumerSettings, run: RunSettings, member: CommitSource) {
+    this.settings = settings;
+    this.run = run;
+    this.member = member;
+    this.lastCommitMs = settings.env.clock.monotonicMs();
+  }
+
+  /** Processing continues at `nextOffset`. */
+  resolve(partition: AssignedPartition, nextOffset: number): void {
+    partition.consumed = nextOffset;
+    this.resolved.add(partition);
+  }
+
+  /** The position of the partition has been set by a seek. */
+  sought(partition: AssignedPartition): void {
+    this.forgetTransactionOffset(partition);
+    this.resolved.add(partition);
+  }
+
+  forgetTransactionOffset({ topic, partition }: TopicPartition): void {
+    this.settings.committed.get(topic)?.delete(partition);
+  }
+
+  /** As in kafkajs, a partition without a resolved offset continues at its committed offset. */
+  followCommitted(partition: AssignedPartition): void {
+    if (!this.resolved.has(partition)) partition.consumeTo(this.committedOf(partition), -1);
+  }
+
+  /**
+   * A start position at the end of the log counts as uncommitted: without a commit the next owner would start at a later
+   * end, and skip the messages in between.
+   */
+  isUncommitted(partition: AssignedPartition): boolean {
+    const { gone, hasPosition, consumed, topic } = partition;
+    const committed = this.committedOf(partition);
+    if (gone || !hasPosition || consumed === committed) return false;
+    if (this.resolved.has(partition)) return true;
+    return this.run.autoCommit && consumed > committed && this.settings.fromBeginning.get(topic) !== true;
+  }
+
+  uncommitted(partitions: Iterable<AssignedPartition> = this.member.subscription.partitions): TopicOffsets[] {
+    const topics = new Map<string, TopicOffsets>();
+    for (const one of partitions) {
+      if (!this.isUncommitted(one)) continue;
+      const { topic, partition, consumed } = one;
+      // kafkajs returns the partition as a string, contrary to its types.
+      const entry = { partition: String(partition) as never, offset: String(consumed) };
+      getOrPut(topics, topic, () => ({ topic, partitions: [] })).partitions.push(entry);
+    }
+    return [...topics.values()];
+  }
+
+  /** Whether `autoCommitInterval` has elapsed or `autoCommitThreshold` is reached. */
+  isDue(nowMs: number): boolean {
+    const { autoCommitInterval: interval, autoCommitThreshold: threshold } = this.run;
+    if (interval !== null && nowMs >= this.lastCommitMs + Number(interval)) return true;
+    if (threshold === null) return false;
+    let count = 0;
+    for (const partition of this.member.subscription.partitions) {
+      if (this.resolved.has(partition) && this.isUncommitted(partition))
+        count += partition.consumed - Math.max(0, this.committedOf(partition));
+    }
+    return count >= threshold;
+  }
+
+  /**
+   * Commits resolved offsets. Returns false, and leaves them to a later commit, during a rebalance and for a topic that
+   * is deleted or unauthorized.
+   */
+  async commitResolved(partitions?: Iterable<AssignedPartition>): Promise<boolean> {
+    if (this.member.membership.isJoining) return false;
+    try {
+      await this.commit(this.uncommitted(partitions));
+      return true;
+    } catch (error) {
+      if (isOfMembership(error) || hasType(error, 'UNKNOWN_TOPIC_OR_PARTITION', 'TOPIC_AUTHORIZATION_FAILED'))
+        return false;
+      throw error;
+    }
+  }
+
+  /** Rejects with a kafkajs error. */
+  async commit(topics: readonly OffsetsToCommit[]): Promise<void> {
+    const { env, counts, instrumentation, groupId } = this.settings;
+    const { subscription, membership, offsets } = this.member;
+    const commits = new Map<string, Commit & { readonly owned: AssignedPartition | undefined }>();
+    for (const { topic, partitions } of topics) {
+      for (const { partition, offset, metadata = null } of partitions) {
+        const place = { topic, partition: Number(partition) };
+        const owned = subscription.find(place);
+        let attempts = 0;
+        const isValid = (): boolean =>
+          (owned === undefined || !(owned.gone || membership.isLost)) &&
+          (++attempts <= ATTEMPTS_WHILE_STOPPING || !this.member.isStopping);
+        commits.set(`${topic}-${place.partition}`, {
+          offset: Number(offset),
+          metadata,
+          owned,
+          isValid,
+          ...place,
+        });
+      }
+    }
+    if (commits.size > 0) {
+      await offsets.commit(commits).catch((error: unknown) => Promise.reject(toKafkaJSError(error)));
+      counts.commits++;
+      for (const { owned, offset } of commits.values())
+        if (owned !== undefined) this.setCommitted(owned, offset);
+      const { memberId, generationId: groupGenerationId } = membership.identity;
+      instrumentation.emit(instrumentation.events.COMMIT_OFFSETS, {
+        groupId,
+        memberId,
+        groupGenerationId,
+        topics,
+      });
+    }
+    this.lastCommitMs = env.clock.monotonicMs();
+  }
+
+  /** The offset that a transaction has sent need not be committed again. */
+  private committedOf({ topic, partition, committed }: AssignedPartition): number {
+    return this.settings.committed.get(topic)?.get(partition) ?? committed;
+  }
+
+  private setCommitted(partition: AssignedPartition, offset: number): void {
+    partition.committed = offset;
+    this.forgetTransactionOffset(partition);
+    if (!this.resolved.has(partition) && offset > partition.consumed) partition.consumed = offset;
+  }
+}
