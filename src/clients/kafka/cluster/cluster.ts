@@ -174,8 +174,12 @@ export class Cluster {
   }
 
   /** Metadata of these topics and no others (null: of all), whatever is tracked. Fails for none of them: see `topicErrors`. */
-  askMetadata(topics: readonly string[] | null, allowAutoTopicCreation: boolean): Promise<ClusterMetadata> {
-    return this.takeMetadata(topics, allowAutoTopicCreation);
+  askMetadata(
+    topics: readonly string[] | null,
+    allowAutoTopicCreation: boolean,
+    target: Target = 'any',
+  ): Promise<ClusterMetadata> {
+    return this.takeMetadata(topics, allowAutoTopicCreation, target);
   }
 
   /**
@@ -348,9 +352,10 @@ export class Cluster {
   private async takeMetadata(
     topics: readonly string[] | null,
     autoCreate: boolean,
+    target: Target,
   ): Promise<ClusterMetadata> {
     const response = await this.request(
-      'any',
+      target,
       { request: MetadataRequest, response: MetadataResponse },
       (version) => ({
         // Version 0 says all topics by an empty list, and cannot ask for none.

@@ -79,6 +79,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly reader: Reader;
   private readonly handlers: Handlers<K, V>;
   private closing: Promise<void> | undefined;
+  private unsubscribing: Promise<void> | undefined;
+  /** Of a `subscribe` that was called while `unsubscribe` was in progress. */
+  private nextTopics: ReadonlySet<string> | RegExp | SubscriptionPattern | undefined;
   /** The goodbye has been said: brokers cannot be asked any more. */
   private isGone = false;
 
@@ -125,40 +128,24 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    */
   subscribe(topics: string | readonly string[] | RegExp | SubscriptionPattern): void {
     this.checkOpen();
-    const { subscription, group } = this;
-    if (group === undefined) throw new KafkaError('INVALID_STATE', 'subscribe needs a group: give a groupId');
-    if (subscription.kind === 'manual') throw mixed('assign');
-    subscription.brokerPattern = undefined;
-    if (topics instanceof SubscriptionPattern) {
-      if (this.settings.groupProtocol !== 'consumer') {
-        throw new KafkaError(
-          'INVALID_ARGUMENT',
-          "a SubscriptionPattern needs groupProtocol: 'consumer'; give a RegExp",
-        );
-      }
-      subscription.kind = 'pattern';
-      subscription.pattern = undefined;
-      subscription.brokerPattern = topics.pattern;
-      subscription.topics = new Set();
-    } else if (topics instanceof RegExp) {
-      subscription.kind = 'pattern';
-      subscription.pattern = topics;
-      subscription.topics = new Set();
-      subscription.matchPattern(this.cluster.metadata, this.settings.excludeInternalTopics);
-      this.metadata.refresh();
-    } else {
-      subscription.topics = topicNames(topics);
-      subscription.kind = 'topics';
-      subscription.pattern = undefined;
+    this.groupFor('subscribe');
+    if (this.subscription.kind === 'manual' && this.unsubscribing === undefined) throw mixed('assign');
+    if (topics instanceof SubscriptionPattern && this.settings.groupProtocol !== 'consumer') {
+      throw new KafkaError(
+        'INVALID_ARGUMENT',
+        "a SubscriptionPattern needs groupProtocol: 'consumer'; give a RegExp",
+      );
     }
-    group.subscribed();
-    this.sleepers.wake();
-    this.drive();
+    const isPattern = topics instanceof SubscriptionPattern || topics instanceof RegExp;
+    this.nextTopics = isPattern ? topics : topicNames(topics);
+    if (this.unsubscribing === undefined) this.applySubscription();
   }
 
-  /** Reads exactly these partitions, whoever else does. Throws INVALID_STATE after `subscribe`. */
+  /** Reads exactly these partitions, whoever else does. Throws INVALID_STATE after `subscribe`, until `unsubscribe` has ended. */
   assign(partitions: readonly TopicPartition[]): void {
     this.checkOpen();
+    if (this.unsubscribing !== undefined)
+      throw new KafkaError('INVALID_STATE', 'unsubscribe is in progress: await it before assign');
     if (this.subscription.usesGroup) throw mixed('subscribe');
     const { subscription } = this;
     const added = partitions.filter((one) => subscription.find(one) === undefined);
@@ -173,7 +160,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   /** Gives everything back, and leaves the group. A handler that calls it does not wait. */
   async unsubscribe(): Promise<void> {
     this.checkOpen();
-    await this.handlers.outside(this.giveBack());
+    this.nextTopics = undefined;
+    if (this.group === undefined) return this.subscription.clear();
+    this.unsubscribing ??= this.giveBack(this.group);
+    await this.handlers.outside(this.unsubscribing);
   }
 
   /** What this consumer reads at the moment. */
@@ -444,12 +434,27 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     await this.close();
   }
 
-  private async giveBack(): Promise<void> {
+  private async giveBack(group: GroupSide): Promise<void> {
     try {
-      await this.group?.leave('the consumer has unsubscribed', 'if-dynamic');
+      await group.leave('the consumer has unsubscribed', 'if-dynamic');
     } finally {
       this.subscription.clear();
+      this.unsubscribing = undefined;
+      if (this.closing === undefined) this.applySubscription();
     }
+  }
+
+  private applySubscription(): void {
+    const { subscription, nextTopics } = this;
+    if (nextTopics === undefined) return;
+    this.nextTopics = undefined;
+    subscription.want(nextTopics);
+    if (nextTopics instanceof RegExp) {
+      subscription.matchPattern(this.cluster.metadata, this.settings.excludeInternalTopics);
+      this.metadata.refresh();
+    }
+    this.group?.subscribed();
+    this.moved();
   }
 
   /** A loop is left. Without a group nothing would be committed that has failed, and reading goes on behind it. */

@@ -63,6 +63,7 @@ export class Reader {
       !this.isClosed &&
       !this.reading &&
       this.turning === undefined &&
+      this.parts.group?.isLeaving !== true &&
       member?.needsTurn !== true &&
       signal?.aborted !== true &&
       ++this.recordsInTurn < RECORDS_PER_TURN
@@ -146,10 +147,11 @@ export class Reader {
 
   /** Lets the membership do what it needs a turn for. Returns whether it is at that. */
   private takeTurn(): boolean {
-    const member = this.parts.group?.member;
-    member?.polled();
-    if (this.turning === undefined && member?.needsTurn === true) {
-      this.turning = member
+    const { group } = this.parts;
+    group?.member?.polled();
+    if (group?.isLeaving === true) return true;
+    if (this.turning === undefined && group?.member?.needsTurn === true) {
+      this.turning = group
         .turn()
         .catch((error: unknown) => this.fail(error))
         .finally(() => {

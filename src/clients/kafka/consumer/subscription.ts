@@ -1,6 +1,7 @@
 import type { ClusterMetadata, TopicPartition } from '../cluster/cluster-metadata.ts';
 import { KafkaError } from '../kafka-error.ts';
 import { AssignedPartition } from './assigned-partition.ts';
+import { SubscriptionPattern } from './subscription-pattern.ts';
 
 export type SubscriptionKind = 'none' | 'topics' | 'pattern' | 'manual';
 
@@ -78,6 +79,15 @@ export class Subscription {
     this.hasRechecks = false;
     for (const partition of this.partitions) if (partition.recheck === 'on-read') partition.recheck = 'due';
     return true;
+  }
+
+  /** Replaces the topics or the pattern that the group divides. */
+  want(topics: ReadonlySet<string> | RegExp | SubscriptionPattern): void {
+    const isPattern = topics instanceof RegExp || topics instanceof SubscriptionPattern;
+    this.kind = isPattern ? 'pattern' : 'topics';
+    this.topics = isPattern ? new Set() : topics;
+    this.pattern = topics instanceof RegExp ? topics : undefined;
+    this.brokerPattern = topics instanceof SubscriptionPattern ? topics.pattern : undefined;
   }
 
   /** Nothing is read any more. */

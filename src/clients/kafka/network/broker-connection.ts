@@ -271,8 +271,11 @@ export class BrokerConnection {
       const correlationId = this.nextCorrelationId;
       const chunks = this.encode(api, version, body);
       const nowMs = this.env.clock.monotonicMs();
+      const startMs = Math.max(nowMs, this.throttledUntilMs);
       const deadlineMs =
-        Math.max(nowMs, this.throttledUntilMs) + (how.timeoutMs ?? this.#options.requestTimeoutMs);
+        how.timeoutMs === undefined
+          ? this.behindFetches(startMs + this.#options.requestTimeoutMs)
+          : startMs + how.timeoutMs;
       this.sentMs = nowMs;
       const isAwaited = how.inBackground !== true;
       if (isAwaited && this.awaited++ === 0) this.#connection.holdProcess?.(true);
@@ -295,6 +298,15 @@ export class BrokerConnection {
       this.#connection.write(chunks);
       this.observeQueue();
     });
+  }
+
+  /** A broker responds in order, so a request must not time out, and end the connection, while a fetch before it waits. */
+  private behindFetches(deadlineMs: number): number {
+    let latestMs = deadlineMs;
+    for (const { api, deadlineMs: fetchMs } of this.inFlight) {
+      if (fetchMs > latestMs && (api.name === 'Fetch' || api.name === 'ShareFetch')) latestMs = fetchMs;
+    }
+    return latestMs;
   }
 
   private askForLogin<Q extends Message, R extends Message>(

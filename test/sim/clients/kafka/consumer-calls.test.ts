@@ -42,4 +42,47 @@ describe('a consumer', () => {
       await world.until(() => c.assignment().length === 1);
       assert.equal(a.assignment().length, 1);
     }));
+
+  it('keeps a subscription that follows an unsubscribe that was not awaited', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['first']);
+      const consumer = world.member();
+      await consumer.poll();
+      await consumer.commit();
+      void consumer.unsubscribe();
+      assert.throws(() => consumer.assign([]), /unsubscribe is in progress/);
+      consumer.subscribe('in');
+      await world.send(['second']);
+      assert.equal((await consumer.poll({ timeoutMs: 5000 }))[0]?.value, 'second');
+    }));
+
+  it('calls onRevoked once when it unsubscribes during a rebalance', () =>
+    HandlerWorld.tell(async (world) => {
+      let revocations = 0;
+      const onRevoked = () => world.sleep(100 * ++revocations);
+      const consumer = world.member('a', { rebalanceListener: { onRevoked } });
+      await consumer.poll({ timeoutMs: 500 });
+      consumer.enforceRebalance();
+      await Promise.all([consumer.poll({ timeoutMs: 1000 }), consumer.unsubscribe()]);
+      assert.deepEqual([revocations, consumer.assignment()], [1, []]);
+    }));
+
+  it('is not disconnected by a request that waits behind a long fetch', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['first']);
+      const timing = { fetchMaxWaitMs: 3000, requestTimeoutMs: 500, metadataMaxAgeMs: 300 };
+      const consumer = world.member('a', { fetchMinBytes: 10_000, ...timing });
+      assert.equal((await consumer.poll({ timeoutMs: 15_000 })).length, 1);
+    }));
+
+  it('leads a rebalance without waiting for its own fetch', () =>
+    HandlerWorld.tell(async (world) => {
+      let assignments = 0;
+      const rebalanceListener = { onAssigned: () => void assignments++ };
+      const consumer = world.member('a', { fetchMaxWaitMs: 20_000, rebalanceListener });
+      await consumer.poll({ timeoutMs: 500 });
+      consumer.enforceRebalance();
+      await consumer.poll({ timeoutMs: 500 });
+      assert.equal(assignments, 2);
+    }));
 });

@@ -81,7 +81,7 @@ describe('a consumer backs off', () => {
     'from a preferred replica that it does not know': fetch({ preferredReadReplica: 9 }),
     'from a leader that has no end offset': [ApiKey.ListOffsets, partitions({ offset: -1 })],
     'from a group that always rebalances': [ApiKey.SyncGroup, top(ErrorCode.REBALANCE_IN_PROGRESS)],
-    'from a coordinator that always forgets it': [ApiKey.SyncGroup, top(ErrorCode.UNKNOWN_MEMBER_ID)],
+    'from a coordinator that always forgets it': [ApiKey.JoinGroup, top(ErrorCode.UNKNOWN_MEMBER_ID)],
     'from a coordinator that always fences it': heartbeat(top(ErrorCode.FENCED_MEMBER_EPOCH)),
     'from an assigned topic that has no name': heartbeat((response) => {
       response.assignment = { topicPartitions: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: [0] }] };

@@ -70,7 +70,9 @@ export class GroupLeader {
   /** Loads the metadata of the group's topics, and records it for {@link seesChange}. */
   private async watch(topics: ReadonlySet<string>): Promise<void> {
     this.subscription.groupTopics = topics;
-    await this.cluster.askMetadata([...topics], this.options.allowAutoCreateTopics);
+    // On any other connection the request would wait behind a fetch, and the whole group with it.
+    const coordinator = { coordinator: 'group', key: this.options.groupId } as const;
+    await this.cluster.askMetadata([...topics], this.options.allowAutoCreateTopics, coordinator);
     this.snapshot = this.takeSnapshot();
   }
 

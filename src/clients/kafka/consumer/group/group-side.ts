@@ -43,6 +43,11 @@ export class GroupSide implements MembershipHost {
   private assignee: GroupMetadata | undefined;
   private autoCommits: Timer | undefined;
   private watch: HeartbeatWatch | undefined;
+  private leaving: Promise<void> | undefined;
+  /** Whose turn is in progress, or was last. A turn that waits for a listener can outlast its membership. */
+  private turnOf: GroupMembership | undefined;
+  /** Partitions that were passed to `onRevoked`, with the end of that call. */
+  private readonly revocations = new WeakMap<AssignedPartition, Promise<unknown>>();
 
   constructor(context: ConsumerContext, groupId: string) {
     this.context = context;
@@ -75,6 +80,11 @@ export class GroupSide implements MembershipHost {
 
   get member(): GroupMembership | undefined {
     return this.membership;
+  }
+
+  /** While it leaves, no turn begins and no record is delivered. */
+  get isLeaving(): boolean {
+    return this.leaving !== undefined;
   }
 
   /** Of a consumer that assigns partitions itself, it names nobody. */
@@ -118,6 +128,12 @@ export class GroupSide implements MembershipHost {
       this.membership.tenure.onAnswered = (heartbeatMs) => watch.answered(heartbeatMs);
       this.watch = watch;
     }
+  }
+
+  /** See {@link GroupMembership.turn}. */
+  async turn(): Promise<void> {
+    this.turnOf = this.membership;
+    await this.membership?.turn();
   }
 
   /** Commits the positions, or these offsets. */
@@ -178,6 +194,7 @@ export class GroupSide implements MembershipHost {
 
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
     const { subscription, context } = this;
+    if (this.isLeaving || this.turnOf !== this.membership) return;
     const added = partitions.filter((one) => subscription.find(one) === undefined).map(plain);
     this.assignee = this.reader;
     subscription.setAssigned(partitions);
@@ -189,20 +206,13 @@ export class GroupSide implements MembershipHost {
 
   async revoke(partitions: readonly TopicPartition[]): Promise<void> {
     const known = this.known(partitions);
-    if (known.length === 0) return;
-    if (this.atHand !== undefined) await this.atHand.finish(known);
-    await this.autoCommit(known);
-    const told = known.map(plain);
-    this.context.traces.rebalanced('revoked', told);
-    try {
-      await this.context.settings.rebalanceListener.onRevoked?.(told);
-    } finally {
-      this.drop(known);
-    }
+    await this.giveUp(known);
+    // `leave` may have been first, and nobody else may get the partitions before its listener has ended.
+    await Promise.allSettled(known.map((one) => this.revocations.get(one)));
   }
 
   async lose(partitions: readonly TopicPartition[]): Promise<void> {
-    const known = this.known(partitions);
+    const known = this.known(partitions).filter((one) => !this.revocations.has(one));
     if (known.length === 0) return;
     const { rebalanceListener: listener } = this.context.settings;
     this.drop(known);
@@ -216,15 +226,31 @@ export class GroupSide implements MembershipHost {
     this.context.wake();
   }
 
-  /** Gives everything back and leaves the group. */
-  async leave(reason: string, goodbye: Goodbye): Promise<void> {
+  /** Gives everything back and leaves the group. Concurrent calls share the first one's result. */
+  leave(reason: string, goodbye: Goodbye): Promise<void> {
+    // In a microtask, so that a listener which is called at once finds `leaving` set.
+    this.leaving ??= Promise.resolve()
+      .then(() => this.endMembership(reason, goodbye))
+      .finally(() => {
+        this.leaving = undefined;
+      });
+    return this.leaving;
+  }
+
+  stopAutoCommits(): void {
+    this.autoCommits?.cancel();
+    this.autoCommits = undefined;
+  }
+
+  private async endMembership(reason: string, goodbye: Goodbye): Promise<void> {
     const { membership } = this;
     if (membership === undefined) {
       await this.autoCommit();
       return;
     }
     try {
-      await this.revoke([...this.subscription.partitions]);
+      // This does not wait for a listener that a turn has called: it may be the one that unsubscribes.
+      await this.giveUp([...this.subscription.partitions]);
     } finally {
       // Whatever a listener throws, the others are not to wait for this member.
       await this.offsets.idle();
@@ -234,9 +260,20 @@ export class GroupSide implements MembershipHost {
     }
   }
 
-  stopAutoCommits(): void {
-    this.autoCommits?.cancel();
-    this.autoCommits = undefined;
+  /** Finishes and commits the partitions, then calls `onRevoked` with those for which no listener was called yet. */
+  private async giveUp(partitions: readonly AssignedPartition[]): Promise<void> {
+    if (partitions.length === 0) return;
+    if (this.atHand !== undefined) await this.atHand.finish(partitions);
+    await this.autoCommit(partitions.filter(({ gone }) => !gone));
+    const revoked = partitions.filter((one) => !one.gone && !this.revocations.has(one));
+    if (revoked.length === 0) return;
+    const places = revoked.map(plain);
+    this.context.traces.rebalanced('revoked', places);
+    const done = Promise.resolve()
+      .then(() => this.context.settings.rebalanceListener.onRevoked?.(places))
+      .finally(() => this.drop(revoked));
+    for (const partition of revoked) this.revocations.set(partition, done);
+    await done;
   }
 
   private async commitAll(offsets: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
