@@ -125,6 +125,11 @@ export class World {
     return this.topicNames.get(topicId);
   }
 
+  /** How many topics of this name have been created. */
+  incarnations(topic: string): number {
+    return [...this.topicNames.values()].filter((name) => name === topic).length;
+  }
+
   /** The partitions that exist now according to ZooKeeper, without those of internal topics. */
   partitions(): TopicPartition[] {
     return [...this.tap.partitions()].filter(({ topic }) => !topic.startsWith('__'));

@@ -1,7 +1,9 @@
 import type { ClientProgram } from '../program.ts';
-import { consumerProgram } from './consumer.ts';
+import { runProgram } from './consumer/handling.ts';
+import { consumerProgram } from './consumer/polling.ts';
 
 export const clientPrograms: readonly ClientProgram[] = [
   // One system each, named `clients-NAME`.
   consumerProgram,
+  runProgram,
 ];

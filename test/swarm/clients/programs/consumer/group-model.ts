@@ -1,0 +1,80 @@
+import { getOrPut } from '../../../../../src/base/get-or-put.ts';
+import type { TopicPartition } from '../../../../../src/clients/kafka/cluster/cluster-metadata.ts';
+import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
+import type { ModelRecord, PartitionLog, StoredOffset } from '../../log-model.ts';
+import type { World } from '../../world.ts';
+import type { GroupShape } from './options.ts';
+
+export function nameOf({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`;
+}
+
+/** What the consumers of a run have processed together, and the rule for their committed offsets. */
+export class GroupModel {
+  readonly shape: GroupShape;
+  readonly processed = new Set<ModelRecord>();
+  /** Values that a deserializer has refused under `onUnparsable: 'skip'`. */
+  readonly unparsable = new Set<string | null>();
+  delivered = 0;
+  private readonly world: World;
+  /** By partition name: the application has skipped the records below, by a seek or by its reset policy. */
+  private readonly skippedBelow = new Map<string, number>();
+  /** By partition name: one log for each incarnation of the topic. */
+  private readonly logs = new Map<string, Set<PartitionLog>>();
+
+  constructor(world: World, shape: GroupShape) {
+    this.world = world;
+    this.shape = shape;
+    world.logs.recordListeners.push(({ log }) => getOrPut(this.logs, nameOf(log), () => new Set()).add(log));
+    world.logs.offsetListeners.push((stored) => this.checkCommit(stored));
+  }
+
+  /** The model's record for one that a consumer has delivered. */
+  deliver(record: ConsumerRecord<Buffer, string>): ModelRecord | undefined {
+    const value = record.value ?? String(record.unparsed?.value);
+    const found = this.world.logs.find(record.topic, record.partition, record.offset, value);
+    const what = `${nameOf(record)} at offset ${record.offset}`;
+    this.delivered++;
+    if (found === undefined) this.world.violate('only written records are delivered', `${what} is ${value}`);
+    else if (this.shape.isolation === 'read_committed' && found.state !== 'committed')
+      this.world.violate('only committed records are delivered', `${what} is ${found.state}`);
+    return found;
+  }
+
+  skipTo(partition: TopicPartition, offset: number): void {
+    const name = nameOf(partition);
+    this.skippedBelow.set(name, Math.max(offset, this.skippedBelow.get(name) ?? 0));
+  }
+
+  /** The first record from `from` on that a consumer has to deliver. */
+  next(log: PartitionLog, from: number): ModelRecord | undefined {
+    return log.next(from, this.shape.isolation);
+  }
+
+  /** The first record below `end` that is neither processed nor skipped on purpose. */
+  firstUnprocessed(log: PartitionLog, end = log.end, key?: string | null): ModelRecord | undefined {
+    let record = this.next(log, this.skippedBelow.get(nameOf(log)) ?? 0);
+    for (; record !== undefined && record.offset < end; record = this.next(log, record.offset + 1)) {
+      const isDone = this.processed.has(record) || this.unparsable.has(record.value);
+      if (!isDone && (key === undefined || key === record.key)) return record;
+    }
+    return undefined;
+  }
+
+  private checkCommit(stored: StoredOffset): void {
+    const { offset } = stored;
+    const log = this.world.log(stored);
+    if (offset === undefined || log === undefined) return;
+    // OffsetCommit names the topic, so a member that has not noticed the recreation commits offsets of the old one.
+    const isOfOldTopic = [...(this.logs.get(nameOf(log)) ?? [])].some(
+      (old) => old !== log && offset <= old.end && this.firstUnprocessed(old, offset) === undefined,
+    );
+    if (isOfOldTopic) this.skipTo(stored, offset);
+    const missed = this.firstUnprocessed(log, offset);
+    if (missed === undefined) return;
+    this.world.violate(
+      'a committed offset never passes an unprocessed record',
+      `${offset} is committed for ${log.name}, and offset ${missed.offset} is not processed`,
+    );
+  }
+}
