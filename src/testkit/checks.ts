@@ -13,6 +13,18 @@ export function refuseUnknown(who: string, options: object, known: readonly stri
   }
 }
 
+/** {@link refuseUnknown} for a client of Kafka. Its internal options are accepted, but never suggested. */
+export function refuseUnknownOfClient(who: string, options: object, known: object): void {
+  const isGiven = (name: string): boolean =>
+    typeof options === 'object' && options !== null && name in options;
+  const internal = ['observer', 'onConnectionTrouble', 'isImpatient'];
+  refuseUnknown(
+    who,
+    options,
+    Object.keys(known).filter((name) => !internal.includes(name) || isGiven(name)),
+  );
+}
+
 export function wholeNumber(what: string, value: number, least: number, most: number): number {
   if (Number.isInteger(value) && value >= least && value <= most) return value;
   throw new RangeError(`${what} is ${inspect(value)}: give a whole number from ${least} to ${most}`);

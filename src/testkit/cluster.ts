@@ -10,7 +10,11 @@ import {
   type Sendable,
 } from '../clients/kafka/producer/producer-options.ts';
 import { ShareConsumer } from '../clients/kafka/share/share-consumer.ts';
-import { SHARE_CONSUMER_OPTIONS, type ShareConsumerOptions } from '../clients/kafka/share/share-options.ts';
+import {
+  NO_AUTO_OFFSET_RESET,
+  SHARE_CONSUMER_OPTIONS,
+  type ShareConsumerOptions,
+} from '../clients/kafka/share/share-options.ts';
 import type { Kafka } from '../clients/kafkajs/kafkajs.ts';
 import type { KafkaConfig } from '../clients/kafkajs/types/common.ts';
 import { CLIENT_OPTIONS, type ZooKeeperClientOptions } from '../clients/zookeeper/client-options.ts';
@@ -20,7 +24,7 @@ import type { LogLevel } from '../env/log.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { unfakedTime } from '../env/node/unfaked-time.ts';
 import { Blueprint } from './blueprint.ts';
-import { refuseUnknown, wholeNumber } from './checks.ts';
+import { refuseUnknown, refuseUnknownOfClient, wholeNumber } from './checks.ts';
 import { Era } from './era.ts';
 import { interferenceOf } from './era-interference.ts';
 import type { Faults } from './faults/faults.ts';
@@ -177,7 +181,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** Like all clients that the cluster makes, it is closed by `reset`, `restore` and `close`. It does not linger. */
   producer<K = Sendable, V = Sendable>(options: Own<ProducerOptions<K, V>> = {}): Producer<K, V> {
-    refuseUnknown('a producer', options, Object.keys(PRODUCER_OPTIONS));
+    refuseUnknownOfClient('a producer', options, PRODUCER_OPTIONS);
     const all = { ...this.#clientOptions(), lingerMs: 0, ...options };
     return this.#now().client(
       (env) => new Producer(env, all),
@@ -187,7 +191,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** It begins at the earliest offset and commits every 200 ms, unless it is told otherwise. */
   consumer<K = Buffer, V = Buffer>(options: Own<ConsumerOptions<K, V>> = {}): Consumer<K, V> {
-    refuseUnknown('a consumer', options, Object.keys(CONSUMER_OPTIONS));
+    refuseUnknownOfClient('a consumer', options, CONSUMER_OPTIONS);
     const all = { ...this.#clientOptions(), ...CONSUMER_DEFAULTS, ...options };
     const close = (client: Consumer<K, V>) =>
       client.close({ timeoutMs: 0, commit: false, leaveGroup: false });
@@ -195,7 +199,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   shareConsumer<K = Buffer, V = Buffer>(options: Own<ShareConsumerOptions<K, V>>): ShareConsumer<K, V> {
-    refuseUnknown('a share consumer', options, Object.keys(SHARE_CONSUMER_OPTIONS));
+    if (Object.hasOwn(options ?? {}, 'autoOffsetReset')) throw new TypeError(NO_AUTO_OFFSET_RESET);
+    refuseUnknownOfClient('a share consumer', options, SHARE_CONSUMER_OPTIONS);
     const all = { ...this.#clientOptions(), ...options };
     return this.#now().client(
       (env) => new ShareConsumer(env, all),
@@ -205,7 +210,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   admin(options: Own<AdminOptions> = {}): Admin {
-    refuseUnknown('an admin client', options, Object.keys(ADMIN_OPTIONS));
+    refuseUnknownOfClient('an admin client', options, ADMIN_OPTIONS);
     const all = { ...this.#clientOptions(), ...options };
     return this.#now().client(
       (env) => new Admin(env, all),

@@ -220,6 +220,8 @@ export type {
   RecordHandler,
   RetryOptions,
   RunOptions,
+  ShareErrorAction,
+  ShareRunOptions,
   StatusOptions,
   TransformHandler,
   TransformOptions,

@@ -17,18 +17,23 @@ export function partitionIdText({ topicId, partition }: SharePartitionId): strin
   return `${topicId}:${partition}`;
 }
 
+/** Each fetch loads a failed share partition again, so its failures are logged at most this often. */
+const LOG_INTERVAL_MS = 10_000;
+
 /** The share partitions in this broker's memory: of partitions that it leads, for groups that have sessions with it. */
 export class SharePartitions {
   private readonly parts: SharePartitionsParts;
   private readonly byGroup = new Map<string, Map<string, SharePartition>>();
   private readonly byReplica = new Map<Partition, Set<SharePartition>>();
   private readonly stopListening: () => void;
+  private loggedAtMs = Number.NEGATIVE_INFINITY;
   private readonly owner: ShareOwner = {
     idle: (partition) => {
       if (!this.parts.isInUse(partition.key.groupId)) partition.close();
     },
     closed: (partition) => {
-      const { key, replica } = partition;
+      const { key, replica, failure } = partition;
+      if (failure?.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) this.logFailure(partition, failure);
       const [ofGroup, ofReplica] = [this.byGroup.get(key.groupId), this.byReplica.get(replica)];
       ofGroup?.delete(partitionIdText(key));
       ofReplica?.delete(partition);
@@ -112,6 +117,18 @@ export class SharePartitions {
     for (const partitions of this.byReplica.values()) {
       for (const partition of partitions) partition.close(problem(ErrorCode.NOT_LEADER_OR_FOLLOWER));
     }
+  }
+
+  /** Missing state is not initialized again: an operator may have deleted the offsets, and `latest` would skip records. */
+  private logFailure({ key }: SharePartition, { errorMessage }: Problem): void {
+    const { env, metadata } = this.parts;
+    const nowMs = env.clock.monotonicMs();
+    if (nowMs - this.loggedAtMs < LOG_INTERVAL_MS) return;
+    this.loggedAtMs = nowMs;
+    env.log.warn(
+      'a share group cannot read a partition. If its state is missing, stop its members and reset its offsets',
+      { ...key, topic: metadata.image.topicById(key.topicId)?.name, reason: errorMessage },
+    );
   }
 
   private find(groupId: string, id: SharePartitionId): SharePartition | undefined {

@@ -1,6 +1,6 @@
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
-import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
 import {
   isUnanswered,
   type ShareKey,
@@ -211,6 +211,10 @@ export class StateSync {
 function problemOfRefusal({ errorCode, errorMessage }: StateAnswer): Problem {
   if (errorCode === ErrorCode.FENCED_LEADER_EPOCH)
     return problem(ErrorCode.NOT_LEADER_OR_FOLLOWER, errorMessage);
-  const isOfTopic = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  return problem(isOfTopic ? errorCode : ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage);
+  if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return problem(errorCode, errorMessage);
+  // The protocol allows few codes here, so the coordinator's goes into the message.
+  return problem(
+    ErrorCode.UNKNOWN_SERVER_ERROR,
+    `The share coordinator returned ${errorOf(errorCode).name}. ${errorMessage ?? ''}`.trim(),
+  );
 }

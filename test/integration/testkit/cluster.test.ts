@@ -165,6 +165,18 @@ describe('a cluster for tests', () => {
     assert.equal((await cluster.group('s').lag())['orders-0'], 1);
     await consumer.commit();
     await cluster.group('s').shouldHaveNoLag();
+    await orders.produce({ partition: 0, value: 'b' });
+    await consumer.run(() => consumer.stop());
+    await cluster.group('s').shouldHaveOffsets({ 'orders-0': 2 });
+  });
+
+  it('names the group setting for autoOffsetReset of a share consumer, and no internal options', () => {
+    const create = (options: object) => () => cluster.shareConsumer({ groupId: 's', ...options });
+    assert.throws(create({ autoOffsetReset: 'earliest' }), /share\.auto\.offset\.reset/);
+    assert.throws(
+      create({ zzz: 1 }),
+      ({ message }) => /groupId/.test(message) && !/isImpatient/.test(message),
+    );
   });
 
   it('is not reset for a subtest, and goes on under fake timers', async (t) => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import type { ConsumerRecord } from '../../../src/clients/kafka/consumer/consumer-record.ts';
 import { stringSerde } from '../../../src/clients/kafka/serde.ts';
 import { ShareConsumer } from '../../../src/clients/kafka/share/share-consumer.ts';
@@ -37,26 +38,36 @@ export interface World {
   member(options?: Options): ShareConsumer<Buffer, string>;
   /** What became of acknowledgements. */
   readonly results: AcknowledgementResult[];
+  /** What the members have logged. */
+  readonly warnings: string[];
+  admin(): Admin;
 }
 
 export async function tell(
   story: (world: World) => Promise<void>,
-  { seed = 5, partitions = 1, maxVersion = 2 } = {},
+  { seed = 5, partitions = 1, maxVersion = 2, settings = {} } = {},
 ): Promise<void> {
-  const cluster = new ClusterSimulation(seed, SETTINGS);
+  const cluster = new ClusterSimulation(seed, { ...SETTINGS, ...settings });
   const { sim } = cluster;
   const witness = new ShareWitness(maxVersion);
   cluster.interceptors.push(witness.intercept);
   const results: AcknowledgementResult[] = [];
   const members: ShareConsumer<Buffer, string>[] = [];
+  const warnings: string[] = [];
+  const admin = () => new Admin(sim.host('admin').env, { bootstrapServers: 'broker-1:9092' });
   const member = (options: Options = {}) => {
-    const consumer = new ShareConsumer<Buffer, string>(sim.host(`client-${members.length}`).env, {
-      bootstrapServers: 'broker-1:9092',
-      groupId: 'workers',
-      valueDeserializer: stringSerde,
-      onAcknowledged: (result) => results.push(result),
-      ...options,
-    });
+    const { env } = sim.host(`client-${members.length}`);
+    const log = Object.create(env.log, { warn: { value: (text: string) => warnings.push(text) } });
+    const consumer = new ShareConsumer<Buffer, string>(
+      { ...env, log },
+      {
+        bootstrapServers: 'broker-1:9092',
+        groupId: 'workers',
+        valueDeserializer: stringSerde,
+        onAcknowledged: (result) => results.push(result),
+        ...options,
+      },
+    );
     members.push(consumer);
     consumer.subscribe(TOPIC);
     return consumer;
@@ -82,7 +93,7 @@ export async function tell(
   await sim.run(async () => {
     await cluster.start(1);
     await cluster.createTopic(TOPIC, Array(partitions).fill([1]), { 'retention.ms': '-1' });
-    await story({ sim, cluster, witness, append, member, results });
+    await story({ sim, cluster, witness, append, member, results, warnings, admin });
     await Promise.all(members.map((each) => each.close()));
     assert.deepEqual(witness.complaints, []);
     cluster.end();

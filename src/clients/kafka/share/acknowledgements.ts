@@ -1,6 +1,6 @@
 import type { KafkaError } from '../kafka-error.ts';
 import { AcknowledgeCode, type AcknowledgeType } from './acknowledge-type.ts';
-import type { SharePartition } from './share-partition.ts';
+import type { Origin, SharePartition } from './share-partition.ts';
 
 export interface AcknowledgementBatch {
   readonly firstOffset: number;
@@ -27,18 +27,26 @@ export class Acknowledgements {
   readonly generation: number;
   /** How often it was sent in vain. */
   attempts = 0;
+  /** When it was last sent, on the monotonic clock. */
+  sentAtMs = 0;
   /** Settles with what the broker answers: undefined when it has taken them. */
   readonly settled: Promise<KafkaError | undefined>;
   private readonly codes = new Map<number, number>();
   private resolve: (error: KafkaError | undefined) => void = () => undefined;
 
-  constructor(partition: SharePartition, nodeId: number, generation: number) {
+  constructor({ partition, nodeId, generation }: Origin) {
     this.partition = partition;
     this.nodeId = nodeId;
     this.generation = generation;
     this.settled = new Promise((resolve) => {
       this.resolve = resolve;
     });
+  }
+
+  static of(origin: Origin, offsets: Iterable<number>, type: AcknowledgeType): Acknowledgements {
+    const acknowledgements = new Acknowledgements(origin);
+    for (const offset of offsets) acknowledgements.add(offset, type);
+    return acknowledgements;
   }
 
   add(offset: number, type: AcknowledgeType | 'gap'): void {
@@ -54,16 +62,17 @@ export class Acknowledgements {
   }
 
   get hasRenewals(): boolean {
-    return this.offsetsOf('renew').length > 0;
+    for (const code of this.codes.values()) if (code === AcknowledgeCode.renew) return true;
+    return false;
+  }
+
+  some(isMeant: (offset: number) => boolean): boolean {
+    return [...this.codes.keys()].some(isMeant);
   }
 
   /** Ascending; without the gaps, of which nobody but the broker wants to know. */
   get offsets(): number[] {
     return this.ascending.filter((offset) => this.codes.get(offset) !== AcknowledgeCode.gap);
-  }
-
-  offsetsOf(type: AcknowledgeType): number[] {
-    return this.ascending.filter((offset) => this.codes.get(offset) === AcknowledgeCode[type]);
   }
 
   batches(): AcknowledgementBatch[] {

@@ -6,12 +6,35 @@ import { type PromptRules, recordMaker } from '../consumer/fetch/make-record.ts'
 import type { MakeRecord, RawRecord } from '../consumer/fetch/record-decoder.ts';
 import { KafkaError } from '../kafka-error.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
-import type { SharePartition } from './share-partition.ts';
+import type { Origin, SharePartition } from './share-partition.ts';
 
-export interface AcquiredRange {
+interface AcquiredRange {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
+}
+
+/** Records of one partition, as they came. */
+export interface AcquiredBatch extends Origin {
+  readonly bytes: Buffer;
+  readonly ranges: readonly AcquiredRange[];
+}
+
+export function isAcquiredIn(ranges: readonly AcquiredRange[], offset: number): boolean {
+  return ranges.some(({ firstOffset, lastOffset }) => offset >= firstOffset && offset <= lastOffset);
+}
+
+export function offsetsIn(ranges: readonly AcquiredRange[]): Iterable<number> {
+  return deliveryCounts(ranges).keys();
+}
+
+/** Reads a record that was handed out once more, without deserializers. */
+export function rawRecordAt({ partition, bytes }: AcquiredBatch, offset: number): RawRecord {
+  const range = { firstOffset: offset, lastOffset: offset, deliveryCount: 0 };
+  const { items } = readAcquiredBy(partition, bytes, [range], { make: (raw) => raw, checkCrcs: false });
+  const raw = items.find((item): item is RawRecord => !(item instanceof KafkaError));
+  if (raw === undefined) throw new Error(`offset ${offset} is not in the batch that it came from`);
+  return raw;
 }
 
 /** What a partition's part of an answer holds for this member: records, and errors where records should be. */

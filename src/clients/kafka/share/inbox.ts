@@ -1,30 +1,21 @@
 import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { KafkaError } from '../kafka-error.ts';
-import type { Origin } from './leases.ts';
-
-/** Records that came together. */
-export interface Parcel<K, V> {
-  readonly origin: Origin;
-  /** Their locks hold so long, on the monotonic clock, at least. */
-  expiresAtMs: number;
-  /** The broker is being asked for more time: none is handed out until it has answered. */
-  isRenewing: boolean;
-  /** The offsets of its records while deserializers work on them: it has no `items` until then. */
-  parsing: readonly number[] | undefined;
-  items: readonly (ConsumerRecord<K, V> | KafkaError)[];
-  next: number;
-}
+import { Acknowledgements } from './acknowledgements.ts';
+import { isAcquiredIn } from './acquired-records.ts';
+import type { Parcel } from './parcel.ts';
+import { isSamePartition, type Origin } from './share-partition.ts';
 
 interface InboxHooks {
-  /** Whether records may still be this member's. */
+  /** Whether the share session in which records were acquired is still open. */
   isHeld(origin: Origin): boolean;
-  /** Records have waited for longer than their locks hold: they are delivered again, to whomever. */
+  /** Records have waited for longer than their locks last, and are delivered again. */
   onLate(): void;
 }
 
-/** What has been acquired and waits to be handed out, in the order in which it came. */
+/** Acquired records that wait to be handed out, in the order in which they came, and those that are in a handler. */
 export class Inbox<K, V> {
-  readonly parcels: Parcel<K, V>[] = [];
+  private parcels: Parcel<K, V>[] = [];
+  private readonly inHandlers = new Set<Parcel<K, V>>();
   private readonly hooks: InboxHooks;
 
   constructor(hooks: InboxHooks) {
@@ -35,47 +26,86 @@ export class Inbox<K, V> {
     return this.parcels.length === 0;
   }
 
-  /** Their locks hold until `expiresAtMs` on the monotonic clock, at least. */
-  put(origin: Origin, items: readonly (ConsumerRecord<K, V> | KafkaError)[], expiresAtMs: number): void {
-    if (items.length === 0) return;
-    this.parcels.push({ origin, expiresAtMs, isRenewing: false, parsing: undefined, items, next: 0 });
+  get waitingCount(): number {
+    return this.parcels.reduce(
+      (sum, { parsing, items, next }) => sum + (parsing?.length ?? items.length - next),
+      0,
+    );
   }
 
-  /** Keeps the place of records that are not deserialized yet. */
-  reserve(origin: Origin, parsing: readonly number[], expiresAtMs: number): Parcel<K, V> {
-    const parcel = { origin, expiresAtMs, isRenewing: false, parsing, items: [], next: 0 };
-    this.parcels.push(parcel);
-    return parcel;
+  /** All parcels with records that wait or are in a handler. */
+  locked(): ReadonlySet<Parcel<K, V>> {
+    return new Set([...this.parcels, ...this.inHandlers]);
+  }
+
+  /** Whether this member has the parcel's locks, as far as it can know. */
+  holds({ isLost, expiresAtMs, batch }: Parcel<K, V>, nowMs: number): boolean {
+    return !isLost && nowMs < expiresAtMs && this.hooks.isHeld(batch);
+  }
+
+  put(parcel: Parcel<K, V>): void {
+    const { partition, ranges } = parcel.batch;
+    // A record that is delivered again has lost the lock of its earlier delivery.
+    for (const earlier of this.locked()) {
+      if (!isSamePartition(earlier.batch.partition, partition)) continue;
+      earlier.isLost ||= earlier.lockedOffsets().some((offset) => isAcquiredIn(ranges, offset));
+    }
+    if (parcel.parsing !== undefined || parcel.items.length > 0) this.parcels.push(parcel);
   }
 
   /**
-   * Hands out up to `max` records to `give`. Stops before an error, and throws it when it comes first. Records whose
-   * locks or sessions may have ended are left to those whom the broker has given them to meanwhile.
+   * Hands out up to `max` records to `give`. Stops before an error, and throws it when it comes first. Skips records
+   * whose locks are lost: another member may have them by now.
    */
   take(
     max: number,
     nowMs: number,
-    give: (record: ConsumerRecord<K, V>, origin: Origin) => void,
+    give: (record: ConsumerRecord<K, V>, parcel: Parcel<K, V>) => void,
   ): ConsumerRecord<K, V>[] {
     const taken: ConsumerRecord<K, V>[] = [];
     while (taken.length < max) {
       const parcel = this.parcels[0];
       if (parcel === undefined || parcel.isRenewing) break;
+      const isHeld = this.holds(parcel, nowMs);
+      if (parcel.parsing !== undefined && isHeld) break;
       const item = parcel.items[parcel.next];
-      const isHeld = this.hooks.isHeld(parcel.origin);
-      if (parcel.parsing !== undefined && parcel.expiresAtMs > nowMs && isHeld) break;
-      if (item === undefined || parcel.expiresAtMs <= nowMs || !isHeld) {
-        if (item !== undefined && isHeld) this.hooks.onLate();
-        this.parcels.shift();
+      if (item === undefined || !isHeld) {
+        const isLate = parcel.expiresAtMs <= nowMs && this.hooks.isHeld(parcel.batch);
+        if (isLate && parcel.waitingOffsets().length > 0) this.hooks.onLate();
+        this.parcels.shift()?.clear();
         continue;
       }
       if (item instanceof KafkaError && taken.length > 0) break;
       parcel.next++;
       if (parcel.next === parcel.items.length) this.parcels.shift();
       if (item instanceof KafkaError) throw item;
-      give(item, parcel.origin);
+      give(item, parcel);
       taken.push(item);
     }
     return taken;
+  }
+
+  /** Removes the waiting records of the topics that are not kept. Returns their releases. */
+  release(isKept: (topic: string) => boolean, nowMs: number): Acknowledgements[] {
+    const releases: Acknowledgements[] = [];
+    this.parcels = this.parcels.filter((parcel) => {
+      if (isKept(parcel.batch.partition.topic)) return true;
+      const release = Acknowledgements.of(parcel.batch, parcel.waitingOffsets(), 'release');
+      if (!release.isEmpty && this.holds(parcel, nowMs)) releases.push(release);
+      parcel.clear();
+      return false;
+    });
+    return releases;
+  }
+
+  /** Has the record's lock renewed until {@link finished}. */
+  started(parcel: Parcel<K, V>, offset: number): void {
+    parcel.running.add(offset);
+    this.inHandlers.add(parcel);
+  }
+
+  finished(parcel: Parcel<K, V>, offset: number): void {
+    parcel.running.delete(offset);
+    if (parcel.running.size === 0) this.inHandlers.delete(parcel);
   }
 }

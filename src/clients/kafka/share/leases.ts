@@ -3,15 +3,7 @@ import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { KafkaError } from '../kafka-error.ts';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from './acknowledge-type.ts';
 import { Acknowledgements } from './acknowledgements.ts';
-import { partitionKey, type SharePartition } from './share-partition.ts';
-
-/** Records of one partition that came with one answer. */
-export interface Origin {
-  readonly partition: SharePartition;
-  readonly nodeId: number;
-  /** Of the share session. */
-  readonly generation: number;
-}
+import { type Origin, partitionKey } from './share-partition.ts';
 
 interface Lease<K, V> {
   readonly record: ConsumerRecord<K, V>;
@@ -102,7 +94,7 @@ export class Leases<K, V> {
         groups,
         `${partitionKey(partition)} ${nodeId} ${generation} ${isRenewal}`,
         () => ({
-          acknowledgements: new Acknowledgements(partition, nodeId, generation),
+          acknowledgements: new Acknowledgements(origin),
           renewing: [],
         }),
       );

@@ -1,3 +1,4 @@
+import { pause } from '../../../base/pause.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { ShareFetchRequest, ShareFetchResponse } from '../../../wire/kafka/messages/78-share-fetch.ts';
 import {
@@ -11,37 +12,31 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../kafka-error.ts';
 import type { BrokerConnection } from '../network/broker-connection.ts';
 import type { Acknowledgements } from './acknowledgements.ts';
-import type { AcquiredRange } from './acquired-records.ts';
-import { partitionKey, type SharePartition } from './share-partition.ts';
+import { type AcquiredBatch, isAcquiredIn } from './acquired-records.ts';
+import { isSamePartition, type Origin, partitionKey, type SharePartition } from './share-partition.ts';
 import { type SessionRequest, ShareSession } from './share-session.ts';
 
 export interface ShareRequestSettings {
   readonly groupId: string;
   readonly memberId: string;
-  readonly maxPollRecords: number;
   readonly fetchMinBytes: number;
   readonly fetchMaxBytes: number;
-  readonly fetchMaxWaitMs: number;
-  /** No more records than asked for are acquired at a time, from one broker at a time. */
-  readonly isRecordLimit: boolean;
 }
 
-/** Records of one partition, as they came. */
-export interface AcquiredBatch {
-  readonly partition: SharePartition;
-  readonly nodeId: number;
-  /** Of the share session. */
-  readonly generation: number;
-  readonly bytes: Buffer;
-  readonly ranges: readonly AcquiredRange[];
-  /** When they were asked for, on the monotonic clock: the broker has locked them later. */
-  readonly askedAtMs: number;
+/** What a fetch asks for. */
+export interface Demand {
+  readonly maxRecords: number;
+  readonly maxWaitMs: number;
+  /** No more than `maxRecords` are acquired, from one broker at a time. */
+  readonly isRecordLimit: boolean;
 }
 
 interface BrokerHooks {
   onAcquired(batch: AcquiredBatch): void;
   onLockTimeout(lockTimeoutMs: number): void;
   onError(error: KafkaError): void;
+  /** A fetch response names the partition, with or without an error. */
+  onPartition(partition: SharePartition, error: BrokerError | undefined): void;
   /** What is known of leaders is outdated. */
   onStale(): void;
   /** It has nothing under way any more. */
@@ -51,7 +46,7 @@ interface BrokerHooks {
 /** What a broker is to be asked for: records, or (quiet) nothing but what changed in the session. */
 export interface Wish {
   readonly partitions: readonly SharePartition[];
-  readonly fetch: 'full' | 'quiet' | 'no';
+  readonly fetch: Demand | 'quiet' | 'no';
 }
 
 type FetchAnswer = Infer<typeof ShareFetchResponse>;
@@ -64,6 +59,9 @@ const FIRST_STABLE = 1;
 /** Knows renewals and the acquire mode (KIP-1222, KIP-1206). */
 const WITH_RENEWALS = 2;
 const MAX_ATTEMPTS = 5;
+const MAX_TIMEOUT_MS = 0x7fff_ffff;
+/** Acknowledgements and `close` do not wait for a fetch that may take longer than this. */
+export const SHORT_WAIT_MS = 500;
 
 /** Acknowledgements that these errors answer are lost: the records are free, or their topic is gone. */
 const HOPELESS: ReadonlySet<number> = new Set([
@@ -74,18 +72,12 @@ const HOPELESS: ReadonlySet<number> = new Set([
 ]);
 
 /** Errors of a fetch that new metadata may help against (`ShareFetchCollector.handleInitializeErrors` of 4.3). */
-const STALE: ReadonlySet<number> = new Set([
+export const STALE: ReadonlySet<number> = new Set([
   ...HOPELESS,
   ErrorCode.REPLICA_NOT_AVAILABLE,
   ErrorCode.KAFKA_STORAGE_ERROR,
   ErrorCode.OFFSET_NOT_AVAILABLE,
   ErrorCode.INCONSISTENT_TOPIC_ID,
-]);
-
-/** Errors of a fetch that pass by themselves. */
-const PASSING: ReadonlySet<number> = new Set([
-  ErrorCode.UNKNOWN_LEADER_EPOCH,
-  ErrorCode.UNKNOWN_SERVER_ERROR,
 ]);
 
 /** What goes to one broker: one request at a time, in its share session. */
@@ -99,12 +91,15 @@ export class ShareBroker {
   private connection: BrokerConnection | undefined;
   private waiting: Acknowledgements[] = [];
   private isUrgent = false;
+  private hasRenewedLast = false;
   /** The request under way, or the pause after a failure. */
   private busy: Promise<void> | undefined;
   private failures = 0;
   private isClosing = false;
-  /** Whether records are asked for at the moment. */
-  isFetching = false;
+  /** Of the fetch in flight, if that asks for records. */
+  demand: Demand | undefined;
+  /** Whether it backs off after an error. */
+  isResting = false;
 
   constructor(cluster: Cluster, nodeId: number, settings: ShareRequestSettings, hooks: BrokerHooks) {
     this.cluster = cluster;
@@ -128,17 +123,21 @@ export class ShareBroker {
   next(wish: Wish): void {
     if (this.busy !== undefined || this.isClosing) return;
     this.waiting = this.waiting.filter((acknowledgements) => !this.dropIfLost(acknowledgements));
-    if (this.waiting.length > 0 && (this.isUrgent || wish.fetch === 'no'))
-      this.occupy(this.acknowledge(false));
-    else if (wish.fetch === 'full') this.occupy(this.fetch(wish.partitions, true));
-    else if (wish.fetch === 'quiet' && (this.waiting.length > 0 || this.session.changesWith(wish.partitions)))
-      this.occupy(this.fetch(wish.partitions, false));
+    const { partitions, fetch } = wish;
+    const canCarry = !this.isUrgent && fetch !== 'no' && (fetch === 'quiet' || !isLong(fetch));
+    if (this.waiting.length > 0 && !canCarry) this.occupy(this.acknowledge(false));
+    else if (typeof fetch === 'object') this.occupy(this.fetch(partitions, fetch));
+    else if (fetch === 'quiet' && (this.waiting.length > 0 || this.session.changesWith(partitions)))
+      this.occupy(this.fetch(partitions, undefined));
   }
 
   /** Ends the session, with the acknowledgements that wait. */
   async close(): Promise<void> {
     this.isClosing = true;
+    // Closing the connection ends the session too.
+    if (isLong(this.demand) && this.waiting.length === 0) return;
     await this.busy;
+    if (this.waiting.some(({ hasRenewals }) => hasRenewals)) await this.acknowledge(false);
     if (this.session.isNew && this.waiting.length === 0) return;
     await this.acknowledge(true);
   }
@@ -154,14 +153,7 @@ export class ShareBroker {
   /** What was acquired in a session that has ended is not this member's any more. */
   private dropIfLost(acknowledgements: Acknowledgements): boolean {
     if (!this.session.isNew && acknowledgements.generation === this.session.generation) return false;
-    const { topic, partition } = acknowledgements.partition;
-    acknowledgements.settle(
-      new BrokerError(
-        ErrorCode.SHARE_SESSION_NOT_FOUND,
-        `acknowledgement of ${topic}-${partition}`,
-        'the session has ended',
-      ),
-    );
+    refuse(acknowledgements, ErrorCode.SHARE_SESSION_NOT_FOUND, 'the session has ended');
     return true;
   }
 
@@ -173,26 +165,43 @@ export class ShareBroker {
     return open;
   }
 
-  /** All that waits, but for what is settled here: of sessions that have ended, and renewals where the broker does not know them. */
+  /**
+   * The acknowledgements for the next request. Renewals go first and alone: a partition's acknowledgements fail together,
+   * and a request must not name an offset twice, as it would for a record that was renewed and then accepted.
+   */
   private take({ versions }: OpenConnection): Acknowledgements[] {
-    this.isUrgent = false;
-    const taken = this.waiting.splice(0).filter((each) => !this.dropIfLost(each));
-    if (versions.serves(ShareAcknowledgeRequest, WITH_RENEWALS)) return taken;
-    const text = `broker ${this.nodeId} cannot renew locks: that came with Kafka 4.2`;
-    for (const each of taken) if (each.hasRenewals) each.settle(new KafkaError('UNSUPPORTED', text));
-    return taken.filter(({ hasRenewals }) => !hasRenewals);
+    const all = this.waiting.filter((each) => !this.dropIfLost(each));
+    let renewals = all.filter(({ hasRenewals }) => hasRenewals);
+    const others = all.filter(({ hasRenewals }) => !hasRenewals);
+    if (!versions.serves(ShareAcknowledgeRequest, WITH_RENEWALS)) {
+      const text = `broker ${this.nodeId} cannot renew locks: that came with Kafka 4.2`;
+      for (const each of renewals) each.settle(new KafkaError('UNSUPPORTED', text));
+      renewals = [];
+    }
+    // The two kinds alternate, except that the renewal of a record never follows its acknowledgement.
+    const isOthersTurn =
+      renewals.length === 0 || (this.hasRenewedLast && others.length > 0 && !overlap(renewals, others));
+    const taken = isOthersTurn ? others : renewals;
+    this.waiting = isOthersTurn ? renewals : others;
+    this.hasRenewedLast = !isOthersTurn;
+    this.isUrgent = this.waiting.length > 0;
+    for (const each of taken) each.sentAtMs = this.nowMs;
+    return taken;
   }
 
-  private async fetch(partitions: readonly SharePartition[], isFull: boolean): Promise<void> {
-    this.isFetching = isFull;
+  private async fetch(partitions: readonly SharePartition[], demand: Demand | undefined): Promise<void> {
+    this.demand = demand;
     let sent: Acknowledgements[] = [];
     try {
       const open = await this.open();
+      if (this.isClosing) return;
       sent = this.take(open);
+      // Acknowledgements may have been added while the connection was opened.
+      if (this.waiting.length > 0 || (sent.length > 0 && isLong(demand))) this.demand = undefined;
       const involved = [...partitions, ...sent.map(({ partition }) => partition)];
       const known = new Map(involved.map((partition) => [partitionKey(partition), partition]));
-      const origin = { nodeId: this.nodeId, generation: this.session.generation, askedAtMs: this.nowMs };
-      const response = await this.askForRecords(open, this.session.fetch(partitions, sent), isFull);
+      const origin = { nodeId: this.nodeId, generation: this.session.generation };
+      const response = await this.askForRecords(open, this.session.fetch(partitions, sent), this.demand);
       if (!(await this.answered(response, sent))) return;
       for (const { topicId, partitions: answers } of response.responses) {
         for (const answer of answers) {
@@ -203,39 +212,41 @@ export class ShareBroker {
           this.takeRecords({ partition, ...origin }, answer);
         }
       }
-      this.unanswered(sent);
+      await this.finish(sent);
     } catch (error) {
       await this.lost(error, sent);
     } finally {
-      this.isFetching = false;
+      this.demand = undefined;
     }
   }
 
   private askForRecords(
     { connection, versions }: OpenConnection,
     session: SessionRequest,
-    isFull: boolean,
+    demand: Demand | undefined,
   ): Promise<FetchAnswer> {
     const { isRenewAck, ...request } = session;
     const { settings } = this;
     const version = versions.highest(ShareFetchRequest, versionsFrom(ShareFetchRequest));
     const nothing = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0, batchSize: 0 };
-    const something = {
-      maxWaitMs: settings.fetchMaxWaitMs,
+    const something = demand && {
+      maxWaitMs: demand.maxWaitMs,
       minBytes: settings.fetchMinBytes,
       maxBytes: settings.fetchMaxBytes,
-      maxRecords: settings.maxPollRecords,
-      batchSize: settings.maxPollRecords,
+      maxRecords: demand.maxRecords,
+      batchSize: demand.maxRecords,
     };
     const draft = {
       groupId: settings.groupId,
       memberId: settings.memberId,
       ...request,
       // A fetch that renews asks for nothing else.
-      ...(isFull && !isRenewAck ? something : nothing),
-      ...(version >= WITH_RENEWALS ? { shareAcquireMode: settings.isRecordLimit ? 1 : 0, isRenewAck } : {}),
+      ...(isRenewAck ? nothing : (something ?? nothing)),
+      ...(version >= WITH_RENEWALS
+        ? { shareAcquireMode: demand?.isRecordLimit === true ? 1 : 0, isRenewAck }
+        : {}),
     };
-    const timeoutMs = this.cluster.settings.requestTimeoutMs + settings.fetchMaxWaitMs;
+    const timeoutMs = Math.min(MAX_TIMEOUT_MS, this.cluster.settings.requestTimeoutMs + draft.maxWaitMs);
     return connection.request(FETCH, version, draft, { timeoutMs });
   }
 
@@ -245,7 +256,7 @@ export class ShareBroker {
       const open = await this.open();
       sent = this.take(open);
       // It cannot begin a session, and there is none to end.
-      if (this.session.isNew) return;
+      if (this.session.isNew || (sent.length === 0 && !isFinal)) return;
       const version = open.versions.highest(ShareAcknowledgeRequest, versionsFrom(ShareAcknowledgeRequest));
       const { isRenewAck, ...request } = this.session.acknowledge(sent, isFinal);
       const { groupId, memberId } = this.settings;
@@ -259,7 +270,7 @@ export class ShareBroker {
           this.settle(sent, key, errorCode, errorMessage);
         }
       }
-      this.unanswered(sent);
+      await this.finish(sent);
     } catch (error) {
       await this.lost(error, sent);
     } finally {
@@ -286,19 +297,34 @@ export class ShareBroker {
     for (const acknowledgements of sent) acknowledgements.settle(error);
     if (errorCode === ErrorCode.UNKNOWN_TOPIC_ID) this.hooks.onStale();
     else if (!error.retriable) this.hooks.onError(error);
-    await this.rest();
+    await this.rest(++this.failures);
     return false;
   }
 
-  private takeRecords(origin: Omit<AcquiredBatch, 'bytes' | 'ranges'>, answer: PartitionAnswer): void {
-    const { errorCode, errorMessage, records, acquiredRecords } = answer;
-    if (STALE.has(errorCode)) this.hooks.onStale();
-    else if (errorCode !== ErrorCode.NONE && !PASSING.has(errorCode)) {
-      const { topic, partition } = origin.partition;
-      this.hooks.onError(new BrokerError(errorCode, `records of ${topic}-${partition}`, errorMessage));
-    }
-    if (acquiredRecords.length === 0) return;
-    this.hooks.onAcquired({ ...origin, bytes: records ?? Buffer.alloc(0), ranges: acquiredRecords });
+  private takeRecords(origin: Origin, answer: PartitionAnswer): void {
+    const { errorCode, errorMessage, records, acquiredRecords: ranges } = answer;
+    const { topic, partition } = origin.partition;
+    const error =
+      errorCode === ErrorCode.NONE
+        ? undefined
+        : new BrokerError(errorCode, `records of ${topic}-${partition}`, errorMessage);
+    this.hooks.onPartition(origin.partition, error);
+    if (ranges.length === 0) return;
+    // The broker would apply an acknowledgement of an earlier delivery to this one.
+    this.waiting = this.waiting.filter((each) => {
+      if (
+        !isSamePartition(each.partition, origin.partition) ||
+        !each.some((offset) => isAcquiredIn(ranges, offset))
+      )
+        return true;
+      refuse(
+        each,
+        ErrorCode.INVALID_RECORD_STATE,
+        'the lock has expired, and the record was delivered again',
+      );
+      return false;
+    });
+    this.hooks.onAcquired({ bytes: records ?? Buffer.alloc(0), ranges, ...origin });
   }
 
   /** Settles those of a partition; those whose failure passes go into the next request. */
@@ -323,17 +349,12 @@ export class ShareBroker {
     }
   }
 
-  private unanswered(sent: readonly Acknowledgements[]): void {
-    for (const acknowledgements of sent) {
-      const { topic, partition } = acknowledgements.partition;
-      acknowledgements.settle(
-        new BrokerError(
-          ErrorCode.INVALID_RECORD_STATE,
-          `acknowledgement of ${topic}-${partition}`,
-          'the answer does not mention it',
-        ),
-      );
-    }
+  /** Fails the acknowledgements that the response does not mention, and backs off before others are retried. */
+  private async finish(unmentioned: readonly Acknowledgements[]): Promise<void> {
+    for (const each of unmentioned)
+      refuse(each, ErrorCode.INVALID_RECORD_STATE, 'the response does not mention it');
+    const attempts = this.waiting.reduce((max, each) => Math.max(max, each.attempts), 0);
+    if (attempts > 0) await this.rest(attempts);
   }
 
   /** No answer came. Whether acknowledgements have arrived is open. */
@@ -344,21 +365,42 @@ export class ShareBroker {
     if (error.code === 'CLOSED') return;
     if (error.retriable) this.hooks.onStale();
     else this.hooks.onError(error);
-    await this.rest();
+    await this.rest(++this.failures);
   }
 
   private get nowMs(): number {
     return this.cluster.env.clock.monotonicMs();
   }
 
-  private rest(): Promise<void> {
-    if (this.isClosing) return Promise.resolve();
+  private async rest(failures: number): Promise<void> {
+    this.demand = undefined;
+    if (this.isClosing) return;
     const { retryBackoffMs, retryBackoffMaxMs } = this.cluster.settings;
     const { random, timers } = this.cluster.env;
-    this.failures++;
-    const delayMs = backoffMs(random, retryBackoffMs, retryBackoffMaxMs, this.failures);
-    return new Promise((resolve) => timers.after(delayMs, resolve));
+    const delayMs = backoffMs(random, retryBackoffMs, retryBackoffMaxMs, failures);
+    this.isResting = true;
+    timers.soon(() => this.hooks.onIdle());
+    await pause(timers, delayMs);
+    this.isResting = false;
   }
+}
+
+function isLong(demand: Demand | undefined): boolean {
+  return demand !== undefined && demand.maxWaitMs > SHORT_WAIT_MS;
+}
+
+function overlap(some: readonly Acknowledgements[], others: readonly Acknowledgements[]): boolean {
+  const places = new Set(
+    some.flatMap((each) => each.offsets.map((offset) => `${partitionKey(each.partition)} ${offset}`)),
+  );
+  return others.some((each) =>
+    each.some((offset) => places.has(`${partitionKey(each.partition)} ${offset}`)),
+  );
+}
+
+function refuse(acknowledgements: Acknowledgements, errorCode: number, reason: string): void {
+  const { topic, partition } = acknowledgements.partition;
+  acknowledgements.settle(new BrokerError(errorCode, `acknowledgement of ${topic}-${partition}`, reason));
 }
 
 function versionsFrom({ versions }: Message): { min: number; max: number } {

@@ -1,5 +1,5 @@
 import { pause } from '../../../base/pause.ts';
-import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
+import { type OptionNames, warnOfUnknown, warnOnce } from '../../../base/unknown-options.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
@@ -7,34 +7,30 @@ import {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
 } from '../../../wire/kafka/messages/76-share-group-heartbeat.ts';
-import { Bell } from '../cluster/bell.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { ConsumerRecord } from '../consumer/consumer-record.ts';
-import { isPrompt } from '../consumer/fetch/make-record.ts';
-import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
+import type { RecordHandler, ShareRunOptions } from '../handlers/handler-types.ts';
+import { RunSlot } from '../handlers/run-slot.ts';
+import { checkHandler, shareRunSettings } from '../handlers/settings.ts';
 import { Heartbeats } from '../heartbeat/heartbeats.ts';
 import { newMemberId } from '../heartbeat/member-id.ts';
 import { isKafkaError, KafkaError } from '../kafka-error.ts';
 import { topicNames } from '../topic-names.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
-import { Acknowledgements } from './acknowledgements.ts';
-import { type AcquiredRecords, readAcquired, readAcquiredBy } from './acquired-records.ts';
-import { Inbox } from './inbox.ts';
-import { Leases, type Origin, type RecordPosition } from './leases.ts';
-import { parseParcel } from './parse-parcel.ts';
-import type { AcquiredBatch } from './share-broker.ts';
-import { ShareFetcher } from './share-fetcher.ts';
+import { Deliveries } from './deliveries.ts';
+import { Leases, type RecordPosition } from './leases.ts';
 import { ShareMember } from './share-member.ts';
 import {
   type AcknowledgementResult,
+  NO_AUTO_OFFSET_RESET,
   SHARE_CONSUMER_OPTIONS,
   type ShareConsumerOptions,
   type ShareConsumerSettings,
   shareConsumerSettings,
 } from './share-options.ts';
-import { ShareTraces } from './share-traces.ts';
+import { ShareRun } from './share-run.ts';
+import { StartNotice } from './start-notice.ts';
 import { checkSubscriptionLater } from './subscription-check.ts';
-import { WaitingLocks } from './waiting-locks.ts';
 
 /** Counts since the share consumer was made. */
 export interface ShareConsumerMetrics {
@@ -50,7 +46,7 @@ export interface ShareConsumerMetrics {
 }
 
 export interface SharePollOptions {
-  /** How long to wait for records. Default 1 s. */
+  /** How long to wait for records; may be `Infinity`. Default 1 s, which a new member may need to join its group. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -70,8 +66,6 @@ const POLL_TIMEOUT_MS = 1000;
 const CLOSE_TIMEOUT_MS = 30_000;
 /** Iterating, acknowledgements are sent together that come within so long. */
 const GATHER_MS = 100;
-/** Before a broker has told how long its locks last: the default of `group.share.record.lock.duration.ms`. */
-const DEFAULT_LOCK_TIMEOUT_MS = 30_000;
 const LONG_MS = 0x7fff_ffff;
 
 /**
@@ -81,9 +75,9 @@ const LONG_MS = 0x7fff_ffff;
  *
  *     await using consumer = createShareConsumer({ bootstrapServers: 'localhost:9092', groupId: 'workers' });
  *     consumer.subscribe('jobs');
- *     for await (const record of consumer) await work(record);
+ *     await consumer.run((record) => work(record), { concurrency: 10 });
  *
- * One call at a time asks for records. Every method but `close` and `metrics` rejects or throws CLOSED afterwards.
+ * One call at a time asks for records. Every method but `close`, `stop` and `metrics` rejects or throws CLOSED afterwards.
  */
 export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   /** What the brokers call this member. */
@@ -93,18 +87,17 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly settings: ShareConsumerSettings<K, V>;
   private readonly member: ShareMember;
   private readonly heartbeats: Heartbeats<ReturnType<ShareMember['expire']>, HeartbeatAnswerOf>;
-  private readonly fetcher: ShareFetcher;
+  private readonly options: ShareConsumerOptions<K, V>;
+  private readonly deliveries: Deliveries<K, V>;
   private readonly leases: Leases<K, V>;
-  private readonly inbox: Inbox<K, V>;
-  private readonly waitingLocks: WaitingLocks<K, V>;
-  private readonly bell: Bell;
-  private readonly traces: ShareTraces;
-  private readonly counts = { records: 0, bytes: 0, acknowledgementsSent: 0, acknowledgementsFailed: 0 };
+  private readonly slot: RunSlot<ShareRun<K, V>>;
+  private readonly startNotice: StartNotice;
   private topics: readonly string[] = [];
-  private errors: KafkaError[] = [];
+  /** A poll, a loop or a run waits for records. */
   private isPolling = false;
   private polledAtMs = 0;
-  private hasTold = false;
+  /** The current or last run, until the program reads in another way. */
+  private lastRun: ShareRun<K, V> | undefined;
   /** A loop was left at the record in hand, which may have failed. */
   private wasLeft = false;
   private gathering: Timer | undefined;
@@ -113,27 +106,18 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   /** Connects when it subscribes. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
   constructor(env: Env, options: ShareConsumerOptions<K, V>) {
-    warnOfUnknown(env.log, 'a share consumer', options, SHARE_CONSUMER_OPTIONS);
+    if ('autoOffsetReset' in options && options.autoOffsetReset !== undefined)
+      warnOnce(env.log, NO_AUTO_OFFSET_RESET);
+    warnOfUnknown(env.log, 'a share consumer', options, { ...SHARE_CONSUMER_OPTIONS, autoOffsetReset: true });
     this.settings = shareConsumerSettings(options);
     this.env = env;
     this.cluster = new Cluster(env, options);
     this.memberId = newMemberId(env.random);
-    this.bell = new Bell(env.timers);
-    this.traces = new ShareTraces(this.cluster.settings.clientId, this.settings.groupId);
-    this.leases = new Leases(() => this.bell.ring());
-    this.inbox = new Inbox({
-      isHeld: (origin) => this.fetcher.holds(origin),
-      onLate: () => this.tellOfLateRecords(),
-    });
+    this.options = options;
+    this.slot = new RunSlot(env.log);
+    this.startNotice = new StartNotice(env, options);
+    this.leases = new Leases(() => this.deliveries.bell.ring());
     const { groupId, maxPollIntervalMs, clientRack } = this.settings;
-    this.waitingLocks = new WaitingLocks({
-      env,
-      inbox: this.inbox,
-      lockTimeoutMs: () => this.lockTimeoutMs,
-      isWanted: () => this.topics.length > 0 && this.nowMs - this.polledAtMs < maxPollIntervalMs,
-      send: (renewal) => this.fetcher.acknowledge([renewal], true),
-      onAnswer: () => this.bell.ring(),
-    });
     this.member = new ShareMember({
       groupId,
       memberId: this.memberId,
@@ -147,14 +131,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       isWaiting: () => this.isPolling,
       onChange: () => this.memberChanged(),
     });
-    this.fetcher = new ShareFetcher(this.cluster, {
-      ...this.settings,
-      memberId: this.memberId,
-      isRecordLimit: this.settings.acquireMode === 'record_limit',
-      assignment: () => this.member.assignment,
-      onAcquired: (batch) => this.acquired(batch),
-      onError: (error) => this.failed(error),
-    });
+    const isReading = (): boolean => this.isPolling || this.nowMs - this.polledAtMs < maxPollIntervalMs;
+    this.deliveries = new Deliveries(this.cluster, this.settings, this.member, isReading);
   }
 
   /** The topics that this member asks the group for. */
@@ -164,10 +142,10 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   /** How long the group lends a record; undefined before a broker has told. */
   get acquisitionLockTimeoutMs(): number | undefined {
-    return this.fetcher.lockTimeoutMs;
+    return this.deliveries.fetcher.lockTimeoutMs;
   }
 
-  /** Joins the group, or changes what this member asks it for. */
+  /** Joins the group, or changes what this member asks it for. Fetched records of other topics are released. */
   subscribe(topics: string | readonly string[]): void {
     this.ensureOpen();
     const wanted = [...topicNames(topics)];
@@ -180,19 +158,25 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.topics = wanted;
     this.cluster.track(wanted);
     this.member.subscribe(wanted);
+    if (this.lastRun?.stoppedAtMs === undefined) this.deliveries.keepOnly(wanted);
     this.heartbeats.look();
     this.subscriptionCheck?.cancel();
     const { groupId } = this.settings;
     this.subscriptionCheck = checkSubscriptionLater(this.cluster, this.member, { groupId, topics: wanted });
   }
 
-  /** Leaves the group. Records in hand can still be acknowledged. */
+  /**
+   * Leaves the group and releases the records that were fetched but not handed out. Records in hand can still be
+   * acknowledged, and handlers that are running finish.
+   */
   async unsubscribe(): Promise<void> {
     this.ensureOpen();
     this.topics = [];
     this.subscriptionCheck?.cancel();
+    this.deliveries.keepOnly([]);
+    this.send(true);
     try {
-      await this.leave();
+      await Promise.all([this.leave(), this.deliveries.settled()]);
     } catch (error) {
       if (!(error instanceof KafkaError) || !error.retriable) throw error;
       // The coordinator notices by itself when it cannot be told.
@@ -208,6 +192,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   async poll(options: SharePollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
     const { timeoutMs = POLL_TIMEOUT_MS, signal } = options;
+    checkTimeout(timeoutMs);
     return this.receive(this.settings.maxPollRecords, timeoutMs, signal, () => this.send(true));
   }
 
@@ -241,6 +226,46 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
+   * Calls the handler for each record, up to `concurrency` at a time, and renews the record's lock meanwhile. A record is
+   * accepted when its handler returns, and released or rejected (`onError`) when it throws. Resolves after `stop()`,
+   * `close()` or the option `signal`; rejects with an error of the consumer that is not retriable.
+   */
+  async run(handler: RecordHandler<K, V>, options: ShareRunOptions = {}): Promise<void> {
+    this.ensureOpen();
+    checkHandler(handler);
+    const runSettings = shareRunSettings(options);
+    const { cluster, settings, member, deliveries } = this;
+    const feed = {
+      cluster,
+      options: this.options,
+      settings,
+      member,
+      deliveries,
+      onEnd: () => this.endReading(),
+    };
+    await this.slot.occupy(() => {
+      if (this.leases.hasRenewals || this.leases.isRenewalAsked) {
+        throw new KafkaError(
+          'INVALID_STATE',
+          'renewed records are in hand: poll and acknowledge them before run',
+        );
+      }
+      this.beginReading();
+      this.send(true);
+      this.lastRun = new ShareRun(feed, handler, runSettings);
+      return this.lastRun;
+    });
+  }
+
+  /**
+   * Ends the run: releases the records that no handler has begun, waits for the handlers and sends their
+   * acknowledgements. Within a handler it resolves at once. The consumer stays in its group.
+   */
+  stop(): Promise<void> {
+    return this.slot.outside(this.slot.stop());
+  }
+
+  /**
    * Says what becomes of a record in hand (`explicit` only); the broker hears of it with the next poll or commit, of `renew`
    * too. Throws INVALID_STATE when the record is not in hand, INVALID_ARGUMENT for a type that there is not.
    */
@@ -259,26 +284,32 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   async commit(options: ShareCommitOptions = {}): Promise<AcknowledgementResult[]> {
     this.ensureOpen();
     const { timeoutMs = this.cluster.settings.apiTimeoutMs, signal } = options;
+    checkTimeout(timeoutMs);
     signal?.throwIfAborted();
-    if (this.settings.acknowledgementMode === 'implicit') this.leases.settleAll('accept');
+    // A poll that has not returned yet may have taken records which the program has not seen.
+    if (this.settings.acknowledgementMode === 'implicit' && !this.isPolling) this.leases.settleAll('accept');
     this.wasLeft = false;
     this.send(true);
-    const settled = Promise.all(this.fetcher.pending.map((each) => resultOf(each)));
+    const settled = this.deliveries.settled();
     const results = await unlessAborted(this.within(settled, timeoutMs, 'acknowledgements'), signal);
     return results.filter(({ offsets }) => offsets.length > 0);
   }
 
   metrics(): ShareConsumerMetrics {
-    return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...this.counts };
+    return {
+      clientId: this.cluster.settings.clientId,
+      isClosed: this.closing !== undefined,
+      ...this.deliveries.counts,
+    };
   }
 
   /**
-   * Sends the acknowledgements that were made, gives back all other records, and leaves the group. What no broker hears
+   * Stops a run, sends the acknowledgements that were made, gives back all other records, and leaves the group. What no broker hears
    * of in `timeoutMs` (default 30 s) runs out by itself there.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.closing ??= this.end(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
-    return this.closing;
+    return this.slot.outside(this.closing);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -293,22 +324,36 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   ): Promise<ConsumerRecord<K, V>[]> {
     this.ensureOpen();
     signal?.throwIfAborted();
+    this.beginReading();
+    try {
+      // Before records that wait here are handed out: those that are renewed come first.
+      if (this.leases.isRenewalAsked) this.send(true);
+      return await this.waitForRecords(max, timeoutMs, signal, sendOff);
+    } catch (error) {
+      if (this.closing === undefined) this.send(true);
+      throw error;
+    } finally {
+      this.endReading();
+    }
+  }
+
+  private beginReading(): void {
+    this.ensureOpen();
     if (this.isPolling) throw new KafkaError('INVALID_STATE', 'another call asks for records at the moment');
     if (this.topics.length === 0)
       throw new KafkaError('INVALID_STATE', 'nothing is subscribed to: call subscribe');
     this.finishPrevious();
-    // Before records that wait here are handed out: those that are renewed come first.
-    if (this.leases.isRenewalAsked) this.send(true);
+    if (this.lastRun !== undefined) this.deliveries.keepOnly(this.topics);
+    this.lastRun = undefined;
     this.isPolling = true;
-    this.polledAtMs = this.nowMs;
     this.heartbeats.polled();
-    try {
-      return await this.waitForRecords(max, timeoutMs, signal, sendOff);
-    } finally {
-      this.fetcher.unwant();
-      this.heartbeats.polled();
-      this.isPolling = false;
-    }
+  }
+
+  private endReading(): void {
+    this.deliveries.fetcher.unwant();
+    this.heartbeats.polled();
+    this.polledAtMs = this.nowMs;
+    this.isPolling = false;
   }
 
   private async waitForRecords(
@@ -317,29 +362,28 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     signal: AbortSignal | undefined,
     sendOff: () => void,
   ): Promise<ConsumerRecord<K, V>[]> {
+    const { deliveries, leases } = this;
+    const { maxPollRecords: maxRecords, fetchMaxWaitMs: maxWaitMs, acquireMode } = this.settings;
+    const demand = { maxRecords, maxWaitMs, isRecordLimit: acquireMode === 'record_limit' };
     const endMs = this.nowMs + timeoutMs;
-    for (;;) {
+    for (let hasWaited = false; ; hasWaited = true) {
       this.ensureOpen();
-      this.throwFailure();
-      const records = this.takeRecords(max);
+      deliveries.throwFailure();
+      const records = leases.hasRenewals
+        ? leases.takeRenewed()
+        : deliveries.take(max, (record, { batch }) => leases.give(record, batch));
       if (records.length > 0) {
         sendOff();
         return records;
       }
       // While locks are being renewed the records they are of come first.
-      this.send(this.leases.hasRenewals);
-      if (!this.leases.hasRenewals && this.inbox.isEmpty) this.fetcher.want();
+      this.send(leases.hasRenewals);
+      if (!leases.hasRenewals && deliveries.inbox.isEmpty) deliveries.fetcher.want(demand);
       const leftMs = endMs - this.nowMs;
-      if (leftMs <= 0) return [];
-      await this.bell.wait(leftMs, signal);
+      // A loop of polls without a timeout must not block the event loop, or no response would ever be read.
+      if (leftMs <= 0 && hasWaited) return [];
+      await deliveries.bell.wait(Math.min(LONG_MS, Math.max(0, leftMs)), signal);
     }
-  }
-
-  private takeRecords(max: number): ConsumerRecord<K, V>[] {
-    if (this.leases.hasRenewals) return this.leases.takeRenewed();
-    const records = this.inbox.take(max, this.nowMs, (record, origin) => this.leases.give(record, origin));
-    this.counts.records += records.length;
-    return records;
   }
 
   private finishPrevious(): void {
@@ -362,9 +406,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private send(isUrgent: boolean): void {
     this.gathering?.cancel();
     this.gathering = undefined;
-    const collected = this.leases.collect();
-    for (const acknowledgements of collected) void this.report(acknowledgements);
-    this.fetcher.acknowledge(collected, isUrgent);
+    this.deliveries.send(this.leases.collect(), isUrgent);
   }
 
   /** Sends acknowledgements a little later, together with those that come meanwhile. */
@@ -373,125 +415,21 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.gathering ??= this.env.timers.after(GATHER_MS, () => this.send(true));
   }
 
-  private async report(acknowledgements: Acknowledgements): Promise<void> {
-    const result = await resultOf(acknowledgements);
-    if (result.offsets.length === 0) return;
-    this.counts.acknowledgementsSent += result.offsets.length;
-    if (result.error !== undefined) this.counts.acknowledgementsFailed += result.offsets.length;
-    this.traces.acknowledged(result);
-    const { onAcknowledged } = this.settings;
-    if (onAcknowledged !== undefined) {
-      try {
-        onAcknowledged(result);
-      } catch (cause) {
-        this.failed(new KafkaError('INVALID_STATE', 'onAcknowledged has thrown', { cause }));
-      }
-    } else if (result.error !== undefined) {
-      const { topic, partition, offsets, error } = result;
-      this.env.log.warn('acknowledgements failed: the records are delivered again', {
-        topic,
-        partition,
-        offsets: offsets.length,
-        error: error.message,
-      });
-    }
-  }
-
-  private acquired({ bytes, ranges, askedAtMs, ...origin }: AcquiredBatch): Acknowledgements[] {
-    const { partition } = origin;
-    const { settings } = this;
-    const { checkCrcs } = settings;
-    const expiresAtMs = askedAtMs + this.lockTimeoutMs;
-    let read: { readonly items: readonly unknown[]; readonly verdicts: AcquiredRecords<K, V>['verdicts'] };
-    if (isPrompt(settings)) {
-      const records = readAcquired<K, V>(partition, bytes, ranges, settings);
-      this.inbox.put(origin, records.items, expiresAtMs);
-      read = records;
-    } else {
-      const raws = readAcquiredBy(partition, bytes, ranges, { make: (raw) => raw, checkCrcs });
-      void this.parse(origin, raws.items, expiresAtMs);
-      read = raws;
-    }
-    this.counts.bytes += bytes.length;
-    this.traces.acquired(partition.topic, partition.partition, read.items.length);
-    this.waitingLocks.watch();
-    this.bell.ring();
-    return this.acknowledgementsOf(origin, read.verdicts);
-  }
-
-  private async parse(
-    origin: Origin,
-    items: readonly (RawRecord | KafkaError)[],
-    expiresAtMs: number,
-  ): Promise<void> {
-    const offsets = items.flatMap((item) => (item instanceof KafkaError ? [] : item.offset));
-    const parcel = this.inbox.reserve(origin, offsets, expiresAtMs);
-    const parsed = await parseParcel(items, {
-      cluster: this.cluster,
-      rules: this.settings,
-      isWanted: () =>
-        this.closing === undefined && parcel.expiresAtMs > this.nowMs && this.fetcher.holds(origin),
-      onLate: (error) => this.failed(error),
-    });
-    parcel.parsing = undefined;
-    if (parsed !== undefined) {
-      parcel.items = parsed.items;
-      const acknowledgements = this.acknowledgementsOf(origin, parsed.verdicts);
-      if (acknowledgements.length > 0) this.fetcher.acknowledge(acknowledgements, true);
-    }
-    this.bell.ring();
-  }
-
-  private acknowledgementsOf(
-    { partition, nodeId, generation }: Origin,
-    verdicts: AcquiredRecords<K, V>['verdicts'],
-  ): Acknowledgements[] {
-    if (verdicts.size === 0) return [];
-    const acknowledgements = new Acknowledgements(partition, nodeId, generation);
-    for (const [offset, type] of verdicts) acknowledgements.add(offset, type);
-    void this.report(acknowledgements);
-    return [acknowledgements];
-  }
-
-  /** Such records come to the limit of deliveries without having been worked upon. */
-  private tellOfLateRecords(): void {
-    if (this.hasTold) return;
-    this.hasTold = true;
-    this.env.log.warn(
-      "records waited here for longer than their locks last, and are delivered again: lower maxPollRecords with acquireMode 'record_limit', or have longer locks (share.record.lock.duration.ms)",
-      { groupId: this.settings.groupId, lockTimeoutMs: this.lockTimeoutMs },
-    );
-  }
-
   private memberChanged(): void {
-    this.fetcher.pump();
-    this.bell.ring();
-  }
-
-  private failed(error: KafkaError): void {
-    this.errors.push(error);
-    this.bell.ring();
-  }
-
-  private throwFailure(): void {
-    if (this.member.failure !== undefined) throw this.member.failure;
-    const { trouble } = this.member;
-    this.member.trouble = undefined;
-    const error = trouble ?? this.errors[0];
-    this.errors = [];
-    if (error !== undefined) throw error;
+    this.startNotice.check(this.member, this.topics);
+    this.deliveries.fetcher.pump();
+    this.deliveries.bell.ring();
   }
 
   private async leave(): Promise<void> {
     const goodbye = this.member.leave();
-    this.fetcher.unwant();
     if (goodbye !== undefined) await this.ask(goodbye);
   }
 
   private async end(timeoutMs: number): Promise<void> {
-    this.bell.ring();
-    this.waitingLocks.close();
+    this.deliveries.bell.ring();
     this.subscriptionCheck?.cancel();
+    this.startNotice.close();
     // Only what was acknowledged goes: records in hand of mode implicit are not known to have been dealt with.
     this.send(true);
     try {
@@ -502,12 +440,16 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
         error: error.message,
       });
     } finally {
+      this.slot.abandon();
       this.cluster.close();
+      // After a timeout, acknowledgements that were never sent are reported as failed.
+      void this.deliveries.close();
     }
   }
 
   private async farewell(): Promise<void> {
-    await Promise.all([this.fetcher.close(), this.heartbeats.stop()]);
+    if (this.slot.isActive) await this.slot.stop();
+    await Promise.all([this.deliveries.close(), this.heartbeats.stop()]);
     await this.leave();
   }
 
@@ -525,7 +467,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   private async within<T>(work: Promise<T>, timeoutMs: number, what: string): Promise<T> {
     const done = new AbortController();
-    const late = pause(this.env.timers, timeoutMs, done.signal).then(() => {
+    const late = pause(this.env.timers, Math.min(LONG_MS, Math.max(0, timeoutMs)), done.signal).then(() => {
       throw new KafkaError('TIMED_OUT', `no answer of ${what} in ${timeoutMs} ms`, { retriable: true });
     });
     try {
@@ -540,10 +482,6 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.env.clock.monotonicMs();
   }
 
-  private get lockTimeoutMs(): number {
-    return this.fetcher.lockTimeoutMs ?? DEFAULT_LOCK_TIMEOUT_MS;
-  }
-
   private ensureOpen(): void {
     if (this.closing !== undefined) throw new KafkaError('CLOSED', 'the share consumer is closed');
   }
@@ -551,8 +489,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
 type HeartbeatAnswerOf = Parameters<ShareMember['accepted']>[0];
 
-async function resultOf(acknowledgements: Acknowledgements): Promise<AcknowledgementResult> {
-  const error = await acknowledgements.settled;
-  const { topic, partition } = acknowledgements.partition;
-  return { topic, partition, offsets: acknowledgements.offsets, error };
+function checkTimeout(timeoutMs: number): void {
+  if (Number.isNaN(Number(timeoutMs)))
+    throw new KafkaError('INVALID_ARGUMENT', `timeoutMs is ${timeoutMs}: give a number of milliseconds`);
 }

@@ -1,17 +1,29 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import { pause } from '../../../base/pause.ts';
+import { warnOnce } from '../../../base/unknown-options.ts';
+import { inBackground } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../kafka-error.ts';
 import type { Acknowledgements } from './acknowledgements.ts';
-import { type AcquiredBatch, ShareBroker, type ShareRequestSettings } from './share-broker.ts';
+import type { AcquiredBatch } from './acquired-records.ts';
+import { PartitionBackoffs } from './partition-backoffs.ts';
+import { type Demand, ShareBroker, type ShareRequestSettings, STALE } from './share-broker.ts';
 import type { SharePartition } from './share-partition.ts';
 
-export interface FetcherOptions extends ShareRequestSettings {
+/** Errors of a fetch that are retried, and reported only if they persist. */
+const TRANSIENT: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_SERVER_ERROR,
+]);
+
+interface FetcherOptions extends ShareRequestSettings {
   /** What this member may fetch from, by topic id. */
   readonly assignment: () => ReadonlyMap<string, readonly number[]>;
-  /** Takes records; what it gives is to be acknowledged at once. */
-  readonly onAcquired: (batch: AcquiredBatch) => Acknowledgements[];
+  /** The assignment follows a change of the subscription only with the next heartbeat. */
+  readonly isSubscribed: (topic: string) => boolean;
+  readonly onAcquired: (batch: AcquiredBatch) => void;
   /** An error that the user is to be told of. */
   readonly onError: (error: KafkaError) => void;
 }
@@ -29,27 +41,34 @@ export class ShareFetcher {
   private readonly brokers = new Map<number, ShareBroker>();
   /** Acknowledgements that no broker has answered. */
   private readonly outstanding = new Set<Acknowledgements>();
-  private isWanted = false;
+  private readonly backoffs: PartitionBackoffs;
+  private demand: Demand | undefined;
   private isClosing = false;
   private refreshing = false;
-  /** Of record limit: whose turn it is to be fetched from. */
-  private turn = 0;
+  /** Metadata requests since the last fetch without an error and with all leaders known. */
+  private refreshes = 0;
+  private isLacking = false;
+  /** With a record limit: the broker that was fetched from last. */
+  private lastNodeId = -1;
+  /** With a record limit: fetches since records last came. */
+  private emptyFetches = 0;
   private readonly stopListening: () => void;
 
   constructor(cluster: Cluster, options: FetcherOptions) {
     this.cluster = cluster;
     this.options = options;
+    this.backoffs = new PartitionBackoffs(cluster, () => this.pump());
     this.stopListening = cluster.onMetadata(() => this.pump());
   }
 
   /** Fetches until records have come, or `unwant`. */
-  want(): void {
-    this.isWanted = true;
+  want(demand: Demand): void {
+    this.demand = demand;
     this.pump();
   }
 
   unwant(): void {
-    this.isWanted = false;
+    this.demand = undefined;
   }
 
   /** Takes over acknowledgements. Urgent ones do not wait for a fetch. */
@@ -77,17 +96,24 @@ export class ShareFetcher {
 
   /** Gives every broker something to do that may have something to do. */
   pump(): void {
-    if (this.isClosing) return;
+    if (this.isClosing || this.cluster.isClosed) return;
     const wanted = this.wantedPartitions();
     for (const nodeId of wanted.keys()) this.broker(nodeId);
-    const chosen = this.options.isRecordLimit ? this.choose([...wanted.keys()]) : undefined;
+    const { demand } = this;
+    const chosen = demand?.isRecordLimit === true ? this.choose([...wanted.keys()]) : undefined;
     for (const [nodeId, broker] of this.brokers) {
       const partitions = wanted.get(nodeId) ?? [];
-      const isFetched = this.isWanted && partitions.length > 0;
-      broker.next({
-        partitions,
-        fetch: !isFetched ? 'no' : chosen === undefined || chosen === nodeId ? 'full' : 'quiet',
-      });
+      if (demand === undefined || partitions.length === 0) broker.next({ partitions, fetch: 'no' });
+      else if (!demand.isRecordLimit) broker.next({ partitions, fetch: demand });
+      else if (nodeId !== chosen) broker.next({ partitions, fetch: 'quiet' });
+      else {
+        // A fetch waits only when the other brokers have just had no records either.
+        const maxWaitMs = this.emptyFetches < wanted.size - 1 ? 0 : demand.maxWaitMs;
+        broker.next({ partitions, fetch: { ...demand, maxWaitMs } });
+        if (broker.demand === undefined) continue;
+        this.lastNodeId = nodeId;
+        this.emptyFetches++;
+      }
     }
   }
 
@@ -109,6 +135,7 @@ export class ShareFetcher {
           this.lockTimeoutMs = lockTimeoutMs;
         },
         onError: this.options.onError,
+        onPartition: (partition, error) => this.fetched(partition, error),
         onStale: () => void this.refresh(),
         onIdle: () => this.pump(),
       });
@@ -116,43 +143,61 @@ export class ShareFetcher {
   }
 
   private acquired(batch: AcquiredBatch): void {
-    this.isWanted = false;
-    const verdicts = this.options.onAcquired(batch);
-    if (verdicts.length > 0) this.acknowledge(verdicts, true);
+    this.demand = undefined;
+    this.emptyFetches = 0;
+    this.options.onAcquired(batch);
+  }
+
+  private fetched(partition: SharePartition, error: BrokerError | undefined): void {
+    if (error === undefined) {
+      this.backoffs.succeeded(partition);
+      if (!this.isLacking) this.refreshes = 0;
+      return;
+    }
+    const isPersistent = this.backoffs.failed(partition);
+    if (STALE.has(error.errorCode)) void this.refresh();
+    else if (isPersistent || !TRANSIENT.has(error.errorCode)) this.options.onError(error);
+    else warnOnce(this.cluster.env.log, `a share fetch failed and is retried: ${error.message}`);
   }
 
   /** The assigned partitions by their leaders, as far as these are known. */
   private wantedPartitions(): Map<number, SharePartition[]> {
     const { metadata } = this.cluster;
     const wanted = new Map<number, SharePartition[]>();
-    let isLacking = false;
+    this.isLacking = false;
     for (const [topicId, partitions] of this.options.assignment()) {
       const topic = metadata.topicName(topicId);
+      if (topic !== undefined && !this.options.isSubscribed(topic)) continue;
       for (const partition of partitions) {
         const leader = topic === undefined ? undefined : metadata.leaderOf(topic, partition);
-        if (topic === undefined || leader === undefined) isLacking = true;
-        else getOrPut(wanted, leader.id, () => []).push({ topicId, topic, partition });
+        if (topic === undefined || leader === undefined) this.isLacking = true;
+        else if (!this.backoffs.isWaiting({ topicId, topic, partition }))
+          getOrPut(wanted, leader.id, () => []).push({ topicId, topic, partition });
       }
     }
-    if (isLacking) void this.refresh();
+    if (this.isLacking && this.demand !== undefined) void this.refresh();
     return wanted;
   }
 
-  /** One broker at a time; the turn goes on when its fetch is over. */
+  /** The next broker in turn; none while a fetch for records is in flight. */
   private choose(nodeIds: readonly number[]): number | undefined {
-    const busy = nodeIds.find((nodeId) => this.brokers.get(nodeId)?.isFetching === true);
-    if (busy !== undefined || nodeIds.length === 0) return busy;
-    if (!this.isWanted) return nodeIds[0];
-    this.turn++;
-    return nodeIds.toSorted((a, b) => a - b)[this.turn % nodeIds.length];
+    for (const broker of this.brokers.values()) if (broker.demand !== undefined) return undefined;
+    const sorted = nodeIds.toSorted((a, b) => a - b);
+    const inTurn = [...sorted.filter((id) => id > this.lastNodeId), ...sorted];
+    // A broker that backs off after an error does not hold up the others.
+    return inTurn.find((id) => this.brokers.get(id)?.isResting !== true);
   }
 
   /** What is known of the cluster is outdated; the new metadata pumps. */
   private async refresh(): Promise<void> {
     if (this.refreshing || this.isClosing) return;
     this.refreshing = true;
+    const { env, settings } = this.cluster;
     try {
-      await pause(this.cluster.env.timers, this.cluster.settings.retryBackoffMs);
+      await pause(
+        inBackground(env.timers),
+        backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, ++this.refreshes),
+      );
       if (!this.isClosing) await this.cluster.retry(() => this.cluster.refresh());
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
@@ -160,5 +205,7 @@ export class ShareFetcher {
     } finally {
       this.refreshing = false;
     }
+    // The metadata may still lack a leader.
+    this.pump();
   }
 }

@@ -48,6 +48,10 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     this.options = options;
   }
 
+  get id(): string {
+    return this.options.memberId;
+  }
+
   get assignment(): AssignedPartitions {
     return this.assigned;
   }

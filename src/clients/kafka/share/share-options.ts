@@ -35,7 +35,7 @@ export interface ShareConsumerOptions<K = Buffer, V = Buffer> extends ClusterOpt
   /**
    * `batch_optimized` (default): records come in the batches in which they were written, so that a fetch may bring more
    * than `maxPollRecords`, which wait here. `record_limit`: no more than `maxPollRecords` are acquired at a time.
-   * (`share.acquire.mode`, KIP-1206; brokers before 4.2 know the first alone)
+   * (`share.acquire.mode`, KIP-1206; brokers before 4.2 know the first alone). `run` always uses `record_limit`.
    */
   acquireMode?: 'batch_optimized' | 'record_limit';
   /** The most records that one `poll` gives. Default 500. (`max.poll.records`) */
@@ -73,6 +73,11 @@ export const SHARE_CONSUMER_OPTIONS: OptionNames<ShareConsumerOptions> = {
   checkCrcs: true,
   onAcknowledged: true,
 };
+
+export const START_SETTING = 'share.auto.offset.reset';
+export const START_REMEDY = `set the group configuration ${START_SETTING} to earliest before the group first reads a topic (kafka-configs.sh --alter --group), or reset its offsets`;
+/** For the consumer's option that users try first. */
+export const NO_AUTO_OFFSET_RESET = `a share consumer has no option autoOffsetReset: ${START_REMEDY}`;
 
 /** {@link ShareConsumerOptions} with the defaults filled in, but for what the cluster needs. */
 export interface ShareConsumerSettings<K, V>

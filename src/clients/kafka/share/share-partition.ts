@@ -8,3 +8,15 @@ export interface SharePartition {
 export function partitionKey({ topicId, partition }: Pick<SharePartition, 'topicId' | 'partition'>): string {
   return `${topicId} ${partition}`;
 }
+
+export function isSamePartition(a: SharePartition, b: SharePartition): boolean {
+  return a.partition === b.partition && a.topicId === b.topicId;
+}
+
+/** Where records came from: their locks belong to one share session. */
+export interface Origin {
+  readonly partition: SharePartition;
+  readonly nodeId: number;
+  /** Of the share session. */
+  readonly generation: number;
+}

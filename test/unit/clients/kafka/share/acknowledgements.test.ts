@@ -7,7 +7,7 @@ const LETTERS = { a: 'accept', r: 'release', x: 'reject', n: 'renew', '-': 'gap'
 
 /** One letter an offset, a blank for one of which nothing is said. */
 function batchesOf(text: string): string[] {
-  const acknowledgements = new Acknowledgements(PARTITION, 1, 1);
+  const acknowledgements = new Acknowledgements({ partition: PARTITION, nodeId: 1, generation: 1 });
   for (const [offset, letter] of [...text].entries()) {
     if (letter !== ' ') acknowledgements.add(offset, LETTERS[letter as keyof typeof LETTERS]);
   }
@@ -33,7 +33,7 @@ describe('acknowledgements on the wire', () => {
   }
 
   it('take the last word on an offset, and tell nobody of gaps', () => {
-    const acknowledgements = new Acknowledgements(PARTITION, 1, 1);
+    const acknowledgements = new Acknowledgements({ partition: PARTITION, nodeId: 1, generation: 1 });
     acknowledgements.add(7, 'gap');
     acknowledgements.add(6, 'renew');
     acknowledgements.add(6, 'accept');

@@ -23,7 +23,7 @@ function said({ shareSessionEpoch, topics, forgottenTopicsData }: SessionRequest
 }
 
 function acknowledgementOf(partition: typeof ONE, offset: number): Acknowledgements {
-  const acknowledgements = new Acknowledgements(partition, 1, 1);
+  const acknowledgements = new Acknowledgements({ partition, nodeId: 1, generation: 1 });
   acknowledgements.add(offset, 'accept');
   return acknowledgements;
 }

@@ -1,0 +1,237 @@
+import { Bell } from '../cluster/bell.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import { isPrompt } from '../consumer/fetch/make-record.ts';
+import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
+import { KafkaError } from '../kafka-error.ts';
+import { Acknowledgements } from './acknowledgements.ts';
+import {
+  type AcquiredBatch,
+  type AcquiredRecords,
+  offsetsIn,
+  readAcquired,
+  readAcquiredBy,
+} from './acquired-records.ts';
+import { Inbox } from './inbox.ts';
+import { LockRenewals } from './lock-renewals.ts';
+import { Parcel } from './parcel.ts';
+import { parseParcel } from './parse-parcel.ts';
+import { ShareFetcher } from './share-fetcher.ts';
+import type { ShareMember } from './share-member.ts';
+import type { AcknowledgementResult, ShareConsumerSettings } from './share-options.ts';
+import type { Origin } from './share-partition.ts';
+import { ShareTraces } from './share-traces.ts';
+
+/** Until a broker has reported its own: the default of `group.share.record.lock.duration.ms`. */
+const DEFAULT_LOCK_TIMEOUT_MS = 30_000;
+
+/** The records of a share consumer from their fetch until they are handed out, and the acknowledgements that go back. */
+export class Deliveries<K, V> {
+  /** Rings when records or errors have arrived, or locks may have changed. */
+  readonly bell: Bell;
+  readonly fetcher: ShareFetcher;
+  readonly inbox: Inbox<K, V>;
+  readonly counts = { records: 0, bytes: 0, acknowledgementsSent: 0, acknowledgementsFailed: 0 };
+  private readonly cluster: Cluster;
+  private readonly settings: ShareConsumerSettings<K, V>;
+  private readonly member: ShareMember;
+  private readonly renewals: LockRenewals<K, V>;
+  private readonly traces: ShareTraces;
+  /** Records of other topics are released when they arrive. */
+  private topics: readonly string[] = [];
+  private error: KafkaError | undefined;
+  private hasWarnedOfLateRecords = false;
+  private closing: Promise<void> | undefined;
+
+  /** `isReading`: whether the program has asked for records within `maxPollIntervalMs`. */
+  constructor(
+    cluster: Cluster,
+    settings: ShareConsumerSettings<K, V>,
+    member: ShareMember,
+    isReading: () => boolean,
+  ) {
+    this.cluster = cluster;
+    this.settings = settings;
+    this.member = member;
+    this.bell = new Bell(cluster.env.timers);
+    this.traces = new ShareTraces(cluster.settings.clientId, settings.groupId);
+    this.inbox = new Inbox({
+      isHeld: (origin) => this.fetcher.holds(origin),
+      onLate: () => this.warnOfLateRecords(),
+    });
+    this.renewals = new LockRenewals({
+      env: cluster.env,
+      inbox: this.inbox,
+      lockTimeoutMs: () => this.lockTimeoutMs,
+      isWanted: isReading,
+      send: (renewal) => this.fetcher.acknowledge([renewal], true),
+      onSettled: () => this.bell.ring(),
+    });
+    this.fetcher = new ShareFetcher(cluster, {
+      ...settings,
+      memberId: member.id,
+      assignment: () => member.assignment,
+      isSubscribed: (topic) => this.topics.includes(topic),
+      onAcquired: (batch) => this.acquired(batch),
+      onError: (error) => this.failed(error),
+    });
+  }
+
+  get lockTimeoutMs(): number {
+    return this.fetcher.lockTimeoutMs ?? DEFAULT_LOCK_TIMEOUT_MS;
+  }
+
+  /** Releases the records of all other topics: those that wait, and those that fetches in flight still bring. */
+  keepOnly(topics: readonly string[]): void {
+    this.topics = topics;
+    this.send(
+      this.inbox.release((topic) => topics.includes(topic), this.nowMs),
+      true,
+    );
+    this.bell.ring();
+  }
+
+  /** See {@link Inbox.take}. */
+  take(
+    max: number,
+    give: (record: ConsumerRecord<K, V>, parcel: Parcel<K, V>) => void,
+  ): ConsumerRecord<K, V>[] {
+    const records = this.inbox.take(max, this.nowMs, give);
+    this.counts.records += records.length;
+    return records;
+  }
+
+  /** Sends acknowledgements and reports their results. Urgent ones do not wait for a fetch. */
+  send(all: readonly Acknowledgements[], isUrgent: boolean): void {
+    for (const acknowledgements of all) void this.report(acknowledgements);
+    this.fetcher.acknowledge(all, isUrgent);
+  }
+
+  /** Resolves to the results of the acknowledgements that are in flight now. */
+  settled(): Promise<AcknowledgementResult[]> {
+    return Promise.all(this.fetcher.pending.map((each) => resultOf(each)));
+  }
+
+  /** Throws the first error since the last call, or the one that has ended the membership. */
+  throwFailure(): void {
+    const { member } = this;
+    if (member.failure !== undefined) throw member.failure;
+    const error = member.trouble ?? this.error;
+    member.trouble = undefined;
+    this.error = undefined;
+    if (error !== undefined) throw error;
+  }
+
+  /** Sends the last acknowledgements and ends the share sessions. */
+  close(): Promise<void> {
+    this.renewals.close();
+    this.closing ??= this.fetcher.close();
+    return this.closing;
+  }
+
+  private async report(acknowledgements: Acknowledgements): Promise<void> {
+    const result = await resultOf(acknowledgements);
+    if (result.offsets.length === 0) return;
+    this.counts.acknowledgementsSent += result.offsets.length;
+    if (result.error !== undefined) this.counts.acknowledgementsFailed += result.offsets.length;
+    this.traces.acknowledged(result);
+    const { onAcknowledged } = this.settings;
+    if (onAcknowledged !== undefined) {
+      try {
+        await onAcknowledged(result);
+      } catch (cause) {
+        this.failed(new KafkaError('INVALID_STATE', 'onAcknowledged has thrown', { cause }));
+      }
+    } else if (result.error !== undefined) {
+      const { topic, partition, offsets, error } = result;
+      this.cluster.env.log.warn('acknowledgements failed: the records are delivered again', {
+        topic,
+        partition,
+        offsets: offsets.length,
+        error: error.message,
+      });
+    }
+  }
+
+  private acquired(batch: AcquiredBatch): void {
+    const { partition, bytes, ranges } = batch;
+    const { settings } = this;
+    this.counts.bytes += bytes.length;
+    // The end of the session releases them.
+    if (this.closing !== undefined) return;
+    if (!this.topics.includes(partition.topic)) {
+      this.send([Acknowledgements.of(batch, offsetsIn(ranges), 'release')], true);
+      return;
+    }
+    // The locks begin when the broker responds, which may be `fetchMaxWaitMs` after the request.
+    const parcel = new Parcel<K, V>(batch, this.nowMs + this.lockTimeoutMs);
+    let read: { readonly items: readonly unknown[]; readonly verdicts: AcquiredRecords<K, V>['verdicts'] };
+    if (isPrompt(settings)) {
+      const records = readAcquired<K, V>(partition, bytes, ranges, settings);
+      parcel.items = records.items;
+      read = records;
+    } else {
+      const raws = readAcquiredBy(partition, bytes, ranges, {
+        make: (raw) => raw,
+        checkCrcs: settings.checkCrcs,
+      });
+      void this.parse(parcel, raws.items);
+      read = raws;
+    }
+    this.inbox.put(parcel);
+    this.traces.acquired(partition.topic, partition.partition, read.items.length);
+    this.renewals.schedule(parcel);
+    this.bell.ring();
+    this.sendVerdicts(batch, read.verdicts);
+  }
+
+  private async parse(parcel: Parcel<K, V>, items: readonly (RawRecord | KafkaError)[]): Promise<void> {
+    parcel.parsing = items.flatMap((item) => (item instanceof KafkaError ? [] : item.offset));
+    const isWanted = (): boolean =>
+      this.closing === undefined && parcel.parsing !== undefined && this.inbox.holds(parcel, this.nowMs);
+    const parsed = await parseParcel(items, {
+      cluster: this.cluster,
+      rules: this.settings,
+      isWanted,
+      onLate: (error) => this.failed(error),
+    });
+    if (parsed !== undefined && isWanted()) {
+      parcel.parsing = undefined;
+      parcel.items = parsed.items;
+      this.sendVerdicts(parcel.batch, parsed.verdicts);
+    } else parcel.isLost ||= parcel.parsing !== undefined;
+    this.bell.ring();
+  }
+
+  private sendVerdicts(origin: Origin, verdicts: AcquiredRecords<K, V>['verdicts']): void {
+    if (verdicts.size === 0) return;
+    const acknowledgements = new Acknowledgements(origin);
+    for (const [offset, type] of verdicts) acknowledgements.add(offset, type);
+    this.send([acknowledgements], true);
+  }
+
+  /** Such records can reach the delivery limit without having been processed. */
+  private warnOfLateRecords(): void {
+    if (this.hasWarnedOfLateRecords) return;
+    this.hasWarnedOfLateRecords = true;
+    this.cluster.env.log.warn(
+      "records waited here for longer than their locks last, and are delivered again: lower maxPollRecords with acquireMode 'record_limit', or have longer locks (share.record.lock.duration.ms)",
+      { groupId: this.settings.groupId, lockTimeoutMs: this.lockTimeoutMs },
+    );
+  }
+
+  private failed(error: KafkaError): void {
+    this.error ??= error;
+    this.bell.ring();
+  }
+
+  private get nowMs(): number {
+    return this.cluster.env.clock.monotonicMs();
+  }
+}
+
+async function resultOf(acknowledgements: Acknowledgements): Promise<AcknowledgementResult> {
+  const error = await acknowledgements.settled;
+  const { topic, partition } = acknowledgements.partition;
+  return { topic, partition, offsets: acknowledgements.offsets, error };
+}

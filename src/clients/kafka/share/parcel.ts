@@ -1,0 +1,45 @@
+import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import { KafkaError } from '../kafka-error.ts';
+import type { AcquiredBatch } from './acquired-records.ts';
+
+/** Records of one partition that came in one response. Their locks expire and are renewed together. */
+export class Parcel<K, V> {
+  readonly batch: AcquiredBatch;
+  /** When the locks expire, on the monotonic clock. The broker's deadline is earlier by the response's travel time. */
+  expiresAtMs: number;
+  renewAtMs = Number.POSITIVE_INFINITY;
+  /** A renewal is in flight: no record is handed out until its response. */
+  isRenewing = false;
+  /** The broker has shown that the locks are gone. */
+  isLost = false;
+  /** The offsets of its records while deserializers work on them: it has no `items` until then. */
+  parsing: readonly number[] | undefined;
+  items: readonly (ConsumerRecord<K, V> | KafkaError)[] = [];
+  /** The index of the next item to hand out. */
+  next = 0;
+  /** The offsets of the records that are in a handler of `run`. */
+  readonly running = new Set<number>();
+
+  constructor(batch: AcquiredBatch, expiresAtMs: number) {
+    this.batch = batch;
+    this.expiresAtMs = expiresAtMs;
+  }
+
+  /** Of the records that have not been handed out. */
+  waitingOffsets(): readonly number[] {
+    return (
+      this.parsing ??
+      this.items.slice(this.next).flatMap((item) => (item instanceof KafkaError ? [] : item.offset))
+    );
+  }
+
+  lockedOffsets(): number[] {
+    return [...this.running, ...this.waitingOffsets()];
+  }
+
+  /** Forgets the records that have not been handed out. */
+  clear(): void {
+    this.parsing = undefined;
+    this.items = [];
+  }
+}

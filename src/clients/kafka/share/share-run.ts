@@ -1,0 +1,299 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import { type ConsumerRecord, type ReceivedRecord, received } from '../consumer/consumer-record.ts';
+import { ConsumerTraces } from '../consumer/consumer-traces.ts';
+import { keepBytes } from '../consumer/fetch/original-bytes.ts';
+import { retryDelayMs } from '../handlers/attempts.ts';
+import { Call, type Caller, reasonOf } from '../handlers/call.ts';
+import { DeadLetterWriter } from '../handlers/dead-letter-writer.ts';
+import type { RecordHandler, ShareErrorAction } from '../handlers/handler-types.ts';
+import { type Failure, placeOf } from '../handlers/letter.ts';
+import type { StoppableRun } from '../handlers/run-slot.ts';
+import type { ShareRunSettings } from '../handlers/settings.ts';
+import { isRetriable, KafkaError } from '../kafka-error.ts';
+import type { AcknowledgeType } from './acknowledge-type.ts';
+import { Acknowledgements } from './acknowledgements.ts';
+import { rawRecordAt } from './acquired-records.ts';
+import type { Deliveries } from './deliveries.ts';
+import type { Parcel } from './parcel.ts';
+import { SHORT_WAIT_MS } from './share-broker.ts';
+import type { ShareMember } from './share-member.ts';
+import type { ShareConsumerSettings } from './share-options.ts';
+
+/** What a run needs of its share consumer. */
+interface ShareFeed<K, V> {
+  readonly cluster: Cluster;
+  readonly options: ClusterOptions;
+  readonly settings: ShareConsumerSettings<K, V>;
+  readonly member: ShareMember;
+  readonly deliveries: Deliveries<K, V>;
+  /** Called before the run settles. */
+  readonly onEnd: () => void;
+}
+
+/** One delivery of a record, with all its attempts. */
+interface Job<K, V> {
+  readonly record: ReceivedRecord<K, V>;
+  readonly parcel: Parcel<K, V>;
+  /** The current attempt. */
+  call: Call;
+}
+
+const LONGEST_TIMER_MS = 0x7fff_ffff;
+/** How often running jobs are checked for a closed connection, which ends their locks. */
+const CHECK_INTERVAL_MS = 250;
+/** Acknowledgements and renewals queue behind a fetch, so while locks are held it waits at most this fraction of their duration. */
+const FETCH_WAIT_FRACTION = 1 / 8;
+const LOCK_LOST = 'the lock of the record is lost';
+
+/** Calls a handler with the records of a share consumer. Acquires only as many records as it has free places for. */
+export class ShareRun<K, V> implements StoppableRun, Caller {
+  /** When `stop()` was called. */
+  stoppedAtMs: number | undefined;
+  private readonly feed: ShareFeed<K, V>;
+  private readonly handler: RecordHandler<K, V>;
+  private readonly settings: ShareRunSettings;
+  private readonly traces: ConsumerTraces;
+  private readonly letters: DeadLetterWriter | undefined;
+  private readonly jobs = new Set<Job<K, V>>();
+  /** The acknowledgements of the jobs that have ended since the last step. */
+  private readonly outcomes = new Map<Parcel<K, V>, Acknowledgements>();
+  private failure: { readonly error: unknown } | undefined;
+  private isAbandoned = false;
+
+  constructor(feed: ShareFeed<K, V>, handler: RecordHandler<K, V>, settings: ShareRunSettings) {
+    const { cluster, options } = feed;
+    const { groupId } = feed.settings;
+    const { deadLetters } = settings;
+    this.feed = feed;
+    this.handler = handler;
+    this.settings = settings;
+    this.traces = new ConsumerTraces(cluster.settings.clientId, groupId);
+    this.letters = deadLetters && new DeadLetterWriter(deadLetters, { cluster, options, groupId });
+  }
+
+  get isCalling(): boolean {
+    return Call.isWithin(this);
+  }
+
+  async run(): Promise<void> {
+    const { deliveries } = this.feed;
+    const { signal } = this.settings;
+    const stop = (): void => this.stop();
+    if (signal?.aborted === true) stop();
+    signal?.addEventListener('abort', stop);
+    // No handler is called before the consumer has registered the run.
+    await undefined;
+    while (this.stoppedAtMs === undefined) {
+      this.step();
+      if (this.stoppedAtMs === undefined) await this.wait(Number.POSITIVE_INFINITY);
+    }
+    signal?.removeEventListener('abort', stop);
+    await this.finishJobs(this.stoppedAtMs);
+    await Promise.all([this.isAbandoned || deliveries.settled(), this.letters?.close()]).finally(
+      this.feed.onEnd,
+    );
+    if (this.failure !== undefined) throw this.failure.error;
+  }
+
+  stop(): void {
+    if (this.stoppedAtMs !== undefined) return;
+    this.stoppedAtMs = this.nowMs;
+    this.feed.deliveries.fetcher.unwant();
+    this.feed.deliveries.keepOnly([]);
+  }
+
+  abandon(): void {
+    this.isAbandoned = true;
+    this.stop();
+    for (const { call } of this.jobs) call.abort('the share consumer is closed');
+    this.feed.deliveries.bell.ring();
+  }
+
+  checkTenure(): void {
+    const { inbox } = this.feed.deliveries;
+    const { nowMs } = this;
+    for (const { parcel, call } of this.jobs) if (!inbox.holds(parcel, nowMs)) call.abort(LOCK_LOST);
+  }
+
+  private step(): void {
+    const { deliveries, settings, member } = this.feed;
+    const { concurrency, readAhead } = this.settings;
+    this.checkTenure();
+    for (;;) {
+      try {
+        deliveries.throwFailure();
+        // One at a time: a handler may stop the run, or block until the next record's lock has expired.
+        while (this.jobs.size < concurrency && this.startJob());
+        break;
+      } catch (error) {
+        if (!isRetriable(error) || error === member.failure) {
+          this.fail(error);
+          return;
+        }
+        this.feed.cluster.env.log.warn('a share consumer retries after an error', { error: reasonOf(error) });
+      }
+    }
+    if (this.stoppedAtMs !== undefined) return;
+    const held = this.jobs.size + deliveries.inbox.waitingCount;
+    const maxRecords = Math.min(settings.maxPollRecords, concurrency + readAhead - held);
+    const limitMs =
+      held === 0 ? LONGEST_TIMER_MS : Math.min(SHORT_WAIT_MS, deliveries.lockTimeoutMs * FETCH_WAIT_FRACTION);
+    const maxWaitMs = Math.min(settings.fetchMaxWaitMs, Math.floor(limitMs));
+    // In this order the acknowledgements travel with the fetch.
+    if (maxRecords > 0) deliveries.fetcher.want({ maxRecords, maxWaitMs, isRecordLimit: true });
+    else deliveries.fetcher.unwant();
+    this.sendOutcomes(false);
+  }
+
+  /** Returns whether there was a record. */
+  private startJob(): boolean {
+    const { deliveries } = this.feed;
+    let job: Job<K, V> | undefined;
+    deliveries.take(1, (plain, parcel) => {
+      const record = received(plain);
+      job = record && { record, parcel, call: new Call(this, 1) };
+      deliveries.inbox.started(parcel, plain.offset);
+    });
+    if (job === undefined) return false;
+    this.jobs.add(job);
+    void this.work(job);
+    return true;
+  }
+
+  /** Never rejects. */
+  private async work(job: Job<K, V>): Promise<void> {
+    const { deliveries, cluster } = this.feed;
+    const { record, parcel } = job;
+    let type: AcknowledgeType = 'release';
+    try {
+      type = await this.attempt(job);
+    } catch (error) {
+      if (!job.call.isAborted) this.fail(error);
+    }
+    job.call.end();
+    // It was left behind by a run that has ended.
+    if (!this.jobs.delete(job)) return;
+    deliveries.inbox.finished(parcel, record.offset);
+    if (deliveries.inbox.holds(parcel, this.nowMs)) {
+      // An aborted handler may have returned with its work half done.
+      const outcome = getOrPut(this.outcomes, parcel, () => new Acknowledgements(parcel.batch));
+      outcome.add(record.offset, job.call.isAborted ? 'release' : type);
+    } else {
+      cluster.env.log.warn(
+        `the lock of ${placeOf(record)} was lost before its handler finished. If the broker does not renew locks, raise share.record.lock.duration.ms`,
+        { deliveryCount: record.deliveryCount },
+      );
+    }
+    deliveries.bell.ring();
+  }
+
+  /** Calls the handler until it succeeds or has no attempt left. Rejects with an error that ends the run. */
+  private async attempt(job: Job<K, V>): Promise<AcknowledgeType> {
+    const { record } = job;
+    const { random } = this.feed.cluster.env;
+    for (let attempts = 1; ; attempts++) {
+      const { call } = job;
+      try {
+        await this.traces.processed({ record }, () => call.make(() => this.handler(record, call)));
+        return 'accept';
+      } catch (error) {
+        this.checkTenure();
+        if (call.isAborted) return 'release';
+        const delayMs = retryDelayMs(this.settings.retry, random, attempts, error);
+        if (delayMs === undefined) return this.giveUp(job, { error, attempts });
+        call.end();
+        if (!(await this.backOff(call, delayMs))) return 'release';
+        job.call = new Call(this, attempts + 1);
+      }
+    }
+  }
+
+  /** Returns whether the next attempt is to be made. */
+  private async backOff(call: Call, delayMs: number): Promise<boolean> {
+    const endMs = this.nowMs + delayMs;
+    const isWanted = (): boolean => this.stoppedAtMs === undefined && !call.signal.aborted;
+    // At least once, so that a handler that always throws cannot block the event loop.
+    while (isWanted()) {
+      await this.wait(endMs);
+      if (this.nowMs >= endMs) break;
+    }
+    return isWanted();
+  }
+
+  private async giveUp({ record, parcel, call }: Job<K, V>, failure: Failure): Promise<ShareErrorAction> {
+    const action = this.actionFor(failure.error, record);
+    if (action === 'reject' && this.letters !== undefined) {
+      keepBytes(record, rawRecordAt(parcel.batch, record.offset));
+      await this.letters.write(record, failure, call.signal);
+    } else {
+      const outcome = action === 'reject' ? 'rejected' : 'released';
+      this.feed.cluster.env.log.warn(`the handler failed for ${placeOf(record)}, which is ${outcome}`, {
+        deliveryCount: record.deliveryCount,
+        error: reasonOf(failure.error),
+      });
+    }
+    return action;
+  }
+
+  private actionFor(error: unknown, record: ConsumerRecord<K, V>): ShareErrorAction {
+    const { onError } = this.settings;
+    const action = typeof onError === 'function' ? onError(error, record) : onError;
+    if (action === 'release' || action === 'reject') return action;
+    throw new KafkaError('INVALID_ARGUMENT', `onError returned ${action}: return release or reject`, {
+      cause: error,
+    });
+  }
+
+  private async finishJobs(stoppedAtMs: number): Promise<void> {
+    const { deliveries, settings, cluster } = this.feed;
+    const { finishWithinMs } = this.settings;
+    await this.waitForJobs(stoppedAtMs + finishWithinMs);
+    for (const { call } of this.jobs) call.abort(`not finished within finishWithin (${finishWithinMs} ms)`);
+    // Their locks are kept meanwhile, so that no other member processes a record beside a handler that ignores its signal.
+    await this.waitForJobs(stoppedAtMs + finishWithinMs + settings.maxPollIntervalMs);
+    const left = [...this.jobs];
+    this.jobs.clear();
+    for (const { parcel, record } of left) deliveries.inbox.finished(parcel, record.offset);
+    if (left.length === 0) return;
+    cluster.env.log.warn(
+      `handlers have not returned, and are left behind: ${left.map(({ record }) => placeOf(record)).join()}`,
+    );
+  }
+
+  private async waitForJobs(endMs: number): Promise<void> {
+    while (!this.isAbandoned) {
+      this.checkTenure();
+      this.sendOutcomes(true);
+      if (this.jobs.size === 0 || this.nowMs >= endMs) return;
+      await this.wait(endMs);
+    }
+  }
+
+  private sendOutcomes(isUrgent: boolean): void {
+    if (this.outcomes.size === 0) return;
+    const all = [...this.outcomes.values()];
+    this.outcomes.clear();
+    this.feed.deliveries.send(all, isUrgent);
+  }
+
+  /** Until something changes, a lock may be lost, or `endMs`. */
+  private wait(endMs: number): Promise<void> {
+    const { nowMs } = this;
+    const { inbox, bell } = this.feed.deliveries;
+    let untilMs = this.jobs.size === 0 && inbox.isEmpty ? endMs : Math.min(endMs, nowMs + CHECK_INTERVAL_MS);
+    for (const { parcel, call } of this.jobs)
+      if (!call.isAborted) untilMs = Math.min(untilMs, parcel.expiresAtMs);
+    return bell.wait(Math.min(LONGEST_TIMER_MS, Math.max(1, Math.ceil(untilMs - nowMs))));
+  }
+
+  private fail(error: unknown): void {
+    this.failure ??= { error };
+    this.stop();
+  }
+
+  private get nowMs(): number {
+    return this.feed.cluster.env.clock.monotonicMs();
+  }
+}
