@@ -1,9 +1,11 @@
 import type { ClientProgram } from '../program.ts';
 import { runProgram } from './consumer/handling.ts';
 import { consumerProgram } from './consumer/polling.ts';
+import { shareProgram } from './share/program.ts';
 
 export const clientPrograms: readonly ClientProgram[] = [
   // One system each, named `clients-NAME`.
   consumerProgram,
   runProgram,
+  shareProgram,
 ];
