@@ -189,7 +189,11 @@ export class BrokerPool {
   private closeIdle(): void {
     const before = this.env.clock.monotonicMs() - this.settings.connectionsMaxIdleMs;
     for (const [key, { open, opening, lastUsedMs }] of this.slots) {
-      const usedMs = Math.max(lastUsedMs, open?.connection.lastSentMs ?? 0);
+      const usedMs = Math.max(
+        lastUsedMs,
+        open?.connection.lastSentMs ?? 0,
+        open?.connection.neededUntilMs ?? 0,
+      );
       if (opening !== undefined || usedMs > before || (open?.connection.requestsInFlight ?? 0) > 0) continue;
       open?.connection.close();
       this.slots.delete(key);

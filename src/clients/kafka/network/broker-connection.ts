@@ -90,6 +90,8 @@ type Held = { readonly chunks: Buffer[] } & (
  *     open --close(), socket gone, late answer, malformed answer--> closed
  */
 export class BrokerConnection {
+  /** It does not count as idle until then, on the monotonic clock: closing it would release the locks of a share session. */
+  neededUntilMs = 0;
   readonly host: string;
   readonly port: number;
   private readonly env: Env;

@@ -19,13 +19,13 @@ import { type SessionRequest, ShareSession } from './share-session.ts';
 export interface ShareRequestSettings {
   readonly groupId: string;
   readonly memberId: string;
-  readonly fetchMinBytes: number;
   readonly fetchMaxBytes: number;
 }
 
 /** What a fetch asks for. */
 export interface Demand {
   readonly maxRecords: number;
+  readonly minBytes: number;
   readonly maxWaitMs: number;
   /** No more than `maxRecords` are acquired, from one broker at a time. */
   readonly isRecordLimit: boolean;
@@ -231,7 +231,7 @@ export class ShareBroker {
     const nothing = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0, batchSize: 0 };
     const something = demand && {
       maxWaitMs: demand.maxWaitMs,
-      minBytes: settings.fetchMinBytes,
+      minBytes: demand.minBytes,
       maxBytes: settings.fetchMaxBytes,
       maxRecords: demand.maxRecords,
       batchSize: demand.maxRecords,
@@ -290,6 +290,11 @@ export class ShareBroker {
     this.session.answered(errorCode);
     if (acquisitionLockTimeoutMs > 0) this.hooks.onLockTimeout(acquisitionLockTimeoutMs);
     if (errorCode === ErrorCode.NONE) {
+      if (this.connection !== undefined)
+        this.connection.neededUntilMs = Math.max(
+          this.connection.neededUntilMs,
+          this.nowMs + acquisitionLockTimeoutMs,
+        );
       this.failures = 0;
       return true;
     }

@@ -364,7 +364,12 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   ): Promise<ConsumerRecord<K, V>[]> {
     const { deliveries, leases } = this;
     const { maxPollRecords: maxRecords, fetchMaxWaitMs: maxWaitMs, acquireMode } = this.settings;
-    const demand = { maxRecords, maxWaitMs, isRecordLimit: acquireMode === 'record_limit' };
+    const demand = {
+      maxRecords,
+      minBytes: this.settings.fetchMinBytes,
+      maxWaitMs,
+      isRecordLimit: acquireMode === 'record_limit',
+    };
     const endMs = this.nowMs + timeoutMs;
     for (let hasWaited = false; ; hasWaited = true) {
       this.ensureOpen();

@@ -141,8 +141,9 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     const limitMs =
       held === 0 ? LONGEST_TIMER_MS : Math.min(SHORT_WAIT_MS, deliveries.lockTimeoutMs * FETCH_WAIT_FRACTION);
     const maxWaitMs = Math.min(settings.fetchMaxWaitMs, Math.floor(limitMs));
+    // With `fetchMinBytes`, each fetch of a few records would wait for bytes that it cannot acquire.
     // In this order the acknowledgements travel with the fetch.
-    if (maxRecords > 0) deliveries.fetcher.want({ maxRecords, maxWaitMs, isRecordLimit: true });
+    if (maxRecords > 0) deliveries.fetcher.want({ maxRecords, minBytes: 1, maxWaitMs, isRecordLimit: true });
     else deliveries.fetcher.unwant();
     this.sendOutcomes(false);
   }

@@ -149,6 +149,18 @@ describe('a share consumer that changes its subscription', () => {
   });
 });
 
+describe('a share consumer with records in hand', () => {
+  it('keeps an idle connection open for as long as their locks last', async () => {
+    await tell(async ({ sim, append, member }) => {
+      await append(0, 1);
+      const consumer = member({ connectionsMaxIdleMs: 800 });
+      await take(consumer);
+      await sim.advance(1500);
+      assert.equal((await consumer.commit())[0]?.error, undefined);
+    });
+  });
+});
+
 describe('a commit beside a poll', () => {
   it('does not accept the records that the poll has yet to return', async () => {
     await tell(async ({ witness, append, member }) => {

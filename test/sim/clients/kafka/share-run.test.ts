@@ -22,7 +22,7 @@ describe('run() of a share consumer', () => {
     await tell(async (world) => {
       const { witness } = world;
       await world.append(0, 20);
-      const consumer = world.member();
+      const consumer = world.member({ fetchMinBytes: 65_536, fetchMaxWaitMs: 20_000 });
       let [running, peak, done] = [0, 0, 0];
       const run = consumer.run(
         async () => {

@@ -36,11 +36,16 @@ interface Member {
 
 type Step = readonly [text: string, run: (worker: ShareWorker) => unknown];
 
-function drawFetching(random: SimRandom): Pick<WorkerOptions, 'fetchMinBytes' | 'fetchMaxWaitMs'> {
+function drawFetching(random: SimRandom): Partial<WorkerOptions> {
+  const fetchMinBytes = random.chance(0.6) ? random.below(2) : inRange(random, 2, 2 ** 20);
+  // If every fetch waits for its whole time and then takes one record, no progress can be demanded.
+  const isWaiting = fetchMinBytes > 1;
   return {
-    fetchMinBytes: random.chance(0.5) ? 1 : inRange(random, 0, 2 ** 20),
+    fetchMinBytes,
     // Short waits cost many events.
-    fetchMaxWaitMs: random.chance(0.03) ? inRange(random, 0, 100) : inRange(random, 100, 10_000),
+    fetchMaxWaitMs: random.chance(0.02) ? inRange(random, 0, 100) : inRange(random, 200, 6000),
+    maxPollRecords: inRange(random, isWaiting ? 50 : 1, 500),
+    fetchMaxBytes: inRange(random, isWaiting ? 10_000 : 1, 2 ** 26),
   };
 }
 
@@ -86,9 +91,7 @@ class ShareRun implements ProgramRun {
         acknowledgementMode: pick(random, ['implicit', 'explicit'] as const),
         acquireMode: pick(random, ['batch_optimized', 'record_limit'] as const),
         onUnparsable: pick(random, ['fail', 'skip', 'raw'] as const),
-        maxPollRecords: inRange(random, 1, 500),
         maxPollIntervalMs: inRange(random, 200, 100_000),
-        fetchMaxBytes: inRange(random, 1, 2 ** 26),
         checkCrcs: random.chance(0.5),
       };
       return {
@@ -210,7 +213,7 @@ class ShareRun implements ProgramRun {
     let behind: string | undefined = 'the offsets are not known';
     const watch = async (): Promise<void> => {
       while (behind !== undefined) {
-        await pause(this.env.timers, 500);
+        await pause(this.env.timers, 300);
         const starts = (await this.admin.listShareGroupOffsets([GROUP]).settled()).get(GROUP);
         if (!(starts instanceof Map)) continue;
         const record = this.model
@@ -228,7 +231,7 @@ class ShareRun implements ProgramRun {
   /** All members are reading now, so a new record has to reach a program instead of using up its deliveries. */
   private async probe(): Promise<void> {
     const { world, model, env } = this;
-    await pause(env.timers, inRange(this.random, 0, 3000));
+    await pause(env.timers, inRange(this.random, 0, 2000));
     await using producer = new Producer(env, { bootstrapServers: world.bootstrapServers });
     await producer.send({ topic: TOPICS[0], value: 'probe' });
     await this.untilGroupIsAtEnd();
