@@ -67,6 +67,17 @@ describe('a consumer', () => {
       assert.deepEqual([revocations, consumer.assignment()], [1, []]);
     }));
 
+  it('joins with a later read once the group accepts its assignor', () =>
+    HandlerWorld.tell(async (world) => {
+      const other = world.member('a', { partitionAssignors: ['sticky'] });
+      await other.poll({ timeoutMs: 500 });
+      const consumer = world.member('b');
+      await assert.rejects(consumer.poll(), { code: 'INCONSISTENT_GROUP_PROTOCOL' });
+      await other.close();
+      await consumer.poll({ timeoutMs: 1000 });
+      assert.equal(consumer.assignment().length, 2);
+    }));
+
   it('is not disconnected by a request that waits behind a long fetch', () =>
     HandlerWorld.tell(async (world) => {
       await world.send(['first']);

@@ -31,6 +31,13 @@ type State = 'unjoined' | 'joining' | 'joined' | 'stable' | 'failed' | 'left';
 /** Errors that say that the coordinator does not know this member, or not in this generation. */
 const LOST: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION]);
 
+/** Errors whose cause lies with the other members or with the ACLs, and may be gone by the next read. */
+const JOIN_REFUSED: ReadonlySet<number> = new Set([
+  ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+  ErrorCode.GROUP_MAX_SIZE_REACHED,
+  ErrorCode.GROUP_AUTHORIZATION_FAILED,
+]);
+
 const NO_GENERATION = -1;
 /** Joins in a row that need no backoff: a new member needs two, and a rebalance may interrupt either. */
 const IMMEDIATE_JOINS = 4;
@@ -426,7 +433,8 @@ export class ClassicMembership implements GroupMembership {
 
   /** After a refusal the next poll tries again, as with Apache's consumer. Without heartbeats its partitions may be gone. */
   private tellFailure(): unknown {
-    if (isRefusal(this.failure)) {
+    const { failure } = this;
+    if (isRefusal(failure) || (failure instanceof BrokerError && JOIN_REFUSED.has(failure.errorCode))) {
       this.state = 'unjoined';
       this.generationId = NO_GENERATION;
       this.lost = [...this.host.subscription.partitions].length > 0;

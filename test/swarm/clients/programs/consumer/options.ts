@@ -10,6 +10,8 @@ export interface GroupShape {
   readonly mode: 'eager' | 'cooperative' | 'kip-848' | 'assign' | 'assign without a group';
   readonly isolation: 'read_committed' | 'read_uncommitted';
   readonly members: number;
+  /** A coordinator that has loaded a group knows only the assignor in use, so every member needs that one. */
+  readonly eagerAssignor: 'roundrobin' | 'sticky' | 'range';
 }
 
 export const GROUP = 'readers';
@@ -23,7 +25,13 @@ export function drawShape(random: SimRandom): GroupShape {
     [1, 'assign without a group'],
   ]);
   const isolation = random.chance(0.7) ? 'read_committed' : 'read_uncommitted';
-  return { mode, isolation, members: mode.startsWith('assign') ? 1 : pick(random, [1, 2, 2, 3]) };
+  const eagerAssignor = pick(random, ['roundrobin', 'sticky', 'range'] as const);
+  return {
+    mode,
+    isolation,
+    eagerAssignor,
+    members: mode.startsWith('assign') ? 1 : pick(random, [1, 2, 2, 3]),
+  };
 }
 
 export function drawConsumerOptions(random: SimRandom, process: ClientProcess, shape: GroupShape): Options {
@@ -52,7 +60,7 @@ export function drawConsumerOptions(random: SimRandom, process: ClientProcess, s
 function drawGroupOptions(
   random: SimRandom,
   { name }: ClientProcess,
-  { mode }: GroupShape,
+  { mode, eagerAssignor }: GroupShape,
 ): Partial<Options> {
   if (mode === 'assign without a group') return {};
   const common = {
@@ -67,12 +75,10 @@ function drawGroupOptions(
     return { groupProtocol: 'consumer', ...common, ...assignor };
   }
   const heartbeatIntervalMs = inRange(random, 100, 1000);
-  const eager = pick(random, ['roundrobin', 'sticky', 'range'] as const);
   return {
     heartbeatIntervalMs,
     sessionTimeoutMs: heartbeatIntervalMs + inRange(random, 1000, 8000),
-    partitionAssignors:
-      mode === 'cooperative' ? ['cooperative-sticky'] : [...new Set([eager, 'range'] as const)],
+    partitionAssignors: [mode === 'cooperative' ? 'cooperative-sticky' : eagerAssignor],
     ...common,
   };
 }
