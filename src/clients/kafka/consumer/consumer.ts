@@ -152,7 +152,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     subscription.kind = 'manual';
     subscription.setAssigned(partitions);
     // The application may commit in transactions, and fence its predecessor between this call and the first read.
-    if (this.group !== undefined && !this.settings.enableAutoCommit)
+    const { enableAutoCommit, isolationLevel } = this.settings;
+    if (this.group !== undefined && (!enableAutoCommit || isolationLevel === 'read_committed'))
       subscription.recheckOnRead(added.map((one) => subscription.get(one)));
     this.moved();
   }

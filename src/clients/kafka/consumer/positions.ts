@@ -126,7 +126,13 @@ export class Positions {
       const known = offsets?.get(String(partition));
       const isUnchanged = known === undefined || known.offset === partition.committed;
       if (partition.phase !== 'unknown' && isUnchanged) continue;
-      if (partition.perhapsCommitted !== undefined && known?.offset !== partition.perhapsCommitted)
+      // Another producer with the same transactional id may have committed more since.
+      const isOvertaken = !partition.isSought && (known?.offset ?? -1) > partition.position;
+      if (
+        partition.perhapsCommitted !== undefined &&
+        known?.offset !== partition.perhapsCommitted &&
+        !isOvertaken
+      )
         partition.jump(partition.position, partition.positionEpoch);
       else if (known?.offset === EARLIEST_TIMESTAMP) partition.reset('earliest');
       else if (known !== undefined) {

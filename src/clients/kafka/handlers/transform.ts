@@ -132,9 +132,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
     feed.sleepers.onWake = () => this.checkTenure();
     try {
       await this.initialize();
-      // Until now the previous producer could commit. A member of a group is protected by its generation instead.
-      const { subscription } = feed.context;
-      if (subscription.kind === 'manual') subscription.recheckOnRead(subscription.partitions);
+      // Until now the previous producer could commit.
+      this.recheckPositions();
       while (!this.isStopping) {
         const first = await feed.reader.read(() => received(feed.source.next()), { signal: stopping.signal });
         if (first === undefined) break;
@@ -145,6 +144,9 @@ export class Transform<A, B, K, V> implements Run, Caller {
     } finally {
       stopping.abort();
       this.group.isTransformed = false;
+      this.group.wasTransformed = true;
+      // From now on the next producer can.
+      this.recheckPositions();
       this.lateTimer?.cancel();
       signal?.removeEventListener('abort', stop);
       feed.sleepers.onWake = undefined;
@@ -178,6 +180,12 @@ export class Transform<A, B, K, V> implements Run, Caller {
 
   private get nowMs(): number {
     return this.feed.context.cluster.env.clock.monotonicMs();
+  }
+
+  /** Only with `assign`: a member of a group is protected by its generation instead. */
+  private recheckPositions(): void {
+    const { subscription } = this.feed.context;
+    if (subscription.kind === 'manual') subscription.recheckOnRead(subscription.partitions);
   }
 
   private async initialize(): Promise<void> {

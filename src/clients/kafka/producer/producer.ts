@@ -294,13 +294,20 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.throwIfClosed();
     transactions.begin();
     this.isInTransaction = true;
+    const { scopes } = transactions;
+    const scope = scopes.create();
     try {
-      const result = await transactions.scopes.run(() => work(this));
+      const result = await scopes.run(scope, () => work(this));
       this.throwIfClosed();
+      if (scopes.isSuperseded(scope))
+        throw new KafkaError(
+          'INVALID_STATE',
+          'another call has ended the transaction before its work returned',
+        );
       await transactions.commitWork();
       return result;
     } catch (error) {
-      await this.abortFailed(transactions);
+      if (!scopes.isSuperseded(scope)) await this.abortFailed(transactions);
       throw error;
     } finally {
       this.isInTransaction = false;

@@ -28,9 +28,18 @@ export class WorkScopes {
     if (scope !== undefined) scope.transaction = this.transaction;
   }
 
-  /** Runs the work of a transaction that has just begun. */
-  run<T>(work: () => T): T {
-    return active.run([...this.others, { owner: this, transaction: ++this.transaction }], work);
+  /** The scope for the work of a transaction that has just begun. */
+  create(): Scope {
+    return { owner: this, transaction: ++this.transaction };
+  }
+
+  run<T>(scope: Scope, work: () => T): T {
+    return active.run([...this.others, scope], work);
+  }
+
+  /** Whether other code has begun a transaction since. */
+  isSuperseded(scope: Scope): boolean {
+    return scope.transaction !== this.transaction;
   }
 
   /** Runs a callback of the producer, which inherits the context of whichever call opened a connection or set a timer. */
@@ -41,7 +50,7 @@ export class WorkScopes {
 
   throwIfEnded(operation: string): void {
     const scope = this.current;
-    if (scope === undefined || scope.transaction === this.transaction) return;
+    if (scope === undefined || !this.isSuperseded(scope)) return;
     throw new KafkaError(
       'INVALID_STATE',
       `${operation} was called by the work of a transaction that has ended: await every ${operation} before the work or handler returns`,

@@ -144,6 +144,64 @@ describe('a run', () => {
       assert.deepEqual(await world.values('out'), ['live']);
     }));
 
+  for (const how of ['automatically before its transform', 'by commit() after its transform']) {
+    it(`does not rewind the offsets of another transform ${how}`, () =>
+      HandlerWorld.tell(async (world) => {
+        const assigned = async (name: string) => {
+          const consumer = world.member(name, { autoCommitIntervalMs: 5000 });
+          await consumer.unsubscribe();
+          consumer.assign([{ topic: 'in', partition: 0 }]);
+          return consumer;
+        };
+        const isAfter = how.includes('after');
+        await using idle = await assigned('a');
+        await using first = world.producer({ transactionalId: 'id' });
+        const running = isAfter ? first.transform(idle, () => undefined) : undefined;
+        await world.sleep(1000);
+        if (isAfter) await Promise.all([idle.stop(), running]);
+        await world.send(['a']);
+        await using active = await assigned('b');
+        await using second = world.producer({ transactionalId: 'id' });
+        await second.transform(active, () => void active.stop());
+        await (isAfter ? idle.commit() : world.sleep(6000));
+        assert.equal(await world.committed(), 1);
+      }));
+  }
+
+  it('continues at the offset of its successor after a commit that was fenced', () =>
+    HandlerWorld.tell(async (world) => {
+      await using first = world.member('a', { requestTimeoutMs: 1000, connectTimeoutMs: 1000 });
+      await using second = world.member('b');
+      const seen: (string | null)[] = [];
+      const run = async (consumer: typeof first, last: string, before?: () => Promise<void>) => {
+        await using producer = world.producer({ transactionalId: 'id' });
+        // The successor takes over between the offsets and the commit.
+        const sendOffsets = producer.sendOffsetsToTransaction.bind(producer);
+        producer.sendOffsetsToTransaction = (offsets, group) => sendOffsets(offsets, group).then(before);
+        await producer.transform(consumer, ({ value }) => {
+          seen.push(value);
+          if (value === last) void consumer.stop();
+          return undefined;
+        });
+      };
+      for (const consumer of [first, second]) {
+        await consumer.unsubscribe();
+        consumer.assign([{ topic: 'in', partition: 0 }]);
+      }
+      await world.send(['a']);
+      const takeOver = async (): Promise<void> => {
+        await world.send(['b']);
+        await run(second, 'b');
+        // The first consumer cannot fetch the group's offset until its next transform has begun.
+        world.sim.network.isolate('a');
+        void world.sleep(5000).then(() => world.sim.network.heal());
+      };
+      await assert.rejects(run(first, 'a', takeOver), { code: 'PRODUCER_FENCED' });
+      await world.send(['c']);
+      await run(first, 'c');
+      assert.deepEqual(seen, ['a', 'a', 'b', 'c']);
+    }));
+
   it('lets a handler unsubscribe', () =>
     HandlerWorld.tell(async (world) => {
       await world.send(['a0', 'a1']);

@@ -148,6 +148,20 @@ describe('the work of a transaction', () => {
     await late;
     assert.deepEqual(await stage.committed(), ['own']);
   });
+
+  scenario('does not commit or abort a transaction that other code has begun', async (stage) => {
+    await using producer = await stage.producer();
+    const rejected = assert.rejects(
+      producer.transaction(() => stage.sleep(2000)),
+      { code: 'INVALID_STATE' },
+    );
+    await producer.abortTransaction();
+    producer.beginTransaction();
+    await send(producer, 'a');
+    await rejected;
+    assert.deepEqual(await stage.committed(), []);
+    await producer.commitTransaction();
+  });
 });
 
 describe('a producer that gets errors', () => {

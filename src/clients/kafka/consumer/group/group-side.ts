@@ -34,6 +34,8 @@ export class GroupSide implements MembershipHost {
   isStreamed = false;
   /** Whether a transform runs, whose transactions alone may commit. */
   isTransformed = false;
+  /** Whether a transform has run. */
+  wasTransformed = false;
   atHand: AtHand | undefined;
   private hasWarnedOfStream = false;
   private readonly context: ConsumerContext;
@@ -148,7 +150,8 @@ export class GroupSide implements MembershipHost {
     }
     const { atHand } = this;
     atHand?.account();
-    const wanted = offsets ?? [...this.subscription.partitions].filter(({ hasPosition }) => hasPosition);
+    const isWanted = (one: AssignedPartition) => one.hasPosition && !(this.wasTransformed && mayBeStale(one));
+    const wanted = offsets ?? [...this.subscription.partitions].filter(isWanted);
     await this.commitAll(
       wanted.map((one) =>
         'position' in one
@@ -171,9 +174,13 @@ export class GroupSide implements MembershipHost {
     const { cluster } = this.context;
     if (this.autoCommits === undefined) return;
     this.atHand?.account();
+    const isTransactional = this.context.settings.isolationLevel === 'read_committed';
     const due = [...partitions].filter(
-      ({ hasPosition, consumed, committed }) =>
-        hasPosition && consumed >= 0 && (isAgain || consumed !== committed),
+      (one) =>
+        one.hasPosition &&
+        one.consumed >= 0 &&
+        (isAgain || one.consumed !== one.committed) &&
+        !(isTransactional && mayBeStale(one)),
     );
     if (due.length === 0) return;
     try {
@@ -311,6 +318,11 @@ export class GroupSide implements MembershipHost {
     const gone = new Set(partitions);
     this.subscription.setAssigned([...this.subscription.partitions].filter((one) => !gone.has(one)));
   }
+}
+
+/** Nothing was read from this position, and another producer's transactions may have committed a later one. */
+function mayBeStale({ recheck, isSought }: AssignedPartition): boolean {
+  return recheck !== undefined && !isSought;
 }
 
 function plain({ topic, partition }: TopicPartition): TopicPartition {
