@@ -1,11 +1,17 @@
 import type { ClientProgram } from '../program.ts';
 import { runProgram } from './consumer/handling.ts';
 import { consumerProgram } from './consumer/polling.ts';
+import { producerProgram } from './producer.ts';
 import { shareProgram } from './share/program.ts';
+import { transactionsProgram } from './transactions.ts';
+import { transformProgram } from './transform.ts';
 
 export const clientPrograms: readonly ClientProgram[] = [
   // One system each, named `clients-NAME`.
   consumerProgram,
   runProgram,
   shareProgram,
+  producerProgram,
+  transactionsProgram,
+  transformProgram,
 ];

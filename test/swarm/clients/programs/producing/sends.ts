@@ -1,0 +1,218 @@
+import { getOrPut } from '../../../../../src/base/get-or-put.ts';
+import { KafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
+import type { RecordMetadata } from '../../../../../src/clients/kafka/producer/prepared-record.ts';
+import { Producer } from '../../../../../src/clients/kafka/producer/producer.ts';
+import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
+import { ApiKey } from '../../../../../src/wire/kafka/apis.ts';
+import type { ProduceRequest } from '../../../../../src/wire/kafka/messages/00-produce.ts';
+import { batchesIn } from '../../../../../src/wire/kafka/records/batch.ts';
+import { readBatch } from '../../../../../src/wire/kafka/records/records.ts';
+import type { Infer } from '../../../../../src/wire/kafka/schema/index.ts';
+import { CallbackError, type ClientProcess } from '../../client-process.ts';
+import { inRange, pick } from '../../draw.ts';
+import type { ModelRecord, PartitionLog } from '../../log-model.ts';
+import { type Exchange, STABLE_TOPIC, TOPICS, type World } from '../../world.ts';
+import type { Options } from './options.ts';
+
+/** The errors of a record that never left the producer. */
+const NEVER_SENT: ReadonlySet<string> = new Set(['SERIALIZATION', 'INVALID_ARGUMENT', 'INVALID_STATE']);
+
+/** A producer, and the calls of `send` that have not settled. */
+export class Client {
+  readonly process: ClientProcess;
+  readonly options: Options;
+  readonly producer: Producer<string, string>;
+  readonly pending = new Set<Sent>();
+  private readonly incarnation: number;
+
+  constructor(process: ClientProcess, options: Options) {
+    this.process = process;
+    this.options = options;
+    this.producer = new Producer(process.env, options);
+    this.incarnation = process.incarnation;
+  }
+
+  get isAlive(): boolean {
+    return this.process.incarnation === this.incarnation;
+  }
+}
+
+interface Target {
+  readonly topic: string;
+  readonly partition?: number;
+  readonly key?: string;
+  readonly padding?: number;
+}
+
+/** One call of `send` or `sendMany`. */
+export interface SendPlan {
+  readonly text: string;
+  readonly targets: readonly Target[];
+  readonly abortAfterMs?: number | undefined;
+}
+
+export interface Sent {
+  /** The order of the calls. */
+  readonly number: number;
+  readonly value: string;
+  readonly target: Target;
+  readonly client: Client;
+  /** Its signal was aborted, so it may be left out. */
+  isWithdrawn?: boolean;
+  metadata?: RecordMetadata | undefined;
+  /** Only of `send`: `sendMany` does not report which records failed. */
+  error?: unknown;
+}
+
+export function drawSend(random: SimRandom, strayChance: number): SendPlan {
+  const targets = Array.from({ length: random.chance(0.6) ? 1 : inRange(random, 0, 12) }, (): Target => {
+    const isStray = random.chance(strayChance);
+    return {
+      topic: isStray ? pick(random, TOPICS) : STABLE_TOPIC,
+      ...(random.chance(0.5) && { partition: isStray ? random.below(3) : 0 }),
+      ...(random.chance(0.3) && { key: `k${random.below(5)}` }),
+      padding: inRange(random, 0, isStray ? 3000 : 250),
+    };
+  });
+  const abortAfterMs = random.chance(0.05) ? inRange(random, 0, 500) : undefined;
+  const places = targets.map(({ topic, partition }) => `${topic}-${partition ?? '?'}`);
+  const signal = abortAfterMs === undefined ? '' : `, aborted after ${abortAfterMs} ms`;
+  return { text: `${targets.length === 1 ? 'send' : 'sendMany'}(${places}${signal})`, targets, abortAfterMs };
+}
+
+export function nameOf({ value }: { readonly value: string | null }): string {
+  return String(value).replace(/\.+$/, '');
+}
+
+/** Sends records with unique values, and checks the logs against what the calls have reported. */
+export class Sends {
+  readonly byValue = new Map<string, Sent>();
+  acknowledged = 0;
+  private readonly world: World;
+  private readonly seen = new WeakSet<ModelRecord>();
+  private readonly lastWritten = new Map<PartitionLog, Map<Client, Sent>>();
+  /** By producer id, epoch, partition and sequence number: the first value of the batch. */
+  private readonly sequences = new Map<string, string>();
+
+  constructor(world: World) {
+    this.world = world;
+    world.logs.recordListeners.push((record) => this.written(record));
+    world.requestListeners.push((exchange) => this.requested(exchange));
+  }
+
+  /** `register` gets the records before they are sent. */
+  async send(client: Client, plan: SendPlan, register?: (sent: Sent) => void): Promise<string> {
+    const list = plan.targets.map((target) => {
+      const number = this.byValue.size;
+      const sent: Sent = { number, value: `r${number}${'.'.repeat(target.padding ?? 0)}`, target, client };
+      this.byValue.set(sent.value, sent);
+      client.pending.add(sent);
+      register?.(sent);
+      return sent;
+    });
+    const records = list.map(({ target: { topic, partition, key }, value }) => ({
+      topic,
+      partition,
+      key,
+      value,
+    }));
+    const options =
+      plan.abortAfterMs === undefined ? {} : { signal: withdrawal(client, list, plan.abortAfterMs) };
+    const [single] = records.length === 1 ? records : [];
+    try {
+      const { producer } = client;
+      const results = single
+        ? [await producer.send(single, options)]
+        : await producer.sendMany(records, options);
+      for (const [index, sent] of list.entries()) sent.metadata = results[index];
+      this.acknowledged += list.length;
+      return list.map(nameOf).join();
+    } catch (error) {
+      if (single && list[0]) list[0].error = error;
+      throw error;
+    } finally {
+      for (const sent of list) client.pending.delete(sent);
+    }
+  }
+
+  /** For `flush` and `close`: when the call resolves, every earlier send has its outcome. */
+  async drain(client: Client, call: () => Promise<void>): Promise<void> {
+    const earlier = [...client.pending];
+    await call();
+    await client.process.sleep(0);
+    const open = earlier.find((sent) => client.pending.has(sent));
+    if (open) this.world.violate('flush and close wait for earlier sends', `${nameOf(open)} is pending`);
+  }
+
+  /** A send of a live process that has not settled. */
+  unsettled(): string | undefined {
+    for (const sent of this.byValue.values())
+      if (sent.client.isAlive && sent.client.pending.has(sent)) return `${nameOf(sent)} is pending`;
+    return undefined;
+  }
+
+  judgeEnd(): void {
+    const { world } = this;
+    for (const sent of this.byValue.values()) {
+      const { metadata, error, value, client } = sent;
+      const copies = world.logs.withValue(value);
+      if (error instanceof KafkaError && NEVER_SENT.has(error.code) && copies.length > 0)
+        world.violate('a refused record is not written', `${nameOf(sent)} failed with ${error.code}`);
+      if (metadata === undefined || (client.options.acks ?? 'all') !== 'all') continue;
+      const isThere = ({ log, offset }: ModelRecord): boolean =>
+        log.partition === metadata.partition && (metadata.offset < 0 || offset === metadata.offset);
+      if (!copies.some(isThere))
+        world.violate(
+          'an acknowledged record is written',
+          `${nameOf(sent)} is not at ${JSON.stringify(metadata)}`,
+        );
+    }
+  }
+
+  private written(record: ModelRecord): void {
+    const { world } = this;
+    const { log } = record;
+    const sent = this.byValue.get(record.value ?? '');
+    if (sent === undefined || this.seen.has(record)) return;
+    this.seen.add(record);
+    const { target, client } = sent;
+    const what = `${nameOf(sent)} at ${log.name}@${record.offset}`;
+    if (log.topic !== target.topic || log.partition !== (target.partition ?? log.partition))
+      world.violate('a record is written to its partition', what);
+    if (client.options.idempotence === false) return;
+    const last = getOrPut(this.lastWritten, log, () => new Map<Client, Sent>());
+    const before = last.get(client);
+    if (before !== undefined && before.number >= sent.number)
+      world.violate('records are written once and in order', `${what} follows ${nameOf(before)}`);
+    last.set(client, sent);
+  }
+
+  /** A broker would take the second batch for a duplicate of the first, if it had written that. */
+  private requested({ apiKey, request }: Exchange): void {
+    if (apiKey !== ApiKey.Produce) return;
+    for (const { name, partitionData } of (request as Infer<typeof ProduceRequest>).topicData) {
+      for (const { index, records } of partitionData) {
+        for (const batch of batchesIn(records ?? Buffer.alloc(0))) {
+          if (batch.producerId < 0n) continue;
+          const [first] = readBatch(batch);
+          const value = nameOf({ value: String(first?.value) });
+          const key = `producer ${batch.producerId}, epoch ${batch.producerEpoch}, ${name}-${index}, sequence ${batch.baseSequence}`;
+          const earlier = getOrPut(this.sequences, key, () => value);
+          if (earlier !== value)
+            this.world.violate('a sequence number is used once', `${key}: ${earlier} and ${value}`);
+        }
+      }
+    }
+  }
+}
+
+function withdrawal({ process }: Client, list: readonly Sent[], afterMs: number): AbortSignal {
+  const controller = new AbortController();
+  const abort = (): void => {
+    for (const sent of list) sent.isWithdrawn = true;
+    controller.abort(new CallbackError('the send was withdrawn'));
+  };
+  if (afterMs === 0) abort();
+  else process.env.timers.after(afterMs, abort);
+  return controller.signal;
+}
