@@ -66,13 +66,20 @@ function divide({ assignor: name, topics, members }: Division) {
   );
 }
 
+/** Apache's sticky assignors can give partitions to a member that subscribes to nothing, which then rejoins forever. */
+function servesIdleMember({ members, assignment }: Division): boolean {
+  return members.some(({ memberId, topics }) => topics.length === 0 && assignment[memberId]?.length !== 0);
+}
+
 describe('partitions are divided among members as Apache divides them', () => {
   for (const name of ['range', 'roundrobin', 'sticky', 'cooperative-sticky'] as const) {
     const chosen = divisions.filter(({ assignor }) => assignor === name);
     it(`by ${name}`, () => {
       assert.ok(chosen.length > 300, `only ${chosen.length} divisions to compare`);
       for (const [index, division] of chosen.entries()) {
-        assert.deepEqual(divide(division), division.assignment, `division ${index}`);
+        const assignment = divide(division);
+        assert.ok(!servesIdleMember({ ...division, assignment }), `division ${index}`);
+        if (!servesIdleMember(division)) assert.deepEqual(assignment, division.assignment, `division ${index}`);
       }
     });
   }

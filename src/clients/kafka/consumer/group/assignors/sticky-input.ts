@@ -133,14 +133,16 @@ export function stickyInput(
   const owned = new JavaHashMap<Unit[]>();
   const contested = new Set<Unit>();
   const ownerOf = new Map<Unit, MemberSubscription>();
-  const wanted = new Set<string>();
+  let wanted: ReadonlySet<string> | undefined;
   let allWantTheSame = true;
   let maxGeneration = NO_GENERATION;
   for (const memberId of byId.keys()) {
     const member = byId.get(memberId);
     if (member === undefined) continue;
-    if (wanted.size === 0) for (const topic of member.topics) wanted.add(topic);
-    else if (member.topics.length !== wanted.size || !member.topics.every((topic) => wanted.has(topic))) {
+    // Unlike in Apache's `AbstractStickyAssignor`, an empty subscription counts: its member must get no partition.
+    const first = wanted ?? new Set(member.topics);
+    wanted = first;
+    if (member.topics.length !== first.size || !member.topics.every((topic) => first.has(topic))) {
       allWantTheSame = false;
     }
     const previous = previousOf(member);
