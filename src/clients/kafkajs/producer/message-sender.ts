@@ -93,7 +93,8 @@ export class MessageSender {
       },
       idempotence,
       ...(maxInFlightRequests ? { maxInFlightRequests: Math.min(maxInFlightRequests, maxInFlight) } : {}),
-      retries: Math.min(retry.retries ?? DEFAULT_RETRIES, 0x7fff_ffff),
+      // kafkajs allows transactions without retries; the native producer needs one.
+      retries: Math.min(Math.max(retry.retries ?? DEFAULT_RETRIES, idempotence ? 1 : 0), 0x7fff_ffff),
       retryBackoffMs: Math.max(1, retry.initialRetryTime ?? 300),
       retryBackoffMaxMs: Math.max(MIN_BACKOFF_MS, retry.maxRetryTime ?? 30_000),
       batchBytes: BATCH_BYTES,

@@ -163,6 +163,11 @@ describe('the producer and admin client of the kafkajs facade', { timeout: 120_0
     assert.deepEqual(await committedValues(t), ['allowed']);
   });
 
+  scenario('a transactional producer may have no retries', async (t) => {
+    await write(t, await t.producer({ transactionalId: t.name, retry: { retries: 0 } }), 'once');
+    assert.deepEqual(await committedValues(t), ['once']);
+  });
+
   scenario('concurrent calls with different codecs share one transaction and one epoch', async (t) => {
     const transaction = await (await transactional(t)).transaction();
     const topics = [{ topic: t.name, partitions: [{ partition: 0, offset: '7' }] }];
