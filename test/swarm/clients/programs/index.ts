@@ -1,6 +1,7 @@
 import type { ClientProgram } from '../program.ts';
 import { runProgram } from './consumer/handling.ts';
 import { consumerProgram } from './consumer/polling.ts';
+import { kafkajsProducerProgram } from './kafkajs-producer.ts';
 import { producerProgram } from './producer.ts';
 import { shareProgram } from './share/program.ts';
 import { transactionsProgram } from './transactions.ts';
@@ -14,4 +15,5 @@ export const clientPrograms: readonly ClientProgram[] = [
   producerProgram,
   transactionsProgram,
   transformProgram,
+  kafkajsProducerProgram,
 ];

@@ -7,6 +7,7 @@ export async function untilSuccess(
   process: ClientProcess,
   what: string,
   attempt: () => Promise<unknown>,
+  isExpected = isClientError,
 ): Promise<void> {
   let problem: string | undefined = 'the first attempt is pending';
   const repeat = async (): Promise<void> => {
@@ -15,7 +16,7 @@ export async function untilSuccess(
         await attempt();
         problem = undefined;
       } catch (error) {
-        if (!isClientError(error)) throw error;
+        if (!isExpected(error)) throw error;
         problem = String(error);
         await process.sleep(Math.min(5000, 100 * failures));
       }

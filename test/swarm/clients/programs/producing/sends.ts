@@ -17,18 +17,16 @@ import type { Options } from './options.ts';
 /** The errors of a record that never left the producer. */
 const NEVER_SENT: ReadonlySet<string> = new Set(['SERIALIZATION', 'INVALID_ARGUMENT', 'INVALID_STATE']);
 
-/** A producer, and the calls of `send` that have not settled. */
-export class Client {
+/** A source of records, and its calls of `send` that have not settled. */
+export class Sender {
   readonly process: ClientProcess;
   readonly options: Options;
-  readonly producer: Producer<string, string>;
   readonly pending = new Set<Sent>();
   private readonly incarnation: number;
 
-  constructor(process: ClientProcess, options: Options) {
+  constructor(process: ClientProcess, options: Partial<Options>) {
     this.process = process;
-    this.options = options;
-    this.producer = new Producer(process.env, options);
+    this.options = { bootstrapServers: [], ...options };
     this.incarnation = process.incarnation;
   }
 
@@ -36,6 +34,17 @@ export class Client {
     return this.process.incarnation === this.incarnation;
   }
 }
+
+export class Client extends Sender {
+  readonly producer: Producer<string, string>;
+
+  constructor(process: ClientProcess, options: Options) {
+    super(process, options);
+    this.producer = new Producer(process.env, options);
+  }
+}
+
+type Position = Pick<RecordMetadata, 'partition' | 'offset'>;
 
 interface Target {
   readonly topic: string;
@@ -56,10 +65,10 @@ export interface Sent {
   readonly number: number;
   readonly value: string;
   readonly target: Target;
-  readonly client: Client;
+  readonly client: Sender;
   /** Its signal was aborted, so it may be left out. */
   isWithdrawn?: boolean;
-  metadata?: RecordMetadata | undefined;
+  metadata?: Position | undefined;
   /** Only of `send`: `sendMany` does not report which records failed. */
   error?: unknown;
 }
@@ -90,7 +99,7 @@ export class Sends {
   acknowledged = 0;
   private readonly world: World;
   private readonly seen = new WeakSet<ModelRecord>();
-  private readonly lastWritten = new Map<PartitionLog, Map<Client, Sent>>();
+  private readonly lastWritten = new Map<PartitionLog, Map<Sender, Sent>>();
   /** By producer id, epoch, partition and sequence number: the first value of the batch. */
   private readonly sequences = new Map<string, string>();
 
@@ -101,34 +110,43 @@ export class Sends {
   }
 
   /** `register` gets the records before they are sent. */
-  async send(client: Client, plan: SendPlan, register?: (sent: Sent) => void): Promise<string> {
+  send(client: Client, plan: SendPlan, register?: (sent: Sent) => void): Promise<string> {
+    return this.record(client, plan, async (list) => {
+      for (const sent of list) register?.(sent);
+      const records = list.map(({ target: { topic, partition, key }, value }) => ({
+        topic,
+        partition,
+        key,
+        value,
+      }));
+      const options =
+        plan.abortAfterMs === undefined ? {} : { signal: withdrawal(client, list, plan.abortAfterMs) };
+      const [single] = records.length === 1 ? records : [];
+      const { producer } = client;
+      return single ? [await producer.send(single, options)] : producer.sendMany(records, options);
+    });
+  }
+
+  /** Creates the records of a plan, and records what `write` reports for them. A negative offset is unknown. */
+  async record(
+    client: Sender,
+    plan: SendPlan,
+    write: (list: readonly Sent[]) => Promise<readonly Position[]>,
+  ): Promise<string> {
     const list = plan.targets.map((target) => {
       const number = this.byValue.size;
       const sent: Sent = { number, value: `r${number}${'.'.repeat(target.padding ?? 0)}`, target, client };
       this.byValue.set(sent.value, sent);
       client.pending.add(sent);
-      register?.(sent);
       return sent;
     });
-    const records = list.map(({ target: { topic, partition, key }, value }) => ({
-      topic,
-      partition,
-      key,
-      value,
-    }));
-    const options =
-      plan.abortAfterMs === undefined ? {} : { signal: withdrawal(client, list, plan.abortAfterMs) };
-    const [single] = records.length === 1 ? records : [];
     try {
-      const { producer } = client;
-      const results = single
-        ? [await producer.send(single, options)]
-        : await producer.sendMany(records, options);
+      const results = await write(list);
       for (const [index, sent] of list.entries()) sent.metadata = results[index];
       this.acknowledged += list.length;
       return list.map(nameOf).join();
     } catch (error) {
-      if (single && list[0]) list[0].error = error;
+      if (list.length === 1 && list[0]) list[0].error = error;
       throw error;
     } finally {
       for (const sent of list) client.pending.delete(sent);
@@ -136,7 +154,7 @@ export class Sends {
   }
 
   /** For `flush` and `close`: when the call resolves, every earlier send has its outcome. */
-  async drain(client: Client, call: () => Promise<void>): Promise<void> {
+  async drain(client: Sender, call: () => Promise<void>): Promise<void> {
     const earlier = [...client.pending];
     await call();
     await client.process.sleep(0);
@@ -180,7 +198,7 @@ export class Sends {
     if (log.topic !== target.topic || log.partition !== (target.partition ?? log.partition))
       world.violate('a record is written to its partition', what);
     if (client.options.idempotence === false) return;
-    const last = getOrPut(this.lastWritten, log, () => new Map<Client, Sent>());
+    const last = getOrPut(this.lastWritten, log, () => new Map<Sender, Sent>());
     const before = last.get(client);
     if (before !== undefined && before.number >= sent.number)
       world.violate('records are written once and in order', `${what} follows ${nameOf(before)}`);

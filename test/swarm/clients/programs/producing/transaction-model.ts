@@ -22,11 +22,15 @@ export class ModelTransaction {
   }
 }
 
+/** Above the end of every log. */
+const FIRST_UNIQUE = 10_000;
 const ABORTED = 'it was reported as aborted';
 
 interface ModelOffset {
   /** Stored as the offset's metadata. */
   readonly name: string;
+  /** Stored as the offset itself by clients that cannot send metadata. */
+  readonly unique: number;
   readonly transaction: ModelTransaction;
   isAcknowledged: boolean;
   isCommitted: boolean;
@@ -46,8 +50,8 @@ export class TransactionModel {
       if (record.state === 'committed' && transaction !== undefined)
         this.committed(transaction, nameOf(record));
     });
-    world.logs.offsetListeners.push(({ metadata }) => {
-      const offset = this.offsets.get(metadata);
+    world.logs.offsetListeners.push(({ metadata, offset: unique }) => {
+      const offset = this.offsets.get(metadata || `o${unique}`);
       if (offset === undefined) return;
       offset.isCommitted = true;
       this.committed(offset.transaction, offset.name);
@@ -70,7 +74,8 @@ export class TransactionModel {
   }
 
   addOffset(transaction: ModelTransaction): ModelOffset {
-    const offset = { name: `o${this.offsets.size}`, transaction, isAcknowledged: false, isCommitted: false };
+    const unique = FIRST_UNIQUE + this.offsets.size;
+    const offset = { name: `o${unique}`, unique, transaction, isAcknowledged: false, isCommitted: false };
     transaction.offsets.push(offset);
     this.offsets.set(offset.name, offset);
     return offset;
