@@ -20,6 +20,7 @@ function watch({ cluster, sim }: World, key: number, errorCode?: number): number
       errorCode,
       acknowledgeErrorCode: 0,
       currentLeader,
+      records: Buffer.alloc(0),
       acquiredRecords: [],
     };
     return Promise.resolve(next({ ...asked, maxWaitMs: 0, topics: [] })).then((response) => ({

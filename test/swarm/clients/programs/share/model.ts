@@ -10,10 +10,12 @@ import type {
 } from '../../../../../src/wire/kafka/messages/78-share-fetch.ts';
 import type { Infer } from '../../../../../src/wire/kafka/schema/index.ts';
 import type { ModelRecord } from '../../log-model.ts';
-import type { Exchange, World } from '../../world.ts';
+import { type Exchange, TOPICS, type World } from '../../world.ts';
 
 export type Delivered = ConsumerRecord<Buffer, string>;
 type Verdict = 'accept' | 'reject';
+
+export const DEAD_LETTER_TOPIC = 'letters';
 
 export interface GroupRules {
   readonly lockMs: number;
@@ -37,6 +39,8 @@ export class ShareModel {
   private readonly world: World;
   /** The acknowledgements that a program has asked for, by member, verdict and place. */
   private readonly allowed = new Set<string>();
+  /** By acknowledgement: the value that has to be in the dead letter topic first. */
+  private readonly letters = new Map<string, string>();
   private readonly finished = new Set<string>();
   /** By value: the delivery count with which a program first got the record. */
   private readonly firstDeliveries = new Map<string, number>();
@@ -73,8 +77,10 @@ export class ShareModel {
     this.delivered++;
   }
 
-  allow(memberId: string, verdict: Verdict, place: string): void {
-    this.allowed.add(`${memberId} ${verdict} ${place}`);
+  allow(memberId: string, verdict: Verdict, place: string, letter?: string): void {
+    const key = `${memberId} ${verdict} ${place}`;
+    if (letter === undefined) this.allowed.add(key);
+    else this.letters.set(key, letter);
     this.finished.add(place);
   }
 
@@ -86,6 +92,7 @@ export class ShareModel {
   records(): ModelRecord[] {
     return this.world
       .partitions()
+      .filter(({ topic }) => TOPICS.some((name) => name === topic))
       .flatMap((one) => this.world.log(one)?.records ?? [])
       .filter(
         (record): record is ModelRecord =>
@@ -134,7 +141,7 @@ export class ShareModel {
             if (code !== AcknowledgeCode.accept && code !== AcknowledgeCode.reject) return;
             const verdict = code === AcknowledgeCode.accept ? 'accept' : 'reject';
             const place = this.places(topicId, partitionIndex, first, last).find(
-              (one) => !this.allowed.has(`${memberId} ${verdict} ${one}`),
+              (one) => !this.isAllowed(`${memberId} ${verdict} ${one}`),
             );
             if (place !== undefined)
               this.world.violate('only processed records are accepted or rejected', `${verdict} ${place}`);
@@ -142,6 +149,15 @@ export class ShareModel {
         }
       }
     }
+  }
+
+  private isAllowed(key: string): boolean {
+    if (this.allowed.has(key)) return true;
+    const letter = this.letters.get(key);
+    return (
+      letter !== undefined &&
+      this.world.logs.withValue(letter).some(({ log }) => log.topic === DEAD_LETTER_TOPIC)
+    );
   }
 
   private places(topicId: string, partition: number, first: number, last: number): string[] {

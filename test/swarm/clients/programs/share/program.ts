@@ -8,7 +8,7 @@ import { type ClientProcess, isClientError } from '../../client-process.ts';
 import { inRange, pick, subset, weighted } from '../../draw.ts';
 import type { ClientProgram, ProgramRun } from '../../program.ts';
 import { TOPICS, type World } from '../../world.ts';
-import { placeOf, ShareModel } from './model.ts';
+import { DEAD_LETTER_TOPIC, placeOf, ShareModel } from './model.ts';
 import { drawAcknowledgement, type RunDraw, ShareWorker, type WorkerOptions } from './worker.ts';
 
 const GROUP = 'workers';
@@ -54,6 +54,7 @@ function drawRun(random: SimRandom): RunDraw {
     concurrency: inRange(random, 1, 20),
     readAhead: random.chance(0.5) ? 0 : inRange(random, 1, 50),
     retry: { attempts: inRange(random, 1, 4), backoff: inRange(random, 0, 3000) },
+    hasDeadLetters: random.chance(0.3),
     finishWithin: inRange(random, 0, 20_000),
     onError: pick(random, ['release', 'reject', 'either'] as const),
   };
@@ -112,6 +113,7 @@ class ShareRun implements ProgramRun {
       'share.renew.acknowledge.enable': `${canRenew}`,
     }).map(([name, value]) => ({ name, value, operation: 'SET' as const }));
     await this.admin.incrementalAlterConfigs([{ type: 'GROUP', name: GROUP, changes }]);
+    await this.admin.createTopics([{ name: DEAD_LETTER_TOPIC, partitions: 1 }]);
     // All brokers have to know the configuration.
     await pause(this.env.timers, 100);
     for (const { worker } of this.members) worker.consumer.subscribe(subset(this.random, TOPICS));

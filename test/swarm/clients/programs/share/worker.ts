@@ -1,5 +1,8 @@
+import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
+import { deadLetters } from '../../../../../src/clients/kafka/handlers/dead-letters.ts';
 import type {
   HandlerContext,
+  ShareErrorAction,
   ShareRunOptions,
 } from '../../../../../src/clients/kafka/handlers/handler-types.ts';
 import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
@@ -10,10 +13,11 @@ import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { CallbackError, type ClientProcess } from '../../client-process.ts';
 import { inRange, pick, weighted } from '../../draw.ts';
 import type { World } from '../../world.ts';
-import { type Delivered, placeOf, type ShareModel } from './model.ts';
+import { DEAD_LETTER_TOPIC, type Delivered, placeOf, type ShareModel } from './model.ts';
 
 export type WorkerOptions = ShareConsumerOptions<Buffer, string>;
-export type RunDraw = Omit<ShareRunOptions, 'onError' | 'signal'> & {
+export type RunDraw = Omit<ShareRunOptions, 'onError' | 'signal' | 'then'> & {
+  readonly hasDeadLetters: boolean;
   readonly onError: 'release' | 'reject' | 'either';
 };
 
@@ -98,7 +102,7 @@ export class ShareWorker {
     });
   }
 
-  run({ onError: action, ...options }: RunDraw, random: SimRandom): Promise<void> {
+  run({ onError: action, hasDeadLetters, ...options }: RunDraw, random: SimRandom): Promise<void> {
     const { consumer, model, world } = this;
     const body = this.process.drawCallback(random, 3 * model.rules.lockMs);
     const stopChance = random.chance(0.2) ? 0.1 : 0;
@@ -119,14 +123,17 @@ export class ShareWorker {
       }
       if (!signal.aborted) model.allow(consumer.memberId, 'accept', placeOf(record));
     };
-    const onError = (_: unknown, record: Pick<Delivered, 'topic' | 'partition' | 'offset'>) => {
+    const onError = (_: unknown, record: ConsumerRecord<unknown, unknown>): ShareErrorAction => {
       const chosen = action === 'either' ? pick(random, ['release', 'reject'] as const) : action;
-      if (chosen === 'reject') model.allow(consumer.memberId, 'reject', placeOf(record));
+      const letter = hasDeadLetters ? String(record.value ?? record.unparsed?.value) : undefined;
+      if (chosen === 'reject') model.allow(consumer.memberId, 'reject', placeOf(record), letter);
       return chosen;
     };
     return this.read((signal) => {
       this.acceptImplicitly();
-      return consumer.run(handler, { ...options, onError, signal });
+      // biome-ignore lint/suspicious/noThenProperty: the option has this name
+      const letters = hasDeadLetters ? { then: deadLetters(DEAD_LETTER_TOPIC) } : {};
+      return consumer.run(handler, { ...options, ...letters, onError, signal });
     });
   }
 
@@ -227,6 +234,8 @@ export class ShareWorker {
       deserializeAsync: async (bytes: Buffer) => {
         if (!world.isCalm && random.chance(slowChance))
           await this.process.sleep(inRange(random, 0, 2 * model.rules.lockMs));
+        if (!world.isCalm && random.chance(failChance))
+          throw Object.assign(new CallbackError('try again'), { retriable: true });
         return deserialize(bytes);
       },
     };
