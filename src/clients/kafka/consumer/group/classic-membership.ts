@@ -8,9 +8,10 @@ import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
 import { isRefusal } from '../../network/authentication-error.ts';
 import type { GroupMetadata } from '../consumer-offsets.ts';
 import { type Assignor, type MemberAssignment, protocolOf } from './assignors/assignor.ts';
+import { hasUnreadPartitions } from './classic-coverage.ts';
 import type { ClassicHooks } from './classic-hooks.ts';
 import { ClassicRequests, type Joined, type JoinOptions } from './classic-requests.ts';
-import { decodeAssignment, encodeSubscription } from './consumer-protocol.ts';
+import { decodeAssignment, decodeSubscription, encodeSubscription } from './consumer-protocol.ts';
 import { GroupLeader } from './group-leader.ts';
 import type { Goodbye, GroupMembership, MembershipHost } from './group-membership.ts';
 import { Tenure } from './tenure.ts';
@@ -83,6 +84,8 @@ export class ClassicMembership implements GroupMembership {
   private heartbeats: Timer | undefined;
   private heartbeatInFlight: Promise<void> | undefined;
   private heartbeatSentMs = 0;
+  private leavesBeforeJoin = false;
+  private hasCheckedCoverage = false;
   private wasPolled = true;
   private polledAtMs = 0;
 
@@ -122,10 +125,6 @@ export class ClassicMembership implements GroupMembership {
 
   get mustRejoin(): boolean {
     return this.rejoinReason !== undefined;
-  }
-
-  get hasFailed(): boolean {
-    return this.state === 'failed';
   }
 
   /** For callers that block the event loop, and with it the timer: the heartbeat to wait for, if one is overdue. */
@@ -231,6 +230,8 @@ export class ClassicMembership implements GroupMembership {
         if (assignment === undefined) continue;
         this.assignment = assignment;
         this.state = 'joined';
+        if (this.options.groupInstanceId !== null && !this.hasCheckedCoverage)
+          void this.checkCoverage(attempt);
         this.host.wake();
         return;
       } catch (error) {
@@ -254,6 +255,16 @@ export class ClassicMembership implements GroupMembership {
 
   /** Undefined when it has got a member id to come back with. */
   private async joinOnce(attempt: number, reason: string): Promise<MemberAssignment | undefined> {
+    if (this.leavesBeforeJoin) {
+      await this.requests
+        .leave(this.identity, reason, this.options.sessionTimeoutMs)
+        .catch((error: unknown) => {
+          if (isRetriable(error)) throw error;
+        });
+      this.leavesBeforeJoin = false;
+      this.forgetMember();
+      if (attempt !== this.attempt) return undefined;
+    }
     this.joinedTopics = this.topicsNow();
     const answer = await this.requests.join(this.identity, {
       sessionTimeoutMs: this.options.sessionTimeoutMs,
@@ -296,6 +307,24 @@ export class ClassicMembership implements GroupMembership {
       name: assignor.name,
       metadata: encodeSubscription({ ...own, userData: assignor.userData?.(topics) ?? null }),
     }));
+  }
+
+  /** Once, so that an assignor that leaves partitions out on purpose causes only one more rebalance. */
+  private async checkCoverage(attempt: number): Promise<void> {
+    this.hasCheckedCoverage = true;
+    const { cluster, identity } = this;
+    const topicsOf = (bytes: Buffer) =>
+      this.hooks?.assignment.topicsOf(bytes) ?? decodeSubscription(bytes).topics;
+    const isNeeded = await cluster
+      .retry(async () => attempt === this.attempt && hasUnreadPartitions(cluster, identity.groupId, topicsOf))
+      .catch((error: unknown) => {
+        if (!cluster.isClosed)
+          cluster.env.log.info(`cannot check the assignment of group ${identity.groupId}: ${error}`);
+      });
+    if (isNeeded !== true || attempt !== this.attempt) return;
+    // A follower's join starts a rebalance only if its metadata differs. That of kafkajs's assigners has no generation.
+    this.leavesBeforeJoin = this.hooks !== undefined && !this.cooperative;
+    this.rejoin('the group has partitions that no member reads');
   }
 
   /** The consumer was closed while it was joining: nobody is to wait for this member. */
