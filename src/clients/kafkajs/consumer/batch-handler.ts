@@ -42,6 +42,7 @@ export class BatchHandler {
     const { settings, run } = this.context;
     const { instrumentation, env } = settings;
     try {
+      if (!this.mayContinue) return;
       const batch = new FetchedBatch(this.partition, this.chunk);
       const startMs = env.clock.nowMs();
       const facts = factsOf(batch);
@@ -65,6 +66,11 @@ export class BatchHandler {
   private get isOutdated(): boolean {
     const { gone, seeks, hasPosition, position } = this.partition;
     return gone || seeks !== this.seeks || !hasPosition || position !== this.chunk.endOffset;
+  }
+
+  private get mayContinue(): boolean {
+    const { member, partition } = this;
+    return !member.isStopping && !partition.paused && !member.revoked.has(partition) && !this.isOutdated;
   }
 
   private resolve(nextOffset: number): void {
@@ -92,7 +98,7 @@ export class BatchHandler {
     const { clock } = settings.env;
     const last = messages.at(-1);
     for (const message of messages) {
-      if (member.isStopping || partition.isWithheld || this.isOutdated) return;
+      if (!this.mayContinue) return;
       const nextOffset = message === last ? this.chunk.endOffset : Number(message.offset) + 1;
       settings.counts.records++;
       try {

@@ -154,7 +154,6 @@ export class CompatConsumer implements Consumer {
     await this.tracked(async () => {
       await this.parts.cluster.connect();
       const names = await this.namesOf(wanted);
-      for (const name of names) if (!wanted.includes(name)) this.fromBeginning.set(name, fromBeginning);
       try {
         await this.parts.cluster.addMultipleTargetTopics(names);
       } catch (error) {
@@ -162,6 +161,9 @@ export class CompatConsumer implements Consumer {
           for (const name of added) this.fromBeginning.delete(String(name));
         throw error;
       }
+      for (const name of names)
+        if (!wanted.includes(name) || !this.fromBeginning.has(name))
+          this.fromBeginning.set(name, fromBeginning);
     });
   }
 

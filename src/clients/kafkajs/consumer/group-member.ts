@@ -40,6 +40,8 @@ export class GroupMember implements MembershipHost {
   readonly core: NativeCore;
   /** Partitions whose handlers must end because of a rebalance. */
   readonly revoked = new WeakSet<AssignedPartition>();
+  /** The membership has ended with an error. */
+  hasFailed = false;
   private readonly cluster: Cluster;
   private readonly settings: ConsumerSettings;
   private readonly run: RunSettings;
@@ -52,7 +54,6 @@ export class GroupMember implements MembershipHost {
   private joinStartMs: number | undefined;
   /** Whether a handler has returned or called `heartbeat()` since the last heartbeat. */
   private hasProgressed = true;
-  private hasFailed = false;
 
   constructor(cluster: Cluster, settings: ConsumerSettings, run: RunSettings, owner: MemberOwner) {
     this.cluster = cluster;

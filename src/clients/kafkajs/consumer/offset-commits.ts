@@ -75,7 +75,8 @@ export class OffsetCommits {
     const committed = this.committedOf(partition);
     if (gone || !hasPosition || consumed === committed) return false;
     if (this.resolved.has(partition)) return true;
-    return this.run.autoCommit && consumed > committed && this.settings.fromBeginning.get(topic) !== true;
+    if (consumed < committed && committed !== partition.committed) return false;
+    return this.run.autoCommit && this.settings.fromBeginning.get(topic) !== true;
   }
 
   uncommitted(partitions: Iterable<AssignedPartition> = this.member.subscription.partitions): TopicOffsets[] {

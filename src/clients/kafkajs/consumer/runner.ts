@@ -124,7 +124,7 @@ export class Runner implements MemberOwner {
       if (!this.deniedSubjects.has(subject))
         this.settings.logger.namespace('Runner').error(message, { groupId: this.settings.groupId });
       this.deniedSubjects.add(subject);
-    } else if (!this.isMember || this.member?.membership.hasFailed === true) this.crash(error);
+    } else if (!this.isMember || this.member?.hasFailed === true) this.crash(error);
     else this.retryFor(error, '');
   }
 
