@@ -2,6 +2,7 @@ import { KafkaJSAggregateError, KafkaJSError } from '../../../../src/clients/kaf
 import type { Admin } from '../../../../src/clients/kafkajs/types/admin.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import type { Call } from '../call.ts';
 import { CallbackError, type ClientProcess } from '../client-process.ts';
 import { inRange, pick, weighted } from '../draw.ts';
@@ -188,7 +189,10 @@ class KafkaJSProducerRun implements ProgramRun {
       producerId?: bigint;
     };
     const { errorCode = 0 } = typeof response === 'object' ? (response as { errorCode: number }) : {};
-    if (transactionalId !== null && producerId < 0n && errorCode === 0) this.takeovers++;
+    // A delayed attempt fences its own producer, also when the response is CONCURRENT_TRANSACTIONS.
+    const hasEffect =
+      errorCode === 0 || (errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && this.takeovers > 0);
+    if (transactionalId !== null && producerId < 0n && hasEffect) this.takeovers++;
   }
 
   /** A producer cannot distinguish a successor from its own timeout after an EndTxn that got no response. */
