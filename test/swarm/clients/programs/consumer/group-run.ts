@@ -90,7 +90,7 @@ class GroupRun<M extends Member> implements ProgramRun {
   }
 
   start(): void {
-    for (const { member } of this.apps) this.readAll(member);
+    for (const app of this.apps) this.begin(app);
   }
 
   drawCall(random: SimRandom): Call {
@@ -135,7 +135,24 @@ class GroupRun<M extends Member> implements ProgramRun {
 
   private replace(app: App<M>): void {
     app.member = this.create(app);
-    this.readAll(app.member);
+    this.begin(app);
+  }
+
+  /** Half of the consumers have a read loop of their own, beside the calls of the script. */
+  private begin({ member, process, random }: App<M>): void {
+    const { world } = this;
+    const loop = async (): Promise<void> => {
+      while (!member.isClosed && !world.isCalm) {
+        await member.readOn().catch((error: unknown) => this.ignore(error));
+        await process.sleep(inRange(random, 10, 300));
+      }
+    };
+    this.readAll(member);
+    if (random.chance(0.5))
+      process
+        .sleep(inRange(random, 0, 2000))
+        .then(loop)
+        .catch((error: unknown) => world.fail(error));
   }
 
   private readAll(member: M): void {
@@ -209,6 +226,12 @@ class GroupRun<M extends Member> implements ProgramRun {
       this.replace(app);
       return closed;
     };
+    const absentMs = random.below(1500);
+    const leaveAndReturn = async (member: M): Promise<void> => {
+      await member.unsubscribe();
+      await app.process.sleep(absentMs);
+      this.readAll(member);
+    };
     const crash = (): void => {
       app.process.restart();
       this.members = this.members.filter(({ context }) => context.process !== app.process);
@@ -219,6 +242,7 @@ class GroupRun<M extends Member> implements ProgramRun {
         ? [1.5, [`consumer.assign([${partitions.map(nameOf)}])`, (member) => member.assign(partitions)]]
         : [2, [`consumer.subscribe([${topics}] by ${by})`, (member) => member.subscribe(topics, by)]],
       [0.7, ['consumer.unsubscribe()', (member) => member.unsubscribe()]],
+      [1.2, [`consumer.unsubscribe(), and read all topics after ${absentMs} ms`, leaveAndReturn]],
       [0.3, ['consumer.enforceRebalance()', ({ consumer }) => consumer.enforceRebalance()]],
       [0.15, [`consumer.close(${JSON.stringify(closing)})`, (member) => member.close(closing)]],
       [0.5, [`consumer.close(${JSON.stringify(closing)}), and a new consumer`, reopen]],

@@ -188,7 +188,13 @@ export abstract class Member {
 
   private drawListener(random: SimRandom): NonNullable<Options['rebalanceListener']> {
     const { world, process } = this.context;
-    const [assigned, revoked, lost] = [0, 1, 2].map(() => process.drawCallback(random, 3000));
+    const [assigned, revoked, lost] = [0, 1, 2].map(() => {
+      const callback = process.drawCallback(random, 3000);
+      // Such as one that loads or stores the state of its partitions: the group changes again meanwhile.
+      const isAlwaysSlow = random.chance(0.4);
+      return () =>
+        isAlwaysSlow && !world.isCalm ? process.sleep(random.below(1500)).then(callback) : callback();
+    });
     const commits = random.chance(0.3);
     const seeks = random.chance(0.1);
     const note = (callback: string, partitions: readonly TopicPartition[]): void =>

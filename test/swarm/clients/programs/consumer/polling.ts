@@ -16,6 +16,7 @@ class PollingMember extends Member {
   /** The last loop was left, so only a commit says that. */
   private isLeft = false;
   private received = 0;
+  private readonly backPressureChance = pick(this.context.random, [0, 0.1, 0.5]);
   /** Changes of the model, each with the number of records that precede it. */
   private readonly deferred: { readonly after: number; readonly change: () => void }[] = [];
   private lastRead: Promise<unknown> = Promise.resolve();
@@ -94,10 +95,17 @@ class PollingMember extends Member {
       this.received += records.length;
       while ((this.deferred[0]?.after ?? Number.POSITIVE_INFINITY) <= this.received)
         this.deferred.shift()?.change();
+      this.applyBackPressure();
       return records;
     });
     this.lastRead = Promise.allSettled([before, read]);
     return read;
+  }
+
+  private applyBackPressure(): void {
+    const { random } = this.context;
+    if (random.chance(this.backPressureChance))
+      this.pause(this.consumer.assignment(), inRange(random, 1, 200));
   }
 
   private beginRead(): void {
