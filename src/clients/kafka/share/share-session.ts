@@ -59,6 +59,8 @@ export class ShareSession {
   fetch(wanted: readonly SharePartition[], acknowledgements: readonly Acknowledgements[]): SessionRequest {
     const next = new Map(wanted.map((partition) => [partitionKey(partition), partition]));
     const added = wanted.filter((partition) => this.isNew || !this.partitions.has(partitionKey(partition)));
+    // The broker adds every partition that a fetch names to the session, also one that is only acknowledged.
+    for (const { partition } of acknowledgements) this.partitions.set(partitionKey(partition), partition);
     const removed = this.isNew
       ? []
       : [...this.partitions.values()].filter((partition) => !next.has(partitionKey(partition)));

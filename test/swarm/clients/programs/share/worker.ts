@@ -85,9 +85,10 @@ export class ShareWorker {
     const body = this.process.drawCallback(random, 2 * this.model.rules.lockMs);
     return this.read(async (signal) => {
       let seen = 0;
+      let topics = this.consumer.subscription;
       this.acceptImplicitly();
       for await (const record of this.consumer.records({ signal })) {
-        this.got(record, this.consumer.subscription);
+        this.got(record, topics);
         this.inHand.push(record);
         try {
           await body();
@@ -98,6 +99,7 @@ export class ShareWorker {
           throw error;
         }
         this.acceptImplicitly();
+        topics = this.consumer.subscription;
       }
     });
   }

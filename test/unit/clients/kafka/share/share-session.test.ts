@@ -47,6 +47,13 @@ describe('a share session', () => {
     assert.equal(said(session.fetch([TWO], [acknowledgementOf(ONE, 5)])), '1 +two/3 +one/0:5 -one/0');
   });
 
+  it('removes a partition again that a fetch names only to acknowledge', () => {
+    const session = new ShareSession();
+    session.fetch([TWO], []);
+    session.answered(ErrorCode.NONE);
+    assert.equal(said(session.fetch([TWO], [acknowledgementOf(ONE, 5)])), '1 +one/0:5 -one/0');
+  });
+
   it('says a partition once, whatever is acknowledged of it', () => {
     const session = new ShareSession();
     session.fetch([ONE], []);
