@@ -16,7 +16,7 @@ export const transactionsProgram: ClientProgram = {
   name: 'transactions',
   apis: [...WRITES, 'InitProducerId', 'Metadata', 'FindCoordinator'],
   needsRecords: false,
-  brokerSettings: (random) => (random.chance(0.3) ? { 'message.max.bytes': '1000' } : {}),
+  brokerSettings: (random) => (random.chance(0.5) ? { 'message.max.bytes': '1000' } : {}),
   build: (world, random) => new TransactionsRun(world, random),
 };
 
@@ -182,10 +182,11 @@ class TransactionsRun implements ProgramRun {
 
   /** Writes that are awaited, not awaited, or made by a branch that may outlive the transaction. */
   private drawWork(random: SimRandom): Action & { readonly unbound: Action } {
+    const awaitChance = pick(random, [0, 0.6, 1]);
     const steps = Array.from({ length: inRange(random, 0, 4) }, () => ({
       write: this.drawWrite(random),
       delayMs: random.chance(0.7) ? 0 : inRange(random, 1, 1500),
-      isAwaited: random.chance(0.6),
+      isAwaited: random.chance(awaitChance),
     }));
     const isFailing = random.chance(0.25);
     const text = [

@@ -17,7 +17,7 @@ import type { ClientProgram, ProgramRun } from '../program.ts';
 import { TOPICS, type World } from '../world.ts';
 import { describeOptions, drawProducerOptions, type Options } from './producing/options.ts';
 import { untilSuccess } from './producing/retry.ts';
-import { FILTERED_KEY, OUTPUT_TOPIC, TransformModel } from './producing/transform-model.ts';
+import { FILTERED_KEYS, OUTPUT_TOPIC, TransformModel } from './producing/transform-model.ts';
 
 export const transformProgram: ClientProgram = {
   name: 'transform',
@@ -50,7 +50,8 @@ interface App {
   readonly process: ClientProcess;
   readonly producerOptions: Options;
   readonly consumerOptions: ConsumerOptions<string, string>;
-  readonly callback: () => Promise<void> | undefined;
+  /** One for each branch of the handler. */
+  readonly callbacks: readonly (() => Promise<void> | undefined)[];
   /** Those that are not closed by `kill -9`; the last is the current one. */
   clients: Clients[];
   running: number;
@@ -204,7 +205,7 @@ class TransformRun implements ProgramRun {
 
   private drawApp(process: ClientProcess, transactionalId: string, random: SimRandom): App {
     const { mode } = this;
-    const heartbeatIntervalMs = inRange(random, 100, 1000);
+    const heartbeatIntervalMs = inRange(random, 200, 1000);
     const deserializing = process.drawCallback(random.fork(), 300);
     const deserializeAsync = async (bytes: Uint8Array): Promise<string> => {
       // A record that cannot be deserialized is the subject of the consumer's programs.
@@ -235,12 +236,13 @@ class TransformRun implements ProgramRun {
         enableAutoCommit: random.chance(0.7),
         autoCommitIntervalMs: inRange(random, 50, 5000),
         maxPollIntervalMs: inRange(random, 2000, 30_000),
-        maxPollRecords: inRange(random, 1, 500),
-        maxPartitionFetchBytes: inRange(random, 1, 2 ** 20),
+        // Small limits multiply the number of transactions, so most runs have the defaults.
+        ...(random.chance(0.1) && { maxPollRecords: inRange(random, 1, 500) }),
+        ...(random.chance(0.2) && { maxPartitionFetchBytes: inRange(random, 1, 2 ** 20) }),
         keyDeserializer: stringSerde,
         valueDeserializer: random.chance(0.2) ? { deserializeAsync } : stringSerde,
       },
-      callback: process.drawCallback(random.fork(), 1000),
+      callbacks: [0, 1].map(() => process.drawCallback(random.fork(), 1000)),
       clients: [],
       running: 0,
     };
@@ -249,7 +251,7 @@ class TransformRun implements ProgramRun {
   private drawTransformOptions(random: SimRandom): TransformOptions {
     const attempts = random.chance(0.5) ? 1000 : inRange(random, 1, 5);
     return {
-      size: inRange(random, 1, 100),
+      ...(random.chance(0.2) && { size: inRange(random, 1, 100) }),
       retry: { attempts, backoff: inRange(random, 1, 300), maxBackoff: 1000 },
       finishWithin: inRange(random, 1, 1000),
       // biome-ignore lint/suspicious/noThenProperty: it is no function
@@ -294,11 +296,11 @@ class TransformRun implements ProgramRun {
         world.violate('only committed records are delivered', `${value} at ${topic}-${partition}@${offset}`);
         return undefined;
       }
-      if (key === FILTERED_KEY) return undefined;
+      if (FILTERED_KEYS.has(key)) return undefined;
       const call = model.call(input, inRange(random, 1, 2));
       const branches = call.results.map(async (result, index) => {
         const record = { topic: OUTPUT_TOPIC, partition: index, value: result };
-        await app.callback();
+        await app.callbacks[index]?.();
         if (!random.chance(this.sendChance)) return [record];
         await producer.send(record);
         return [];

@@ -38,7 +38,7 @@ export function drawProducerOptions(world: World, process: ClientProcess, random
     requestTimeoutMs,
     ...(random.chance(0.5) && { lingerMs }),
     deliveryTimeoutMs: requestTimeoutMs + Math.max(5, lingerMs) + inRange(random, 0, 60_000),
-    batchBytes: inRange(random, 0, 2 ** 16),
+    ...(random.chance(0.5) && { batchBytes: inRange(random, 0, 2 ** 16) }),
     maxRequestBytes: inRange(random, MIN_BYTES, 2 ** 20),
     bufferBytes: inRange(random, MIN_BYTES, 2 ** 25),
     maxBlockMs: random.chance(0.1) ? inRange(random, 0, 100) : inRange(random, 100, 60_000),

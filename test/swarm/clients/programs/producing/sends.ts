@@ -5,6 +5,7 @@ import { Producer } from '../../../../../src/clients/kafka/producer/producer.ts'
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { ApiKey } from '../../../../../src/wire/kafka/apis.ts';
 import type { ProduceRequest } from '../../../../../src/wire/kafka/messages/00-produce.ts';
+import type { EndTxnRequest } from '../../../../../src/wire/kafka/messages/26-end-txn.ts';
 import { batchesIn } from '../../../../../src/wire/kafka/records/batch.ts';
 import { readBatch } from '../../../../../src/wire/kafka/records/records.ts';
 import type { Infer } from '../../../../../src/wire/kafka/schema/index.ts';
@@ -80,7 +81,7 @@ export function drawSend(random: SimRandom, strayChance: number): SendPlan {
       topic: isStray ? pick(random, TOPICS) : STABLE_TOPIC,
       ...(random.chance(0.5) && { partition: isStray ? random.below(3) : 0 }),
       ...(random.chance(0.3) && { key: `k${random.below(5)}` }),
-      padding: inRange(random, 0, isStray ? 3000 : 250),
+      padding: random.chance(0.04) ? inRange(random, 1000, 3000) : inRange(random, 0, 250),
     };
   });
   const abortAfterMs = random.chance(0.05) ? inRange(random, 0, 500) : undefined;
@@ -102,6 +103,8 @@ export class Sends {
   private readonly lastWritten = new Map<PartitionLog, Map<Sender, Sent>>();
   /** By producer id, epoch, partition and sequence number: the first value of the batch. */
   private readonly sequences = new Map<string, string>();
+  /** By producer id and epoch: the number of the next record when an EndTxn got no response. */
+  private readonly lostEnds = new Map<string, number>();
 
   constructor(world: World) {
     this.world = world;
@@ -205,8 +208,12 @@ export class Sends {
     last.set(client, sent);
   }
 
-  /** A broker would take the second batch for a duplicate of the first, if it had written that. */
-  private requested({ apiKey, request }: Exchange): void {
+  /** These mistakes damage data only if a request is also delayed or a response lost at the right time. */
+  private requested({ apiKey, request, response }: Exchange): void {
+    if (apiKey === ApiKey.EndTxn && typeof response === 'symbol') {
+      const { producerId, producerEpoch } = request as Infer<typeof EndTxnRequest>;
+      this.lostEnds.set(`producer ${producerId}, epoch ${producerEpoch}`, this.byValue.size);
+    }
     if (apiKey !== ApiKey.Produce) return;
     for (const { name, partitionData } of (request as Infer<typeof ProduceRequest>).topicData) {
       for (const { index, records } of partitionData) {
@@ -214,7 +221,14 @@ export class Sends {
           if (batch.producerId < 0n) continue;
           const [first] = readBatch(batch);
           const value = nameOf({ value: String(first?.value) });
-          const key = `producer ${batch.producerId}, epoch ${batch.producerEpoch}, ${name}-${index}, sequence ${batch.baseSequence}`;
+          const producer = `producer ${batch.producerId}, epoch ${batch.producerEpoch}`;
+          const number = this.byValue.get(String(first?.value))?.number ?? -1;
+          if (number >= (this.lostEnds.get(producer) ?? Number.POSITIVE_INFINITY))
+            this.world.violate(
+              'an EndTxn without a response ends its epoch',
+              `${producer} has sent ${value}`,
+            );
+          const key = `${producer}, ${name}-${index}, sequence ${batch.baseSequence}`;
           const earlier = getOrPut(this.sequences, key, () => value);
           if (earlier !== value)
             this.world.violate('a sequence number is used once', `${key}: ${earlier} and ${value}`);

@@ -5,8 +5,8 @@ import type { World } from '../../world.ts';
 
 /** Results and dead letters. It has two partitions and is never deleted. */
 export const OUTPUT_TOPIC = 'out';
-/** The handler returns nothing for records with this key. */
-export const FILTERED_KEY = 'k4';
+/** The handler returns nothing for records with these keys. */
+export const FILTERED_KEYS: ReadonlySet<string | null> = new Set(['k1', 'k3', 'k4']);
 
 /** One call of the handler. */
 export interface HandlerCall {
@@ -55,7 +55,7 @@ export class TransformModel {
     for (const partition of partitions) {
       const log = this.world.log(partition);
       for (const input of log === undefined || this.isReplaced(log) ? [] : log.records) {
-        if (input?.state !== 'committed' || input.key === FILTERED_KEY) continue;
+        if (input?.state !== 'committed' || FILTERED_KEYS.has(input.key)) continue;
         const results = this.done.get(input)?.results ?? [];
         if (!this.done.has(input) || results.some((result) => !this.committed.has(result)))
           return `the results of ${input.value} at ${log?.name}@${input.offset} are not committed`;
