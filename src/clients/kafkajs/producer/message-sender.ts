@@ -106,16 +106,17 @@ export class MessageSender {
 
   private async sendBy(
     producer: NativeProducer,
-    { acks = -1, compression: type, topicMessages = [] }: ProducerBatch,
+    batch: ProducerBatch,
     throwIfEnded?: () => void,
   ): Promise<RecordMetadata[]> {
-    const compression = COMPRESSION_NAMES[type ?? 0];
-    if (compression === undefined) throw new KafkaJSNonRetriableError(`Invalid compression type ${type}`);
+    const { acks = -1, compression = 0, topicMessages = [] } = batch;
+    const codec = COMPRESSION_NAMES[compression];
+    if (codec === undefined) throw new KafkaJSNonRetriableError(`Invalid compression type ${compression}`);
     const merged = merge(topicMessages);
     const { records, acknowledged } = await this.inOrder(producer, [...merged.keys()], (topics) => {
       throwIfEnded?.();
       const placed = topics.flatMap((topic) => this.place(topic, merged.get(topic.name) ?? []));
-      return { records: placed, acknowledged: producer.sendMany(placed, { compression }) };
+      return { records: placed, acknowledged: producer.sendMany(placed, { compression: codec }) };
     });
     try {
       return reportsOf(records, await acknowledged, acks);
