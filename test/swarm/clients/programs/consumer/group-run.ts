@@ -91,6 +91,9 @@ class GroupRun<M extends Member> implements ProgramRun {
 
   start(): void {
     for (const app of this.apps) this.begin(app);
+    const [, second] = this.apps;
+    if (second?.random.chance(0.6) === true)
+      this.flap(second).catch((error: unknown) => this.world.fail(error));
   }
 
   drawCall(random: SimRandom): Call {
@@ -153,6 +156,21 @@ class GroupRun<M extends Member> implements ProgramRun {
         .sleep(inRange(random, 0, 2000))
         .then(loop)
         .catch((error: unknown) => world.fail(error));
+  }
+
+  /** A member that leaves and returns again and again, as an instance in a restart loop does. */
+  private async flap(app: App<M>): Promise<void> {
+    const { process, random } = app;
+    const maxPauseMs = inRange(random, 300, 1500);
+    for (let isIn = true; ; isIn = !isIn) {
+      await process.sleep(random.below(maxPauseMs));
+      const { member } = app;
+      if (this.world.isCalm) return;
+      if (member.isClosed) continue;
+      this.world.note(`    ${process.name} ${isIn ? 'unsubscribes' : 'subscribes'}`);
+      if (isIn) await member.unsubscribe().catch((error: unknown) => this.ignore(error));
+      else this.readAll(member);
+    }
   }
 
   private readAll(member: M): void {
