@@ -1,4 +1,5 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
+import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { TopicPartition } from '../../kafka/cluster/cluster-metadata.ts';
@@ -14,6 +15,9 @@ import { NativeCore } from './native-core.ts';
 import { OffsetCommits, type OffsetsToCommit } from './offset-commits.ts';
 import type { PausedPartitions } from './paused-partitions.ts';
 import { Seeks } from './seeks.ts';
+
+/** How long `stop` waits for a join, which takes as long as the slowest member of the group. */
+const LAST_JOIN_MS = 5000;
 
 export interface MemberOwner {
   readonly paused: PausedPartitions;
@@ -32,6 +36,7 @@ export interface MemberOwner {
 
 /** Connects the native classic group membership to kafkajs's handlers, commits and events. */
 export class GroupMember implements MembershipHost {
+  readonly cluster: Cluster;
   readonly subscription = new Subscription();
   readonly membership: ClassicMembership;
   readonly offsets: CommittedOffsets;
@@ -42,7 +47,6 @@ export class GroupMember implements MembershipHost {
   readonly revoked = new WeakSet<AssignedPartition>();
   /** The membership has ended with an error. */
   hasFailed = false;
-  private readonly cluster: Cluster;
   private readonly settings: ConsumerSettings;
   private readonly run: RunSettings;
   private readonly owner: MemberOwner;
@@ -249,9 +253,17 @@ export class GroupMember implements MembershipHost {
   async leave(): Promise<void> {
     this.core.close();
     await this.turning;
-    await this.commitLast();
-    await this.offsets.idle();
-    await this.membership.leave('the consumer is stopped', 'if-dynamic');
+    let timer: Timer | undefined;
+    await new Promise<unknown>((resolve) => {
+      timer = this.settings.env.timers.after(LAST_JOIN_MS, () => resolve(undefined));
+      this.membership.settled().then(resolve, resolve);
+    });
+    timer?.cancel();
+    // Requests behind a join wait for it on their connection.
+    const { isJoining } = this.membership;
+    if (!isJoining) await this.commitLast().then(() => this.offsets.idle());
+    const left = this.membership.leave('the consumer is stopped', 'if-dynamic');
+    if (!isJoining) await left;
     this.subscription.clear();
   }
 

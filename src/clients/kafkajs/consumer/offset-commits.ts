@@ -1,4 +1,6 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { TopicPartition } from '../../kafka/cluster/cluster-metadata.ts';
 import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
 import type { ClassicMembership } from '../../kafka/consumer/group/classic-membership.ts';
@@ -20,6 +22,7 @@ export interface OffsetsToCommit {
 }
 
 interface CommitSource {
+  readonly cluster: Cluster;
   readonly subscription: Subscription;
   readonly membership: ClassicMembership;
   readonly offsets: CommittedOffsets;
@@ -74,6 +77,9 @@ export class OffsetCommits {
     const { gone, hasPosition, consumed, topic } = partition;
     const committed = this.committedOf(partition);
     if (gone || !hasPosition || consumed === committed) return false;
+    // A partition of a deleted topic stays assigned until the next rebalance, and would delay every commit.
+    if (this.member.cluster.metadata.topicErrors.get(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      return false;
     if (this.resolved.has(partition)) return true;
     if (consumed < committed && committed !== partition.committed) return false;
     return this.run.autoCommit && this.settings.fromBeginning.get(topic) !== true;

@@ -1,5 +1,3 @@
-import type { Timer } from '../../../env/timers.ts';
-import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
 import { Sleepers } from '../../kafka/consumer/rhythm.ts';
 import { isKafkaError } from '../../kafka/kafka-error.ts';
@@ -13,8 +11,6 @@ import { GroupMember, type MemberOwner } from './group-member.ts';
 import type { OffsetsToCommit } from './offset-commits.ts';
 import { PausedPartitions } from './paused-partitions.ts';
 
-/** How long `stop` waits for a join, which takes as long as the slowest member of the group. */
-const LAST_JOIN_MS = 5000;
 /** The backoff of a commit in the background, and the minimum interval of the fetch events of an idle consumer. */
 const BACKOFF_MS = 100;
 const MAX_BACKOFF_MS = 5000;
@@ -151,17 +147,16 @@ export class Runner implements MemberOwner {
     await ready;
     if (this.isRunning) await cluster.connect();
     if (!this.isRunning) return;
-    const native = cluster.live;
-    const member = new GroupMember(native, this.settings, this.run, this);
+    const member = new GroupMember(cluster.live, this.settings, this.run, this);
     this.member = member;
     for (const seek of this.earlySeeks.splice(0)) this.seek(...seek);
     instrumentation.emit(instrumentation.events.CONNECT);
     member.wake();
-    while (this.isRunning) await this.retrier(() => this.dispatch(member, native));
+    while (this.isRunning) await this.retrier(() => this.dispatch(member));
   }
 
   /** Rejects with a failure. Resolves when the partition that failed last has recovered, which resets the retries. */
-  private async dispatch(member: GroupMember, cluster: Cluster): Promise<void> {
+  private async dispatch(member: GroupMember): Promise<void> {
     const { env, fetch } = this.settings;
     const isRetry = this.failing !== undefined;
     const idleMs = Math.max(BACKOFF_MS, fetch.fetchMaxWaitMs);
@@ -180,7 +175,7 @@ export class Runner implements MemberOwner {
       if (nowMs >= idleAtMs) {
         idleAtMs = nowMs + idleMs;
         if (member.isStable && this.active.size === 0)
-          member.core.emitIdleFetches(cluster.metadata.brokers.keys());
+          member.core.emitIdleFetches(member.cluster.metadata.brokers.keys());
       }
       const untilMs = this.commitNotBeforeMs > nowMs ? Math.min(idleAtMs, this.commitNotBeforeMs) : idleAtMs;
       if (this.isRunning) await this.sleepers.sleep(untilMs, undefined);
@@ -279,19 +274,7 @@ export class Runner implements MemberOwner {
     if (member === undefined) return;
     for (const { done } of [...this.active.values()]) await done;
     this.isMember = false;
-    let timer: Timer | undefined;
-    const isLate = await Promise.race([
-      member.membership.settled().then(
-        () => false,
-        () => false,
-      ),
-      new Promise<boolean>((resolve) => {
-        timer = this.settings.env.timers.after(LAST_JOIN_MS, () => resolve(true));
-      }),
-    ]);
-    timer?.cancel();
-    const left = member.leave();
-    if (!isLate) await left;
+    await member.leave();
   }
 }
 

@@ -221,6 +221,21 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     assert.equal(starts, 2);
   });
 
+  scenario('stops within 5 s of its handler while the group waits for another member', 2, async (trial) => {
+    await trial.send(toEach([0, 1], 'x'));
+    const [stopping, slow, newcomer] = [member(trial), member(trial), member(trial)];
+    for (const { consumer } of [stopping, slow, newcomer]) await consumer.subscribe({ topic: trial.name });
+    await stopping.run({ eachMessage: () => world.sleep(trial.name, 2000) });
+    await slow.run({ eachMessage: () => world.sleep(trial.name, 20_000) });
+    await world.sim.advance(2000);
+    await trial.send(toEach([0, 1], 'x'));
+    void newcomer.run();
+    await world.sim.advance(1000);
+    const startMs = world.sim.nowMs;
+    await stopping.consumer.stop();
+    assert.ok(world.sim.nowMs - startMs < 6500, `${world.sim.nowMs - startMs} ms`);
+  });
+
   scenario('keeps a header whose key is a property of every object', 1, async (trial) => {
     await trial.send({ messages: [{ value: 'x', headers: { constructor: 'a' } }] });
     await trial.consume();
