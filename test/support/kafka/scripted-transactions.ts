@@ -40,12 +40,16 @@ export class ScriptedTransactions {
   searches = 0;
   /** Whether new connections are told of protocol 2, as when brokers go from `served` to `on`. */
   isUpgraded = false;
+  private readonly isOld: boolean;
   private readonly simulation: BrokerSimulation;
   private readonly late: (() => unknown)[] = [];
   private readonly mishaps = new Map<Api, Mishap[]>();
 
-  constructor(protocol2: 'off' | 'served' | 'on') {
+  /** `isOld`: like Apache's brokers before 3.6, it does not verify that a batch belongs to an open transaction. */
+  constructor(protocol2: 'off' | 'served' | 'on', isOld = false) {
+    this.isOld = isOld;
     this.simulation = new BrokerSimulation(3, {
+      'transaction.partition.verification.enable': `${!isOld}`,
       'streamkeeper.transactions.v2': protocol2,
       'auto.create.topics.enable': 'false',
       'offsets.topic.num.partitions': '1',
@@ -98,6 +102,13 @@ export class ScriptedTransactions {
           if (allowAutoTopicCreation) for (const { name } of topics ?? []) this.creatable.add(name);
         }
         if (apiKey === FindCoordinator.request.key) this.searches++;
+        if (apiKey === ApiVersions.request.key && this.isOld) {
+          const response = next() as Infer<typeof ApiVersions.response>;
+          const apiKeys = response.apiKeys.map((api) =>
+            api.apiKey === InitProducerId.request.key ? { ...api, maxVersion: 4 } : api,
+          );
+          return { ...response, apiKeys };
+        }
         if (apiKey !== ApiVersions.request.key || !this.isUpgraded) return next();
         const finalizedFeatures = [{ name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 }];
         return { ...(next() as object), finalizedFeaturesEpoch: 100, finalizedFeatures };

@@ -394,8 +394,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.serializing.fail(error);
     this.admission.fail(error);
     if (state.phase === 'fatal') return { error, batches: 'all' };
-    // Without a new epoch, batches that have sequence numbers must be written for the next transaction to follow them.
-    return { error, batches: state.canChangeEpoch ? 'waiting' : 'unsent' };
+    // Older brokers would add a delayed attempt to the next transaction. After a successful retry they drop it as a duplicate.
+    return { error, batches: state.rejectsLateBatches ? 'waiting' : 'unsent' };
   }
 
   private transactional(): Transactions {

@@ -33,6 +33,8 @@ const END_TXN_OF_OLD = { min: 0, max: 4 };
 const OFFSET_COMMIT_OF_OLD = { min: 0, max: 4 };
 const OFFSET_COMMIT_OF_NEW = { min: 5, max: 5 };
 const BUMP_EPOCH_VERSION = 3;
+/** The first version of InitProducerId (3.8) that only brokers with partition verification (3.6) serve. */
+const VERIFICATION_VERSION = 5;
 const NOT_ALLOWED: ReadonlySet<number> = new Set([
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
@@ -109,6 +111,7 @@ export class TransactionCoordinator {
         },
       );
       state.canBumpEpoch = version >= BUMP_EPOCH_VERSION;
+      state.rejectsLateBatches = version >= VERIFICATION_VERSION;
       producer = { id: response.producerId, epoch: response.producerEpoch };
       const what = `transactional id ${state.transactionalId}`;
       return { errorCode: response.errorCode, what, passing: NOT_ALLOWED };

@@ -74,6 +74,8 @@ export class TransactionState implements BatchWatcher {
   isNew = false;
   /** Whether the producer can ask for the next epoch (InitProducerId of version 3, KIP-360). */
   canBumpEpoch = false;
+  /** Whether brokers reject a batch that arrives after its transaction has ended (KIP-890). */
+  rejectsLateBatches = false;
   /** Once the transaction is over, the next epoch is to be asked for. */
   needsBump = false;
 
@@ -96,11 +98,6 @@ export class TransactionState implements BatchWatcher {
 
   get canAbort(): boolean {
     return this.current === 'open' || this.current === 'abortable';
-  }
-
-  /** Whether the next transaction can have another epoch, which makes all requests of this one invalid. */
-  get canChangeEpoch(): boolean {
-    return this.canBumpEpoch || this.isNew;
   }
 
   /** Whether the last transaction began longer ago than its timeout. */
@@ -246,7 +243,7 @@ export class TransactionState implements BatchWatcher {
 
   /** As {@link failAbortable} where the producer can get another epoch; else it is over. */
   failAbortableIfPossible(error: KafkaError): void {
-    if (this.canChangeEpoch) {
+    if (this.canBumpEpoch || this.isNew) {
       this.wantBump();
       this.failAbortable(error);
     } else this.failForGood(error);

@@ -13,9 +13,15 @@ const always = (errorCode: number) => Array<number>(10_000).fill(errorCode);
 
 /** One broker with transaction protocol 1 and the topic `orders`. */
 class Stage {
-  readonly broker = new ScriptedTransactions('off');
-  readonly env = this.broker.sim.host('client').env;
-  readonly servers = { bootstrapServers: this.broker.bootstrapServers };
+  readonly broker;
+  readonly env;
+  readonly servers;
+
+  constructor(isOld: boolean) {
+    this.broker = new ScriptedTransactions('off', isOld);
+    this.env = this.broker.sim.host('client').env;
+    this.servers = { bootstrapServers: this.broker.bootstrapServers };
+  }
 
   async producer(options: Partial<ProducerOptions> = {}): Promise<Producer> {
     const producer = new Producer(this.env, { ...this.servers, transactionalId: 'id', ...options });
@@ -36,9 +42,9 @@ class Stage {
   }
 }
 
-function scenario(name: string, run: (stage: Stage) => Promise<void>): void {
+function scenario(name: string, run: (stage: Stage) => Promise<void>, isOld = false): void {
   it(name, () => {
-    const stage = new Stage();
+    const stage = new Stage(isOld);
     return stage.broker.run(() => run(stage));
   });
 }
@@ -120,6 +126,25 @@ describe('an abort', () => {
       await producer.transaction(() => send(producer, 'next'));
       assert.deepEqual(await stage.committed(), ['next']);
     });
+  }
+
+  for (const isOld of [false, true]) {
+    scenario(
+      `keeps a late batch out of the next transaction ${isOld ? 'without' : 'with'} partition verification`,
+      async (stage) => {
+        await using producer = await stage.producer({ retryBackoffMs: 1000 });
+        stage.broker.script('produce', 'late');
+        producer.beginTransaction();
+        const outcome = Promise.allSettled([send(producer, 'aborted')]);
+        await stage.sleep(300);
+        await producer.abortTransaction();
+        await outcome;
+        await stage.broker.deliverLate();
+        await producer.transaction(() => send(producer, 'next'));
+        assert.deepEqual(await stage.committed(), ['next']);
+      },
+      isOld,
+    );
   }
 
   scenario('is possible in time after offsets of a topic that does not exist', async (stage) => {
