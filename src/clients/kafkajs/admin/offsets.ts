@@ -144,7 +144,10 @@ function commit<T extends SeekEntry & { metadata?: string | null }>(
     const queries = entries
       .map(({ partition, offset }) => ({ topic, partition, at: { timestampMs: Number(offset) } }))
       .filter(({ at }) => at.timestampMs === EARLIEST_OFFSET || at.timestampMs === LATEST_OFFSET);
-    const listed = await listOffsets(new SingleAttempt(cluster), queries, {});
+    // The high watermark can lie within an open transaction, of which the group would read only the rest.
+    const listed = await listOffsets(new SingleAttempt(cluster), queries, {
+      isolationLevel: 'read_committed',
+    });
     const resolved = entries.map((entry) => {
       const found = listed.get(partitionKey({ topic, partition: entry.partition }));
       return found === undefined ? entry : { ...entry, offset: String(found.offset) };

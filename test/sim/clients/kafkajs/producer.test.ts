@@ -246,6 +246,14 @@ describe('the producer and admin client of the kafkajs facade', { timeout: 120_0
     }
   });
 
+  scenario('resetOffsets to the end does not skip the start of an open transaction', async (t) => {
+    await t.send({ messages: [{ value: 'old' }] });
+    const transaction = await (await transactional(t)).transaction();
+    await transaction.send(one(t, 'first half'));
+    await t.admin().resetOffsets({ groupId: t.name, topic: t.name, earliest: false });
+    assert.equal(await committedOffset(t), '1');
+  });
+
   scenario('a send takes more messages than a function takes arguments', async (t) => {
     const messages = new Array(150_000).fill({ value: null, partition: 0 });
     await t.send({ messages });
