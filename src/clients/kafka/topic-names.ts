@@ -4,6 +4,11 @@ import { KafkaError } from './kafka-error.ts';
 export function topicNames(topics: string | Iterable<string>): Set<string> {
   if (typeof topics === 'string') return new Set([topics]);
   if (Object(topics)[Symbol.iterator] !== undefined) return new Set(topics);
+  if (topics instanceof RegExp)
+    throw new KafkaError(
+      'INVALID_ARGUMENT',
+      'this consumer cannot subscribe to a pattern: list the topics by name',
+    );
   throw new KafkaError(
     'INVALID_ARGUMENT',
     "subscribe names no topic: give it as 'orders', or a list of names",

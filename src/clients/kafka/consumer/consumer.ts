@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { inspect } from 'node:util';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
@@ -308,7 +309,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   seek(partition: TopicPartition, offset: number): void {
     this.checkOpen();
     if (!Number.isSafeInteger(offset) || offset < 0) {
-      throw new KafkaError('INVALID_ARGUMENT', `offset is ${offset}: give a whole number from 0 on`);
+      throw new KafkaError('INVALID_ARGUMENT', `offset is ${inspect(offset)}: give a whole number from 0 on`);
     }
     this.subscription.sought(partition).jump(offset);
     this.moved();

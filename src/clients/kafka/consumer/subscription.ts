@@ -50,9 +50,13 @@ export class Subscription {
   get(wanted: TopicPartition): AssignedPartition {
     const partition = this.find(wanted);
     if (partition !== undefined) return partition;
+    const remedy =
+      typeof wanted.topic !== 'string' || typeof wanted.partition !== 'number'
+        ? "give a partition as { topic: 'orders', partition: 0 }"
+        : 'see assignment(); a group assigns partitions only during a read, so use onAssigned to seek or pause at the start';
     throw new KafkaError(
       'INVALID_STATE',
-      `${wanted.topic}-${wanted.partition} is not assigned to this consumer`,
+      `${wanted.topic}-${wanted.partition} is not assigned to this consumer: ${remedy}`,
     );
   }
 

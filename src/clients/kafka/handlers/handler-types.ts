@@ -90,7 +90,10 @@ export interface ShareRunOptions extends HandlingOptions {
   /** What happens to a record after its last attempt has failed. Default `release`, or `reject` if `then` is set. */
   readonly onError?:
     | ShareErrorAction
-    | ((error: unknown, record: ConsumerRecord<unknown, unknown>) => ShareErrorAction);
+    | ((
+        error: unknown,
+        record: ConsumerRecord<unknown, unknown>,
+      ) => ShareErrorAction | PromiseLike<ShareErrorAction>);
   /** Where a record is written before it is rejected. */
   readonly then?: DeadLetters;
   /** How long `stop()` waits for calls in progress before it aborts their signals. Default 20 s. */

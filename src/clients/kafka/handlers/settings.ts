@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { closestWord } from '../../../base/closest-word.ts';
 import { type Duration, millisecondsOf } from '../../../base/duration.ts';
 import type { OptionNames } from '../../../base/unknown-options.ts';
@@ -117,6 +118,9 @@ function handling(options: HandlingOptions, consumer: OfConsumer, size: number):
   if (deadLetters !== undefined && typeof deadLetters?.topicOf !== 'function') {
     throw invalid('then takes what deadLetters() gives; for anything else catch the error in the handler');
   }
+  if (signal && typeof signal.addEventListener !== 'function') {
+    throw invalid('signal is not an AbortSignal: pass the signal property of an AbortController');
+  }
   const { maxPollIntervalMs } = consumer;
   const usualMs = Math.min(FINISH_WITHIN_MS, maxPollIntervalMs / 2);
   const finishWithinMs = timeOf('finishWithin', options.finishWithin ?? usualMs);
@@ -158,7 +162,7 @@ function checkNames(who: string, options: object, known: readonly string[]): voi
 
 function countOf(name: string, least: number, value: number): number {
   if (Number.isSafeInteger(value) && value >= least) return value;
-  throw invalid(`${name} is ${value}: give a whole number from ${least} on`);
+  throw invalid(`${name} is ${inspect(value)}: give a whole number from ${least} on`);
 }
 
 function timeOf(name: string, duration: Duration): number {

@@ -271,6 +271,12 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    */
   acknowledge(record: RecordPosition, type: AcknowledgeType = 'accept'): void {
     this.ensureOpen();
+    if (this.slot.isActive) {
+      throw new KafkaError(
+        'INVALID_STATE',
+        'run acknowledges records itself: return from the handler to accept one, or throw and let onError release or reject it',
+      );
+    }
     if (this.settings.acknowledgementMode === 'implicit') {
       throw new KafkaError('INVALID_STATE', "acknowledge needs acknowledgementMode: 'explicit'");
     }

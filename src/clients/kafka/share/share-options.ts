@@ -75,7 +75,7 @@ export const SHARE_CONSUMER_OPTIONS: OptionNames<ShareConsumerOptions> = {
 };
 
 export const START_SETTING = 'share.auto.offset.reset';
-export const START_REMEDY = `set the group configuration ${START_SETTING} to earliest before the group first reads a topic (kafka-configs.sh --alter --group), or reset its offsets`;
+export const START_REMEDY = `set the group configuration ${START_SETTING} to earliest before the group first reads a topic (kafka-configs.sh --alter --group), or stop its members and reset its offsets (streamkeeper group reset GROUP --to earliest)`;
 /** For the consumer's option that users try first. */
 export const NO_AUTO_OFFSET_RESET = `a share consumer has no option autoOffsetReset: ${START_REMEDY}`;
 

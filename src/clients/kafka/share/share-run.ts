@@ -224,7 +224,10 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
   }
 
   private async giveUp({ record, parcel, call }: Job<K, V>, failure: Failure): Promise<ShareErrorAction> {
-    const action = this.actionFor(failure.error, record);
+    // As part of the call, so that an `onError` that awaits `stop()` does not wait for itself.
+    const action = await call.make(() => this.actionFor(failure.error, record));
+    this.checkTenure();
+    if (call.isAborted) return 'release';
     if (action === 'reject' && this.letters !== undefined) {
       keepBytes(record, rawRecordAt(parcel.batch, record.offset));
       await this.letters.write(record, failure, call.signal);
@@ -238,9 +241,9 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     return action;
   }
 
-  private actionFor(error: unknown, record: ConsumerRecord<K, V>): ShareErrorAction {
+  private async actionFor(error: unknown, record: ConsumerRecord<K, V>): Promise<ShareErrorAction> {
     const { onError } = this.settings;
-    const action = typeof onError === 'function' ? onError(error, record) : onError;
+    const action = typeof onError === 'function' ? await onError(error, record) : onError;
     if (action === 'release' || action === 'reject') return action;
     throw new KafkaError('INVALID_ARGUMENT', `onError returned ${action}: return release or reject`, {
       cause: error,

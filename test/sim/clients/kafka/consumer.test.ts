@@ -359,6 +359,17 @@ describe('a member of a group', () => {
     });
   });
 
+  it('names the remedy when seek or pause is called too early or with the wrong types', async () => {
+    await tell(async ({ consumer }) => {
+      const reader = consumer({ groupId: 'g' });
+      const partition = { topic: 'numbers', partition: 0 };
+      reader.subscribe('numbers');
+      assert.throws(() => reader.seek(partition, 2), /not assigned.*onAssigned/);
+      assert.throws(() => reader.seek(partition, '2' as never), /offset is '2'/);
+      assert.throws(() => reader.pause(['numbers'] as never), /give a partition as/);
+    });
+  });
+
   it('refuses a subscription that names topics in another form, and stays usable', async () => {
     await tell(async ({ consumer, produce }) => {
       const reader = consumer({ groupId: 'g', autoOffsetReset: 'earliest' });

@@ -199,14 +199,42 @@ describe('run() of a share consumer', () => {
     });
   });
 
+  it('awaits an asynchronous onError, which may throw or stop the run', async () => {
+    await tell(async (world) => {
+      await world.append(0, 1);
+      const consumer = world.member();
+      const handler = () => Promise.reject(new Error('no such account'));
+      await assert.rejects(
+        consumer.run(handler, { onError: (error) => Promise.reject(error) }),
+        /no such account/,
+      );
+      await consumer.run(handler, {
+        onError: async () => {
+          await sleep(world, 50);
+          await consumer.stop();
+          return 'reject' as const;
+        },
+      });
+      assert.deepEqual([...world.witness.deliveries.values()], [2]);
+      assert.equal(world.witness.count('rejected'), 1);
+    });
+  });
+
   it('refuses invalid options and a second reader', async () => {
     await tell(async ({ member }) => {
       const consumer = member();
       const handler = () => undefined;
       for (const options of [{ order: 'key' }, { concurrency: 0 }, { readAhead: -1 }, { onError: 'accept' }])
         await assert.rejects(consumer.run(handler, options as never), { code: 'INVALID_ARGUMENT' });
+      await assert.rejects(consumer.run(handler, { concurrency: '5' as never }), /concurrency is '5'/);
+      assert.throws(() => consumer.subscribe(/jobs/ as never), /cannot subscribe to a pattern/);
       const stop = new AbortController();
+      await assert.rejects(consumer.run(handler, { signal: stop as never }), /not an AbortSignal/);
       const run = consumer.run(handler, { signal: stop.signal });
+      assert.throws(
+        () => consumer.acknowledge({ topic: 'jobs', partition: 0, offset: 0 }),
+        /run acknowledges/,
+      );
       await assert.rejects(consumer.run(handler), { code: 'INVALID_STATE' });
       await assert.rejects(consumer.poll(), { code: 'INVALID_STATE' });
       stop.abort();
