@@ -53,7 +53,7 @@ export class Subscription {
     const remedy =
       typeof wanted.topic !== 'string' || typeof wanted.partition !== 'number'
         ? "give a partition as { topic: 'orders', partition: 0 }"
-        : 'see assignment(); a group assigns partitions only during a read, so use onAssigned to seek or pause at the start';
+        : 'see assignment(); a group assigns partitions only during a read, so use rebalanceListener.onAssigned to seek or pause at the start';
     throw new KafkaError(
       'INVALID_STATE',
       `${wanted.topic}-${wanted.partition} is not assigned to this consumer: ${remedy}`,

@@ -324,7 +324,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
       const handle = async () =>
         traces.processed({ record }, () => call.make(() => this.handler(record, call)));
       const results = await handle();
-      if (!call.isAborted) return results === undefined || results === null ? [] : [results].flat();
+      if (!call.isAborted)
+        return results === undefined || results === null ? [] : [results].flat().filter(isUnsent);
     } catch (error) {
       if (!call.isAborted) {
         // A send that fails for want of brokers spoils the transaction. While that is whole, the error is the handler's own.
@@ -409,6 +410,12 @@ export class Transform<A, B, K, V> implements Run, Caller {
       timer.cancel();
     }
   }
+}
+
+/** A handler may return the result of its own `send`. That has the shape of a record, and would be written as a tombstone. */
+function isUnsent(result: object): boolean {
+  const { offset } = Object(result);
+  return offset === undefined || 'value' in result || 'key' in result || 'headers' in result;
 }
 
 /** A transaction that has failed says so at every later call. */

@@ -28,6 +28,13 @@ const TRANSITIONS: Readonly<Record<TransactionPhase, readonly TransactionPhase[]
   fatal: [],
 };
 
+/** For a call that the phase does not allow. */
+const REMEDIES: Readonly<Partial<Record<TransactionPhase, string>>> = {
+  uninitialized: 'call initTransactions first',
+  ready: 'call beginTransaction first; within transaction(), await every send and do not commit or abort',
+  open: 'a producer has one transaction at a time, so await its end or use a producer with another transactionalId',
+};
+
 /** What a transactional producer cannot go on after. */
 const FATAL: ReadonlySet<ErrorName | ClientErrorCode> = new Set<ErrorName | ClientErrorCode>([
   'CLUSTER_AUTHORIZATION_FAILED',
@@ -123,7 +130,7 @@ export class TransactionState implements BatchWatcher {
   to(phase: TransactionPhase, operation: string): void {
     if (phase !== 'aborting' || this.current === 'fatal') this.throwIfFailed();
     if (!TRANSITIONS[this.current].includes(phase)) {
-      throw new KafkaError('INVALID_STATE', `${operation} while the transactions are ${this.current}`);
+      throw this.outOfOrder(operation);
     }
     this.current = phase;
     if (phase === 'open') this.openedAtMs = this.limits.nowMs();
@@ -134,9 +141,18 @@ export class TransactionState implements BatchWatcher {
   throwUnlessOpen(operation: string): void {
     this.throwIfFailed();
     if (this.current === 'open') return;
-    throw new KafkaError(
+    throw this.outOfOrder(operation);
+  }
+
+  private outOfOrder(operation: string): KafkaError {
+    const isRepeated =
+      operation === 'initTransactions' && (this.current === 'ready' || this.current === 'open');
+    const remedy = isRepeated
+      ? 'call it only once'
+      : (REMEDIES[this.current] ?? 'await the previous call first');
+    return new KafkaError(
       'INVALID_STATE',
-      `${operation} while the transactions are ${this.current}: call beginTransaction first`,
+      `${operation} while the transactions are ${this.current}: ${remedy}`,
     );
   }
 

@@ -304,6 +304,28 @@ describe('producer.transform', () => {
     assert.deepEqual([await world.values('in.dead'), await world.committed()], [['bad', 'large'], 6]);
   });
 
+  story('writes no tombstone for a handler that returns the result of its own send', async (world) => {
+    await world.send(['a', 'b']);
+    const consumer = world.member();
+    const producer = world.producer({ transactionalId: 't' });
+    await producer.transform(consumer, async ({ value }) => {
+      if (value === 'a') return producer.send({ topic: 'out', value });
+      await consumer.stop();
+      return producer.sendMany([{ topic: 'out', value }]);
+    });
+    assert.deepEqual(await world.values('out'), ['a', 'b']);
+  });
+
+  story('names the remedy for a transactional call in the wrong order', async (world) => {
+    const producer = world.producer({ transactionalId: 't' });
+    const empty = () => producer.transaction(async () => undefined);
+    await assert.rejects(empty(), /call initTransactions first/);
+    await assert.rejects(producer.send({ topic: 'out', value: 'a' }), /call initTransactions first/);
+    await producer.initTransactions();
+    await assert.rejects(producer.initTransactions(), /only once/);
+    await assert.rejects(producer.transaction(empty), /one transaction at a time/);
+  });
+
   story('ends with PRODUCER_FENCED when another has its id, and has committed nothing', async (world) => {
     await world.send(['a']);
     const consumer = world.member();
