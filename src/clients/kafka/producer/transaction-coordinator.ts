@@ -78,6 +78,7 @@ export class TransactionCoordinator {
   private readonly options: CoordinatorOptions;
   private readonly target: { readonly coordinator: 'transaction'; readonly key: string };
   private isClosed = false;
+  private inFlight: RequestKind | undefined;
   /** Ends the pause before the next retry. */
   private backoff: AbortController | undefined;
 
@@ -88,6 +89,7 @@ export class TransactionCoordinator {
 
   close(): void {
     this.isClosed = true;
+    if (this.inFlight !== undefined) this.mayHaveTakenEffect(this.inFlight);
     this.interrupt();
   }
 
@@ -239,7 +241,7 @@ export class TransactionCoordinator {
   }
 
   private async repeat(kind: RequestKind, attempt: () => Promise<Attempt>): Promise<void> {
-    const { env, cluster, state, transactionTimeoutMs } = this.options;
+    const { env, cluster, transactionTimeoutMs } = this.options;
     const { retryBackoffMs, retryBackoffMaxMs } = cluster.settings;
     // A broker may not know a new topic yet. A deleted one must leave time to abort before the transaction times out.
     const topicDeadlineMs = env.clock.monotonicMs() + transactionTimeoutMs / 4;
@@ -247,12 +249,12 @@ export class TransactionCoordinator {
     let soonRetries = 0;
     if (this.isClosed) throw closed();
     for (;;) {
+      this.inFlight = kind;
       const result = await attempt().catch((error: unknown) => this.attemptFailed(kind, error));
+      this.inFlight = undefined;
       if (result?.errorCode === ErrorCode.NONE) return;
-      if (kind === 'end' && (result === undefined || INDEFINITE.has(result.errorCode)))
-        state.mayHaveEnded = true;
       if (result !== undefined) {
-        if (kind === 'add' && INDEFINITE.has(result.errorCode)) state.mayHaveBegun = true;
+        if (INDEFINITE.has(result.errorCode)) this.mayHaveTakenEffect(kind);
         this.judge(result, env.clock.monotonicMs() >= topicDeadlineMs);
       }
       this.throwUnlessNeeded(kind);
@@ -278,14 +280,22 @@ export class TransactionCoordinator {
   /** An attempt has no response. Returns when it may be retried; throws otherwise. */
   private attemptFailed(kind: RequestKind, error: unknown): undefined {
     const { state } = this.options;
+    this.inFlight = undefined;
+    if (isKafkaError(error, 'MALFORMED')) this.mayHaveTakenEffect(kind);
     if (!isRetriable(error)) throw this.failed(error);
     if (kind !== 'init' && (isKafkaError(error, 'DISCONNECTED') || isKafkaError(error, 'TIMED_OUT'))) {
       // The request may still arrive. In protocol 1 only a new epoch keeps it out of the next transaction, which an EndTxn
       // would end and a TxnOffsetCommit would join. `TransactionManager` (4.3) keeps its epoch.
       state.wantBump();
-      if (kind === 'add') state.mayHaveBegun = true;
+      this.mayHaveTakenEffect(kind);
     }
     return undefined;
+  }
+
+  private mayHaveTakenEffect(kind: RequestKind): void {
+    const { state } = this.options;
+    if (kind === 'add') state.mayHaveBegun = true;
+    if (kind === 'end') state.mayHaveEnded = true;
   }
 
   /** Returns when it may be tried again; throws otherwise. */

@@ -153,6 +153,21 @@ describe('the producer and admin client of the kafkajs facade', { timeout: 120_0
     );
   }
 
+  scenario('an outage that outlasts the transaction timeout does not fence for good', async (t) => {
+    const producer = await t.producer({ transactionalId: t.name, transactionTimeout: 1000 });
+    const interrupted = await producer.transaction();
+    await interrupted.send(one(t, 'interrupted'));
+    await world.cluster.stop(1);
+    await world.sim.advance(100);
+    const commit = assert.rejects(interrupted.commit(), FENCED);
+    await world.sim.advance(5000);
+    await world.cluster.startBroker(1);
+    await commit;
+    await assert.rejects(interrupted.abort(), FENCED);
+    await write(t, producer, 'next');
+    assert.deepEqual(await committedValues(t), ['next']);
+  });
+
   scenario('a producer goes on after a fatal error that is not fencing', async (t) => {
     const producer = await transactional(t);
     const errorCode = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
