@@ -145,6 +145,8 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
   /** Takes what there is room for. */
   private fill(): void {
     const { feed } = this;
+    // This run may have started after the partitions were finished for `onRevoked`.
+    if (feed.group?.isLeaving === true) return;
     // Listeners may seek before the first record; partitions that stay need not wait while others are finished.
     if (this.isStopping || (feed.reader.turning !== undefined && this.finishing === 0)) return;
     const mostBytes = this.mostBytes;

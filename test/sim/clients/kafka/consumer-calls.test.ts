@@ -67,6 +67,21 @@ describe('a consumer', () => {
       assert.deepEqual([revocations, consumer.assignment()], [1, []]);
     }));
 
+  it('calls no handler for a partition whose onRevoked is running', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['first', 'second']);
+      const rebalanceListener = { onRevoked: () => world.sleep(1000) };
+      const consumer = world.member('a', { maxPollRecords: 1, rebalanceListener });
+      await consumer.poll();
+      const left = consumer.unsubscribe();
+      await world.sleep(100);
+      let calls = 0;
+      void consumer.run(() => calls++);
+      await left;
+      await consumer.stop();
+      assert.equal(calls, 0);
+    }));
+
   it('joins with a later read once the group accepts its assignor', () =>
     HandlerWorld.tell(async (world) => {
       const other = world.member('a', { partitionAssignors: ['sticky'] });

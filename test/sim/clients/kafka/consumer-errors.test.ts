@@ -11,9 +11,16 @@ const bootstrapServers = 'broker-1:9092';
 const GOOD = { topic: 'good', partition: 0 };
 const BAD = { topic: 'bad', partition: 0 };
 
+/** The fields that are changed here, of responses of all types. */
+interface Response {
+  readonly responses?: Response['topics'];
+  readonly groups?: readonly Response[];
+  readonly topics?: readonly { name?: string; topic?: string; partitions: object[] }[];
+  assignment?: object;
+}
+
 /** Changes a response in place. */
-// biome-ignore lint/suspicious/noExplicitAny: one table for responses of all types
-type Change = (response: any) => void;
+type Change = (response: Response) => void;
 
 /** A broker whose responses to one API are changed, and a consumer of the topics `good` and `bad`, with a record each. */
 async function scenario(
@@ -31,7 +38,7 @@ async function scenario(
     if (requests === undefined) return next();
     assert.ok(++requests < 5000, 'the client retries without backoff');
     const response = await next();
-    if (context.apiKey === apiKey) change(response);
+    if (context.apiKey === apiKey) change(response as Response);
     return response;
   });
   await servers.sim.run(async () => {
@@ -63,7 +70,7 @@ const top =
 const partitions =
   (fields: object, topic?: string): Change =>
   (response) => {
-    for (const one of response.responses ?? response.groups?.[0].topics ?? response.topics) {
+    for (const one of response.responses ?? response.groups?.[0]?.topics ?? response.topics ?? []) {
       if (topic !== undefined && (one.name ?? one.topic) !== topic) continue;
       for (const partition of one.partitions) Object.assign(partition, fields);
     }
