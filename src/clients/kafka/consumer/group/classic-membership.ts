@@ -86,6 +86,8 @@ export class ClassicMembership implements GroupMembership {
   private heartbeatSentMs = 0;
   private leavesBeforeJoin = false;
   private hasCheckedCoverage = false;
+  /** Whether the last JoinGroup request is in flight or has failed. */
+  private isJoinOpen = false;
   private wasPolled = true;
   private polledAtMs = 0;
 
@@ -266,6 +268,9 @@ export class ClassicMembership implements GroupMembership {
       if (attempt !== this.attempt) return undefined;
     }
     this.joinedTopics = this.topicsNow();
+    // A static member stays in the group when it misses a rebalance, and so does one whose JoinGroup response is lost.
+    const mayMissGeneration = this.options.groupInstanceId !== null || this.isJoinOpen;
+    this.isJoinOpen = true;
     const answer = await this.requests.join(this.identity, {
       sessionTimeoutMs: this.options.sessionTimeoutMs,
       rebalanceTimeoutMs: this.rebalanceTimeoutMs,
@@ -276,10 +281,12 @@ export class ClassicMembership implements GroupMembership {
       await this.leaveAsVoid(answer);
       return undefined;
     }
+    this.isJoinOpen = false;
     this.memberId = answer.memberId;
     if (answer.errorCode === ErrorCode.MEMBER_ID_REQUIRED) return undefined;
-    // A static member that misses a rebalance stays a member, but others may have owned its partitions in between.
-    if (this.host.subscription.size > 0 && answer.generationId > this.generationId + 1) this.lost = true;
+    // Others may have owned its partitions in between. A gap alone proves nothing: the epochs of KIP-848 have gaps.
+    const hasGap = answer.generationId > this.generationId + 1;
+    if (mayMissGeneration && hasGap && this.host.subscription.size > 0) this.lost = true;
     this.generationId = answer.generationId;
     this.protocolName = answer.protocolName;
     this.startHeartbeats();
