@@ -93,6 +93,33 @@ describe('a consumer', () => {
       assert.equal(consumer.assignment().length, 2);
     }));
 
+  it('keeps its partitions when its generation is an epoch of a group of both protocols', () =>
+    HandlerWorld.tell(async (world) => {
+      let losses = 0;
+      const classic = world.member('a', {
+        partitionAssignors: ['cooperative-sticky'],
+        rebalanceListener: { onLost: () => void losses++ },
+      });
+      await classic.poll({ timeoutMs: 500 });
+      const before = classic.groupMetadata().generationId;
+      for (const name of ['b', 'c']) void world.member(name, { groupProtocol: 'consumer' }).poll();
+      await classic.poll({ timeoutMs: 15_000 });
+      assert.ok(classic.groupMetadata().generationId > before + 1);
+      assert.equal(losses, 0);
+    }));
+
+  it('completes commits that were not awaited before it gives up their partitions', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['a', 'b']);
+      const consumer = world.member('a', { enableAutoCommit: false });
+      await consumer.poll();
+      const commit = (offset: number) => consumer.commit([{ topic: 'in', partition: 0, offset }]);
+      const first = commit(1);
+      await world.sleep(0);
+      await Promise.all([first, commit(2), consumer.close()]);
+      assert.equal(await world.committed(), 2);
+    }));
+
   it('is not disconnected by a request that waits behind a long fetch', () =>
     HandlerWorld.tell(async (world) => {
       await world.send(['first']);

@@ -278,6 +278,8 @@ export class GroupSide implements MembershipHost {
     this.context.traces.rebalanced('revoked', places);
     const done = Promise.resolve()
       .then(() => this.context.settings.rebalanceListener.onRevoked?.(places))
+      // A queued commit would be refused once its partition is gone.
+      .finally(() => this.offsets.idle())
       .finally(() => this.drop(revoked));
     for (const partition of revoked) this.revocations.set(partition, done);
     await done;
