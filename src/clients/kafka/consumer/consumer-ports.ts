@@ -1,4 +1,5 @@
 import type { Cluster } from '../cluster/cluster.ts';
+import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import type { ClientMetrics } from './consumer-metrics.ts';
 import type { ConsumerSettings, OffsetReset } from './consumer-options.ts';
 import type { ConsumerTraces } from './consumer-traces.ts';
@@ -21,4 +22,6 @@ export interface ConsumerContext {
   refreshMetadata(): void;
   /** @internal Replaces `autoOffsetReset`: kafkajs has a policy per topic. */
   resetPolicyOf?(topic: string): OffsetReset;
+  /** @internal The position is about to be reset, because the log does not have it. */
+  onOutOfRange?(partition: TopicPartition): void;
 }

@@ -181,6 +181,7 @@ export class Positions {
   private leaveRange(partition: AssignedPartition): void {
     const { position } = partition;
     partition.outOfRange = false;
+    this.context.onOutOfRange?.(partition);
     this.resetByPolicy(partition, `offset ${position} is not there, or not any more`);
   }
 
@@ -216,7 +217,14 @@ export class Positions {
         ),
       );
     } else if (endOffset === undefined) partition.reset(autoOffsetReset);
-    else partition.jump(endOffset);
+    else {
+      const { consumed, consumedEpoch } = partition;
+      partition.jump(endOffset);
+      if (consumed >= endOffset) return;
+      // Records that were delivered and are still in the log may not be processed yet.
+      partition.consumed = consumed;
+      partition.consumedEpoch = consumedEpoch;
+    }
   }
 
   /** Nothing is tried with it for a while: the user is told and may seek. */

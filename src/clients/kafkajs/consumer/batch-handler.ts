@@ -21,7 +21,8 @@ export class BatchHandler {
   private readonly chunk: FetchedChunk;
   private readonly seeks: number;
   private readonly jumps: number;
-  private readonly heartbeat = (): Promise<void> => this.member.heartbeat(this.partition);
+  private readonly heartbeat = (): Promise<void> =>
+    this.member.heartbeat(this.hasEnded ? undefined : this.partition);
   private readonly pause = (): (() => void) =>
     this.context.pause(this.partition.topic, this.partition.partition);
   private hasEnded = false;
@@ -62,7 +63,7 @@ export class BatchHandler {
     }
   }
 
-  /** Whether the position has been moved, by a seek or a reset, or the partition is lost. */
+  /** Whether the position has been moved, by a seek, a reset or a log truncation, or the partition is lost. */
   private get isOutdated(): boolean {
     const { gone, seeks, hasPosition, position } = this.partition;
     return gone || seeks !== this.seeks || !hasPosition || position !== this.chunk.endOffset;
@@ -88,7 +89,8 @@ export class BatchHandler {
     this.hasEnded = true;
     if (partition.jumps === this.jumps) member.core.fetcher.release(partition, this.chunk);
     if (!this.isOutdated) member.commits.followCommitted(partition);
-    if (!this.isOutdated && partition.consumed !== partition.position) partition.jump(partition.consumed);
+    if (partition.hasPosition && partition.consumed !== partition.position)
+      partition.jump(partition.consumed);
     member.core.drive();
   }
 

@@ -136,10 +136,13 @@ export class GroupMember implements MembershipHost {
     return this.membership.heartbeatIfOverdue(nowMs);
   }
 
-  /** The `heartbeat()` of a handler. It throws when an eager member has to rejoin, which ends the batch. */
-  async heartbeat(partition: AssignedPartition): Promise<void> {
+  /**
+   * The `heartbeat()` of a handler. It throws when an eager member has to rejoin, which ends the batch. `partition` is
+   * undefined after the end of the batch.
+   */
+  async heartbeat(partition: AssignedPartition | undefined): Promise<void> {
     await this.progressed(this.settings.env.clock.monotonicMs());
-    if (this.settings.isCooperative) return;
+    if (this.settings.isCooperative || partition === undefined) return;
     if (partition.gone) throw protocolError(ErrorCode.UNKNOWN_MEMBER_ID);
     if (!this.revoked.has(partition)) return;
     if (this.run.autoCommit) await this.commits.commitResolved();
@@ -241,6 +244,8 @@ export class GroupMember implements MembershipHost {
       if (batch?.partition === partition) await batch.done;
     }
     await this.commitLast();
+    // A queued commit would be refused once its partition is gone.
+    await this.offsets.idle();
     await this.lose(known);
   }
 
@@ -302,9 +307,10 @@ export class GroupMember implements MembershipHost {
   private emitRebalancing(): void {
     const { groupId, instrumentation, logger, isCooperative } = this.settings;
     const facts = { groupId, memberId: this.assigner.joined?.memberId ?? '' };
-    logger
-      .namespace('Runner')
-      [isCooperative ? 'info' : 'warn']('The group is rebalancing, re-joining', facts);
+    const log = logger.namespace('Runner');
+    if (this.membership.isLost)
+      log.error('The coordinator is not aware of this member, re-joining the group', facts);
+    else log[isCooperative ? 'info' : 'warn']('The group is rebalancing, re-joining', facts);
     instrumentation.emit(instrumentation.events.REBALANCING, facts);
   }
 

@@ -55,6 +55,10 @@ export class NativeCore {
       fail,
       refreshMetadata: () => this.refreshMetadata(),
       resetPolicyOf: (topic) => (settings.fromBeginning.get(topic) === true ? 'earliest' : 'latest'),
+      onOutOfRange: ({ topic, partition }) =>
+        settings.logger
+          .namespace('ConsumerGroup')
+          .error('Offset out of range, resetting to default offset', { topic, partition, groupId }),
     };
     this.fetcher = new Fetcher(context, {
       mayFetch: (partitions) => this.mayFetch(partitions),

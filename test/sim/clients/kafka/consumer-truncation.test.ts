@@ -5,6 +5,7 @@ import type { OffsetReset } from '../../../../src/clients/kafka/consumer/consume
 import { isKafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
+import { CompatKafka } from '../../../../src/clients/kafkajs/kafka.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 
 const TOPIC = 'ledger';
@@ -16,12 +17,18 @@ const SERVERS = { bootstrapServers: 'broker-1:9092,broker-2:9092,broker-3:9092' 
  */
 async function tell(
   autoOffsetReset: OffsetReset,
-  story: (consumer: Consumer<Buffer, string>) => Promise<void>,
+  story: (consumer: Consumer<Buffer, string>, servers: ClusterSimulation) => Promise<void>,
+  beforeTruncation?: (servers: ClusterSimulation) => Promise<void>,
 ): Promise<void> {
-  const servers = new ClusterSimulation(61, { 'unclean.leader.election.enable': 'true' });
+  const servers = new ClusterSimulation(61, {
+    'unclean.leader.election.enable': 'true',
+    'offsets.topic.replication.factor': '1',
+    'offsets.topic.num.partitions': '1',
+  });
   const { sim } = servers;
   await sim.run(async () => {
     await servers.start(3);
+    await servers.createTopic('__consumer_offsets', [[1]]);
     await servers.createTopic(TOPIC, [[2, 3]]);
     const producer = new Producer<string, string>(sim.host('producer').env, SERVERS);
     const send = async (kind: string, count: number): Promise<void> => {
@@ -42,6 +49,7 @@ async function tell(
     if (autoOffsetReset === 'none') consumer.seek({ topic: TOPIC, partition: 0 }, 0);
     const before = await take(consumer, 15);
     assert.equal(before.at(-1), 'lost 4');
+    await beforeTruncation?.(servers);
     servers.kill(2);
     await servers.startBroker(3);
     await servers.until(
@@ -49,7 +57,7 @@ async function tell(
       async () => (await servers.partitions(TOPIC, 1))[0]?.leader === 3,
     );
     await send('new', 7);
-    await story(consumer);
+    await story(consumer, servers);
     await consumer.close();
     await producer.close();
     servers.end();
@@ -72,6 +80,34 @@ describe('a log that was cut off below the position of a consumer', () => {
         Array.from({ length: 7 }, (_, index) => `new ${index}`),
       );
     });
+  });
+
+  it('makes a consumer of the facade skip nothing of the batch in its handler', async () => {
+    const values = new Set<string>();
+    let release = (): void => undefined;
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    const start = async (servers: ClusterSimulation): Promise<void> => {
+      const kafka = new CompatKafka(servers.sim.host('facade').env, { brokers: ['broker-1:9092'] });
+      const consumer = kafka.consumer({ groupId: 'group', metadataMaxAge: 500 });
+      await consumer.subscribe({ topic: TOPIC, fromBeginning: true });
+      await consumer.run({
+        eachMessage: async ({ message }) => {
+          values.add(String(message.value));
+          await released;
+          if (values.has('new 6')) void consumer.disconnect();
+        },
+      });
+      await servers.until('the first message', async () => values.size > 0);
+    };
+    const check = async (_: unknown, servers: ClusterSimulation): Promise<void> => {
+      await servers.sim.advance(3000);
+      release();
+      await servers.until('the last message', async () => values.has('new 6'));
+      assert.equal([...values].filter((value) => value.startsWith('kept')).length, 10);
+    };
+    await tell('earliest', check, start);
   });
 
   it('is an error for who does not want to go on elsewhere, until it seeks', async () => {

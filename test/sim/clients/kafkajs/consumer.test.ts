@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { AssignerProtocol } from '../../../../src/clients/kafkajs/assigner-protocol.ts';
+import { logLevel } from '../../../../src/clients/kafkajs/constants.ts';
 import { cooperativeSticky } from '../../../../src/clients/kafkajs/cooperative-assigner.ts';
 import { roundRobin } from '../../../../src/clients/kafkajs/round-robin-assigner.ts';
 import type {
@@ -252,6 +253,58 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     await world.sim.advance(8000);
     await trial.consume();
     assert.deepEqual([trial.seen.length, heartbeats <= 1], [1, true]);
+  });
+
+  scenario('completes commits that were not awaited before it rejoins', 1, async (trial) => {
+    await trial.send({ messages: [{ value: 'a' }, { value: 'b' }] });
+    const { consumer } = member(trial);
+    const commits: Promise<void>[] = [];
+    await consumer.subscribe({ topic: trial.name, fromBeginning: true });
+    await consumer.run({
+      autoCommit: false,
+      eachBatch: async ({ batch: { topic, partition, messages } }) => {
+        await world.sleep(trial.name, 2000);
+        for (const { offset } of messages) {
+          await world.sleep(trial.name, 0);
+          commits.push(consumer.commitOffsets([{ topic, partition, offset: String(Number(offset) + 1) }]));
+        }
+      },
+    });
+    await world.sim.advance(500);
+    await trial.consume();
+    await Promise.all(commits);
+    assert.deepEqual([commits.length, trial.seen.length], [2, 0]);
+  });
+
+  scenario('accepts the heartbeat function of a batch from before a rebalance', 1, async (trial) => {
+    await trial.send();
+    const { consumer } = member(trial);
+    const heartbeats: (() => Promise<void>)[] = [];
+    await consumer.subscribe({ topic: trial.name, fromBeginning: true });
+    await consumer.run({ eachBatch: async ({ heartbeat }) => void heartbeats.push(heartbeat) });
+    await world.until('the batch', () => heartbeats.length === 1, 5000);
+    await trial.consume();
+    await assert.doesNotReject(Promise.all(heartbeats.map((heartbeat) => heartbeat())));
+  });
+
+  scenario('logs an offset that is out of range, and the loss of its membership', 1, async (trial) => {
+    await trial.send();
+    const errors: string[] = [];
+    const consumer = world
+      .kafka(trial.name, {
+        logLevel: logLevel.ERROR,
+        logCreator: () => (entry) => void errors.push(entry.log.message),
+      })
+      .consumer({ groupId: trial.name, sessionTimeout: 6000, heartbeatInterval: 500 });
+    consumers.push(consumer);
+    await consumer.subscribe({ topic: trial.name, fromBeginning: true });
+    await consumer.run({ eachMessage: () => world.sleep(trial.name, 8000) });
+    consumer.seek({ topic: trial.name, partition: 0, offset: '99' });
+    await world.sim.advance(10_000);
+    assert.deepEqual(errors, [
+      'Offset out of range, resetting to default offset',
+      'The coordinator is not aware of this member, re-joining the group',
+    ]);
   });
 
   scenario('crashes when the cluster is unreachable, and restarts', 1, async (trial) => {
