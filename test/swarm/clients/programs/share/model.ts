@@ -102,10 +102,12 @@ export class ShareModel {
 
   /** A record that was neither processed nor delivered as often as the limit allows. */
   unfinished(): string | undefined {
+    // The model sees a delayed response only if the delay ends before its broker or the run does.
+    const delayed = this.world.notes.filter((note) => note.includes('ShareFetch: delayed response')).length;
     return this.records()
       .map(({ log, offset }) => placeOf({ topic: log.topic, partition: log.partition, offset }))
       .find((place) => {
-        const count = (this.deliveryCounts.get(place) ?? 0) + this.lostResponses;
+        const count = (this.deliveryCounts.get(place) ?? 0) + this.lostResponses + delayed;
         return !this.finished.has(place) && count < this.rules.deliveryLimit;
       });
   }
