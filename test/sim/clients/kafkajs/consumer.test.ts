@@ -307,6 +307,16 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     ]);
   });
 
+  scenario('leaves its group when its assigner throws', 1, async (trial) => {
+    await trial.consume({
+      partitionAssigners: [
+        (config) => ({ ...roundRobin(config), assign: () => Promise.reject(new Error('failed')) }),
+      ],
+    });
+    const { groups } = await trial.admin().describeGroups([trial.name]);
+    assert.deepEqual(groups[0]?.members, []);
+  });
+
   scenario('crashes when the cluster is unreachable, and restarts', 1, async (trial) => {
     const { consumer, values, run } = member(trial, { sessionTimeout: 6000, retry: { retries: 1 } });
     const crashes: [string, boolean][] = [];

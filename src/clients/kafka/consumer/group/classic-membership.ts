@@ -187,7 +187,9 @@ export class ClassicMembership implements GroupMembership {
     this.attempt++;
     this.state = 'left';
     this.stopHeartbeats();
-    if (identity.memberId === '' || state === 'left' || state === 'failed') return;
+    if (identity.memberId === '' || state === 'left') return;
+    // After an error of the member's own, such as one of its assignor, the group is still waiting for it.
+    if (state === 'failed' && (this.failure instanceof BrokerError || isRefusal(this.failure))) return;
     const isTold = goodbye === 'if-dynamic' ? identity.groupInstanceId === null : goodbye === 'always';
     if (isTold) await this.tellLeaving(identity, reason);
     this.forgetMember();
