@@ -109,6 +109,7 @@ export class Cluster {
   private readonly coordinators = new Map<string, number>();
   private readonly listeners = new Set<(metadata: ClusterMetadata) => void>();
   private closed = false;
+  private readonly backoffs = new Set<() => void>();
 
   /** Connects when the first request is made. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
   constructor(env: Env, options: ClusterOptions) {
@@ -331,9 +332,24 @@ export class Cluster {
         const leftMs = endMs - clock.monotonicMs();
         if (!isTransient(error) || leftMs <= 0 || this.closed) throw error;
         const waitMs = backoffMs(random, retryBackoffMs, retryBackoffMaxMs, failures);
-        await pause(timers, Math.min(waitMs, leftMs), options.signal);
+        const delayMs = Math.min(waitMs, leftMs);
+        await (options.signal === undefined ? this.backOff(delayMs) : pause(timers, delayMs, options.signal));
       }
     }
+  }
+
+  /** Waits before a retry. It ends early on `close`, so that it does not keep the process alive. */
+  backOff(delayMs: number): Promise<void> {
+    if (this.closed) return Promise.resolve();
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        this.backoffs.delete(end);
+        resolve();
+      };
+      const timer = this.env.timers.after(delayMs, end);
+      this.backoffs.add(end);
+    });
   }
 
   /** Takes in leaders that an answer has told of (KIP-951), and the brokers that they are. */
@@ -347,6 +363,7 @@ export class Cluster {
     this.closed = true;
     this.pool.close();
     this.listeners.clear();
+    for (const end of this.backoffs) end();
   }
 
   private async takeMetadata(

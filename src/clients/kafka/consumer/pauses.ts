@@ -33,7 +33,7 @@ export class Pauses {
     const { cluster, subscription } = this.context;
     warnOfUnknown(cluster.env.log, 'pause', options, PAUSE_OPTIONS);
     const forMs = lengthOf(options);
-    for (const one of partitions) {
+    for (const one of listOf(partitions)) {
       const partition = subscription.get(one);
       partition.paused = true;
       if (forMs === undefined) this.endsMs.delete(partition);
@@ -45,7 +45,7 @@ export class Pauses {
   }
 
   resume(partitions: readonly TopicPartition[]): void {
-    for (const one of partitions) {
+    for (const one of listOf(partitions)) {
       const partition = this.context.subscription.get(one);
       partition.paused = false;
       this.endsMs.delete(partition);
@@ -64,6 +64,11 @@ export class Pauses {
       else this.context.drive(Math.min(leftMs, LONGEST_TIMER_MS));
     }
   }
+}
+
+function listOf(partitions: readonly TopicPartition[]): readonly TopicPartition[] {
+  if (Symbol.iterator in Object(partitions)) return partitions;
+  throw new KafkaError('INVALID_ARGUMENT', 'the partitions are not a list: give [{ topic, partition }]');
 }
 
 function lengthOf({ resumeAfter }: PauseOptions): number | undefined {

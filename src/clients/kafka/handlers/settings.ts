@@ -153,6 +153,7 @@ function retrySettings(options: RetryOptions): RetrySettings {
 }
 
 function checkNames(who: string, options: object, known: readonly string[]): void {
+  if (options === null) throw invalid(`the options of ${who} are null: give an object, or leave them out`);
   const unknown = Object.keys(options).find((name) => !known.includes(name));
   if (unknown === undefined) return;
   const meant = closestWord(unknown, known);

@@ -1,4 +1,3 @@
-import { pause } from '../../../base/pause.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { ProduceRequest, ProduceResponse } from '../../../wire/kafka/messages/00-produce.ts';
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
@@ -127,8 +126,9 @@ export class BrokerLane {
       // The pool backs off between attempts to connect, but is not asked for a broker without an address.
       else if (isKafkaError(error, 'BROKER_NOT_AVAILABLE')) {
         const { retryBackoffMs, retryBackoffMaxMs } = cluster.settings;
-        const { timers, random } = cluster.env;
-        await pause(timers, backoffMs(random, retryBackoffMs, retryBackoffMaxMs, ++this.absences));
+        await cluster.backOff(
+          backoffMs(cluster.env.random, retryBackoffMs, retryBackoffMaxMs, ++this.absences),
+        );
       } else await refresh();
     }
   }

@@ -1,5 +1,4 @@
 import { type Int64, toInt64 } from '../../../base/int64.ts';
-import { pause } from '../../../base/pause.ts';
 import { warnOfUnknown } from '../../../base/unknown-options.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
@@ -289,6 +288,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
    */
   async transaction<T>(work: (producer: this) => Promise<T>): Promise<T> {
     this.throwIfClosed();
+    if (typeof work !== 'function')
+      throw new KafkaError('INVALID_ARGUMENT', 'transaction needs a function: pass the work to do in it');
     const transactions = this.transactional();
     if (!this.isInTransaction && transactions.isUnsettled) await transactions.settle();
     this.throwIfClosed();
@@ -536,7 +537,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
         this.admission.proceed();
         // Batches that remain ask for an id again.
         if (this.accumulator.incomplete.size > 0)
-          await pause(this.env.timers, this.cluster.settings.retryBackoffMaxMs);
+          await this.cluster.backOff(this.cluster.settings.retryBackoffMaxMs);
       })
       .finally(() => {
         this.isAskingForId = false;

@@ -1,4 +1,3 @@
-import { pause } from '../../../base/pause.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { ShareFetchRequest, ShareFetchResponse } from '../../../wire/kafka/messages/78-share-fetch.ts';
 import {
@@ -385,7 +384,7 @@ export class ShareBroker {
     const delayMs = backoffMs(random, retryBackoffMs, retryBackoffMaxMs, failures);
     this.isResting = true;
     timers.soon(() => this.hooks.onIdle());
-    await pause(timers, delayMs);
+    await this.cluster.backOff(delayMs);
     this.isResting = false;
   }
 }

@@ -232,7 +232,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
       keepBytes(record, rawRecordAt(parcel.batch, record.offset));
       await this.letters.write(record, failure, call.signal);
     } else {
-      const outcome = action === 'reject' ? 'rejected' : 'released';
+      const outcome = action === 'reject' ? 'rejected' : 'released, or archived at the delivery limit';
       this.feed.cluster.env.log.warn(`the handler failed for ${placeOf(record)}, which is ${outcome}`, {
         deliveryCount: record.deliveryCount,
         error: reasonOf(failure.error),

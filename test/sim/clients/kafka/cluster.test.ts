@@ -45,6 +45,17 @@ describe('a client of a cluster', () => {
     });
   });
 
+  it('ends a retry backoff when it is closed', async () => {
+    await tell(async (cluster, { sim }) => {
+      const startMs = sim.nowMs;
+      const backoff = cluster.backOff(30_000);
+      await sim.advance(100);
+      cluster.close();
+      await Promise.all([backoff, cluster.backOff(30_000)]);
+      assert.equal(Math.round(sim.nowMs - startMs), 100);
+    });
+  });
+
   it('gives up on a topic that does not come', async () => {
     await tell(async (cluster) => {
       await assert.rejects(cluster.topic('nowhere', { timeoutMs: 500 }), (error) =>

@@ -367,6 +367,8 @@ describe('a member of a group', () => {
       assert.throws(() => reader.seek(partition, 2), /not assigned.*onAssigned/);
       assert.throws(() => reader.seek(partition, '2' as never), /offset is '2'/);
       assert.throws(() => reader.pause(['numbers'] as never), /give a partition as/);
+      assert.throws(() => reader.pause(partition as never), /not a list/);
+      await assert.rejects(async () => reader.run(() => {}, null as never), /options of run are null/);
     });
   });
 

@@ -1,5 +1,4 @@
 import { MalformedError } from '../../../../base/malformed-error.ts';
-import { pause } from '../../../../base/pause.ts';
 import { type Timer, together } from '../../../../env/timers.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { backoffMs, repeatBackoffMs } from '../../cluster/backoff.ts';
@@ -226,7 +225,7 @@ export class ClassicMembership implements GroupMembership {
     for (let failures = 0; ; ) {
       const repeatMs =
         failures > 0 ? 0 : repeatBackoffMs(env.random, settings, ++this.joins, IMMEDIATE_JOINS);
-      if (repeatMs > 0) await pause(env.timers, repeatMs);
+      if (repeatMs > 0) await this.cluster.backOff(repeatMs);
       if (attempt !== this.attempt) return;
       try {
         const assignment = await this.joinOnce(attempt, reason);
@@ -252,7 +251,7 @@ export class ClassicMembership implements GroupMembership {
         failures = isRebalance(error) ? 0 : failures + 1;
         if (failures > 0) this.hooks?.onRetry();
         const waitMs = backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, failures);
-        if (failures > 0) await pause(env.timers, waitMs);
+        if (failures > 0) await this.cluster.backOff(waitMs);
       }
     }
   }
