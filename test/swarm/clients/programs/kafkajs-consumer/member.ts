@@ -35,6 +35,8 @@ export class Member {
   readonly topics = new Set<string>();
   /** Of the last `GROUP_JOIN`; empty during an eager rebalance and after a stop. */
   assigned: readonly TopicPartition[] = [];
+  /** The partitions whose handlers are running. */
+  readonly active = new Set<string>();
   autoCommit = true;
   delivered = 0;
   /** Grows whenever the assignment may change. */
@@ -45,7 +47,6 @@ export class Member {
   /** By partition, where processing must continue. Unknown until a handler or a seek has set it in this epoch. */
   private readonly cursors = new Map<string, number>();
   private readonly seeks = new Map<string, number>();
-  private readonly active = new Set<string>();
   private syncedGeneration = 0;
   private generation = 0;
   private isStable = false;

@@ -234,7 +234,8 @@ class GroupRun implements ProgramRun {
         waiting.get(key)?.overtakes.clear();
         if (Number(payload.lastOffset) + 1 >= (world.log(payload)?.end ?? 0)) waiting.delete(key);
         for (const [other, { place, overtakes }] of waiting) {
-          if (other === key || world.leaderOf(place) !== world.leaderOf(payload)) continue;
+          if (other === key || member.active.has(other) || world.leaderOf(place) !== world.leaderOf(payload))
+            continue;
           const count = getOrPut(overtakes, key, () => 0) + 1;
           overtakes.set(key, count);
           if (count > MAX_OVERTAKES)
