@@ -16,12 +16,14 @@ export interface ConsumerContext {
   drive(delayMs?: number): void;
   /** Something may be there for who waits for records. */
   wake(): void;
-  /** Who asks for records next is told of this. */
-  fail(error: unknown): void;
+  /** Who asks for records next is told of this. `topic` is given when the error concerns only that topic. */
+  fail(error: unknown, topic?: string): void;
   /** What is known of the cluster is outdated. */
   refreshMetadata(): void;
   /** @internal Replaces `autoOffsetReset`: kafkajs has a policy per topic. */
   resetPolicyOf?(topic: string): OffsetReset;
   /** @internal The position is about to be reset, because the log does not have it. */
   onOutOfRange?(partition: TopicPartition): void;
+  /** @internal The log was truncated below the position; to `endOffset`, if that is known. */
+  onTruncated?(partition: TopicPartition, endOffset: number | undefined): void;
 }

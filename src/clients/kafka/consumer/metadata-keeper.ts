@@ -20,7 +20,7 @@ export class MetadataKeeper {
   private readonly subscription: Subscription;
   private readonly options: KeeperOptions;
   private readonly refreshed: () => void;
-  private readonly fail: (error: unknown) => void;
+  private readonly fail: (error: unknown, topic?: string) => void;
   private readonly everySoOften: Timer;
   private running = false;
   /** Was asked for again while a request was under way. */
@@ -31,7 +31,10 @@ export class MetadataKeeper {
   constructor(
     cluster: Cluster,
     subscription: Subscription,
-    options: KeeperOptions & { readonly refreshed: () => void; readonly fail: (error: unknown) => void },
+    options: KeeperOptions & {
+      readonly refreshed: () => void;
+      readonly fail: (error: unknown, topic?: string) => void;
+    },
   ) {
     this.cluster = cluster;
     this.subscription = subscription;
@@ -94,7 +97,7 @@ export class MetadataKeeper {
           errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ||
           errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION
         )
-          this.fail(new BrokerError(errorCode, `topic ${topic}`));
+          this.fail(new BrokerError(errorCode, `topic ${topic}`), topic);
       }
       subscription.matchPattern(metadata, this.options.excludeInternalTopics);
       this.refreshed();

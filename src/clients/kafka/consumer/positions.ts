@@ -207,6 +207,7 @@ export class Positions {
 
   /** The log was cut off below the position: records that were handed out are gone (KIP-320). */
   private truncate(partition: AssignedPartition, endOffset: number | undefined): void {
+    this.context.onTruncated?.(partition, endOffset);
     const autoOffsetReset = this.policyOf(partition);
     if (autoOffsetReset === 'none') {
       this.hold(partition);
@@ -239,7 +240,7 @@ export class Positions {
     if (cluster.isClosed) return;
     for (const { partition } of failures) backOff(cluster, partition);
     const fatal = failures.find(({ error }) => !isRetriable(error));
-    if (fatal !== undefined) this.context.fail(fatal.error);
+    if (fatal !== undefined) this.context.fail(fatal.error, fatal.partition.topic);
     if (failures.some(({ error }) => error instanceof BrokerError || isKafkaError(error, 'UNREACHABLE'))) {
       this.context.refreshMetadata();
     }

@@ -111,9 +111,19 @@ export async function setOffsets(
     `Invalid topic ${topic} (${typeof topic}), the topic name has to be a String or a RegExp`,
   );
   check(Array.isArray(partitions), 'Invalid partitions');
+  for (const { offset } of partitions)
+    check(isLong(offset), `Invalid offset, expected a long received ${offset}`);
   const count = (await calls.partitionsOf(topic)).length;
   const existing = partitions.filter(({ partition }) => partition >= 0 && partition < count);
   await commit(calls, groupId, topic, existing);
+}
+
+function isLong(offset: string): boolean {
+  try {
+    return BigInt.asIntN(64, BigInt(offset)) === BigInt(offset);
+  } catch {
+    return false;
+  }
 }
 
 export async function resetOffsets(

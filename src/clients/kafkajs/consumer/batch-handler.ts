@@ -1,6 +1,8 @@
+import { pause as sleep } from '../../../base/pause.ts';
 import type { AssignedPartition, FetchedChunk } from '../../kafka/consumer/assigned-partition.ts';
 import { isOfMembership } from '../error-kinds.ts';
 import { KafkaJSError } from '../errors.ts';
+import { MIN_BACKOFF_MS, retryPauseMs } from '../retrier.ts';
 import type { BatchFacts, EachBatchPayload } from '../types/consumer.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import { FetchedBatch } from './fetched-batch.ts';
@@ -55,8 +57,10 @@ export class BatchHandler {
       const duration = env.clock.nowMs() - startMs;
       instrumentation.emit(instrumentation.events.END_BATCH_PROCESS, { ...facts, duration });
     } catch (error) {
-      // From `heartbeat()` or a commit. The membership has seen the error and rejoins.
       if (!isOfMembership(error)) throw error;
+      // As in kafkajs, no membership error counts as a retry. After its own the member rejoins, which is backoff enough.
+      if (!this.member.hasThrown(error))
+        await sleep(env.timers, Math.max(MIN_BACKOFF_MS, retryPauseMs(env, settings.retry, 1)));
     } finally {
       this.end();
       if (run.autoCommit) await this.member.commits.commitResolved();
@@ -156,7 +160,8 @@ export class BatchHandler {
   }
 
   private logged(error: unknown, handler: string, offset: string | null): unknown {
-    if (error instanceof KafkaJSError) return error;
+    const isForeign = isOfMembership(error) && !this.member.hasThrown(error);
+    if (error instanceof KafkaJSError && !isForeign) return error;
     const { topic, partition } = this.partition;
     const stack = error instanceof Error ? error.stack : undefined;
     this.context.settings.logger

@@ -29,7 +29,7 @@ export interface MemberOwner {
   readonly isRunning: boolean;
   wake(): void;
   joined(): void;
-  fail(error: unknown): void;
+  fail(error: unknown, topic?: string): void;
   /** A join or a heartbeat has failed with an error that the membership retries. */
   coordinatorFailed(): void;
 }
@@ -53,6 +53,7 @@ export class GroupMember implements MembershipHost {
   private readonly assigner: AssignerAdapter;
   /** Every partition that was ever assigned, as `topic-partition`. */
   private readonly everOwned = new Set<string>();
+  private readonly ownErrors = new WeakSet<Error>();
   private turning: Promise<void> | undefined;
   /** When the current rebalance began. Undefined while the group is stable. */
   private joinStartMs: number | undefined;
@@ -85,6 +86,13 @@ export class GroupMember implements MembershipHost {
       assignment: this.assigner,
       onHeartbeat: () => this.heartbeatSucceeded(),
       onRetry: () => owner.coordinatorFailed(),
+      onPollTimeout: () =>
+        settings.logger
+          .namespace('Runner')
+          .warn(
+            'Leaving the group: a handler has neither returned nor called heartbeat() within sessionTimeout',
+            { groupId, sessionTimeout: sessionTimeoutMs },
+          ),
     });
     this.membership = membership;
     this.offsets = new CommittedOffsets({
@@ -143,14 +151,29 @@ export class GroupMember implements MembershipHost {
   async heartbeat(partition: AssignedPartition | undefined): Promise<void> {
     await this.progressed(this.settings.env.clock.monotonicMs());
     if (this.settings.isCooperative || partition === undefined) return;
-    if (partition.gone) throw protocolError(ErrorCode.UNKNOWN_MEMBER_ID);
+    if (partition.gone) throw this.own(protocolError(ErrorCode.UNKNOWN_MEMBER_ID));
     if (!this.revoked.has(partition)) return;
     if (this.run.autoCommit) await this.commits.commitResolved();
-    throw protocolError(ErrorCode.REBALANCE_IN_PROGRESS);
+    throw this.own(protocolError(ErrorCode.REBALANCE_IN_PROGRESS));
   }
 
-  /** Commits offsets that the application gives. A coordinator does not check who owns a partition, so the member does. */
-  async commit(topics: readonly OffsetsToCommit[]): Promise<void> {
+  /** Commits offsets that the application gives. */
+  commit(topics: readonly OffsetsToCommit[]): Promise<void> {
+    return this.commitOwned(topics).catch((error: Error) => Promise.reject(this.own(error)));
+  }
+
+  /** Whether the error is from this member's `heartbeat` or `commit`, and not from another client that a handler uses. */
+  hasThrown(error: unknown): boolean {
+    return error instanceof Error && this.ownErrors.has(error);
+  }
+
+  private own(error: Error): Error {
+    this.ownErrors.add(error);
+    return error;
+  }
+
+  /** A coordinator does not check who owns a partition, so the member does. */
+  private async commitOwned(topics: readonly OffsetsToCommit[]): Promise<void> {
     const { groupId, isCooperative, logger } = this.settings;
     const keys = topics.flatMap(({ topic, partitions }) =>
       partitions.map(({ partition }) => `${topic}-${partition}`),
@@ -193,8 +216,8 @@ export class GroupMember implements MembershipHost {
     this.owner.wake();
   }
 
-  fail(error: unknown): void {
-    this.owner.fail(error);
+  fail(error: unknown, topic?: string): void {
+    this.owner.fail(error, topic);
   }
 
   metadataRefreshed(): void {

@@ -1,3 +1,4 @@
+import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
 import { consumerSettings } from '../../kafka/consumer/consumer-options.ts';
@@ -15,7 +16,7 @@ export interface CoreOwner {
   readonly subscription: Subscription;
   readonly offsets: CommittedOffsets;
   wake(): void;
-  fail(error: unknown): void;
+  fail(error: unknown, topic?: string): void;
   metadataRefreshed(): void;
 }
 
@@ -27,23 +28,27 @@ export class NativeCore {
   private readonly driver: Driver;
   /** The start of each fetch in flight, by broker. */
   private readonly fetches = new Map<number, number>();
+  private readonly topicIds = new Map<string, string>();
   private isClosed = false;
 
   constructor(cluster: Cluster, settings: ConsumerSettings, owner: CoreOwner) {
     const { subscription } = owner;
     const { env, groupId } = settings;
     this.settings = settings;
+    this.logRecreatedTopics(cluster, subscription);
     const native = consumerSettings({ bootstrapServers: [], groupId, ...settings.fetch }, env.log);
-    const fail = (error: unknown): void => owner.fail(error);
+    const fail = (error: unknown, topic?: string): void => owner.fail(error, topic);
     this.metadata = new MetadataKeeper(cluster, subscription, {
       ...native,
       refreshed: () => {
+        this.logRecreatedTopics(cluster, subscription);
         owner.metadataRefreshed();
         this.drive();
       },
       fail,
       isHalted: () => this.isClosed,
     });
+    const log = settings.logger.namespace('ConsumerGroup');
     const context: ConsumerContext = {
       cluster,
       settings: native,
@@ -55,10 +60,10 @@ export class NativeCore {
       fail,
       refreshMetadata: () => this.refreshMetadata(),
       resetPolicyOf: (topic) => (settings.fromBeginning.get(topic) === true ? 'earliest' : 'latest'),
+      onTruncated: ({ topic, partition }, endOffset) =>
+        log.warn('The log was truncated below the consumed offset', { topic, partition, endOffset, groupId }),
       onOutOfRange: ({ topic, partition }) =>
-        settings.logger
-          .namespace('ConsumerGroup')
-          .error('Offset out of range, resetting to default offset', { topic, partition, groupId }),
+        log.error('Offset out of range, resetting to default offset', { topic, partition, groupId }),
     };
     this.fetcher = new Fetcher(context, {
       mayFetch: (partitions) => this.mayFetch(partitions),
@@ -109,6 +114,18 @@ export class NativeCore {
       partitions.every(({ bufferedBytes }) => bufferedBytes === 0) ||
       partitions.some((partition) => partition.fetchOffset < partition[end])
     );
+  }
+
+  /** By topic id, because a rebalance while the topic is missing drops the state of its partitions. */
+  private logRecreatedTopics({ metadata }: Cluster, { topics }: Subscription): void {
+    const { logger, groupId } = this.settings;
+    for (const topic of topics) {
+      const topicId = metadata.topics.get(topic)?.topicId ?? ZERO_UUID;
+      if (topicId === ZERO_UUID) continue;
+      if (topicId !== (this.topicIds.get(topic) ?? topicId))
+        logger.namespace('ConsumerGroup').warn('The topic was deleted and recreated', { topic, groupId });
+      this.topicIds.set(topic, topicId);
+    }
   }
 
   private fetchStarted(nodeId: number): void {

@@ -7,6 +7,7 @@ import { KafkaJSError, KafkaJSNotImplemented } from '../errors.ts';
 import { Bail, createRetrier, type Retrier } from '../retrier.ts';
 import { BatchHandler } from './batch-handler.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
+import { DeniedTopics } from './denied-topics.ts';
 import { GroupMember, type MemberOwner } from './group-member.ts';
 import type { OffsetsToCommit } from './offset-commits.ts';
 import { PausedPartitions } from './paused-partitions.ts';
@@ -40,7 +41,7 @@ export class Runner implements MemberOwner {
   private readonly sleepers: Sleepers;
   /** Calls of `seek` before there is a member. */
   private readonly earlySeeks: [topic: string, partition: number, offset: number][] = [];
-  private readonly deniedSubjects = new Set<string>();
+  private readonly denied: DeniedTopics;
   /** From the first assignment until the member leaves. */
   private isMember = false;
   /** The error that the next retry is for. */
@@ -58,6 +59,7 @@ export class Runner implements MemberOwner {
     this.run = run;
     this.onCrash = onCrash;
     this.retrier = createRetrier(settings.env, settings.retry);
+    this.denied = new DeniedTopics(settings.fetch.fetchMaxWaitMs);
     this.sleepers = new Sleepers(settings.env);
   }
 
@@ -112,15 +114,19 @@ export class Runner implements MemberOwner {
     this.started();
   }
 
-  fail(thrown: unknown): void {
+  fail(thrown: unknown, topic?: string): void {
     const error = converted(thrown);
-    if (hasType(error, 'TOPIC_AUTHORIZATION_FAILED') && this.settings.fromBeginning.size > 1) {
-      const { message } = thrown as Error;
-      const subject = message.replace(/ at offset \d+/, '');
-      if (!this.deniedSubjects.has(subject))
-        this.settings.logger.namespace('Runner').error(message, { groupId: this.settings.groupId });
-      this.deniedSubjects.add(subject);
-    } else if (!this.isMember || this.member?.hasFailed === true) this.crash(error);
+    const { member } = this;
+    if (hasType(error, 'TOPIC_AUTHORIZATION_FAILED') && topic !== undefined && member !== undefined) {
+      const { env, logger, groupId } = this.settings;
+      const nowMs = env.clock.monotonicMs();
+      const isLogged = this.denied.has(topic, nowMs);
+      if (!this.denied.add(topic, nowMs, member.subscription)) {
+        if (!isLogged) logger.namespace('Runner').error((thrown as Error).message, { groupId, topic });
+        return;
+      }
+    }
+    if (!this.isMember || member?.hasFailed === true) this.crash(error);
     else this.retryFor(error, '');
   }
 
@@ -128,13 +134,19 @@ export class Runner implements MemberOwner {
   coordinatorFailed(): void {
     if (this.isCheckingCoordinator || !this.isRunning) return;
     this.isCheckingCoordinator = true;
-    const { cluster, groupId } = this.settings;
-    this.retrier(async () => {
-      if (!this.isRunning) return;
-      await cluster.live
-        .coordinatorOf('group', groupId)
-        .catch((error: unknown) => Promise.reject(converted(error)));
-    }).then(
+    const { env, cluster, groupId } = this.settings;
+    const find = (): Promise<void> =>
+      createRetrier(
+        env,
+        cluster.options.retry,
+      )(async () => {
+        if (!this.isRunning) return;
+        await cluster.live
+          .coordinatorOf('group', groupId)
+          .catch((error: unknown) => Promise.reject(converted(error)));
+      });
+    // As in kafkajs, the client's `retry` applies, and a running consumer wraps the error in a KafkaJSNonRetriableError.
+    (this.isMember ? this.retrier(find) : find()).then(
       () => {
         this.isCheckingCoordinator = false;
       },

@@ -328,6 +328,6 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     world.sim.network.heal();
     await trial.send();
     await world.until('the message', () => values.length === 1);
-    assert.deepEqual(crashes[0], ['KafkaJSNumberOfRetriesExceeded', true]);
+    assert.deepEqual(crashes[0], ['KafkaJSNonRetriableError', true]);
   });
 });

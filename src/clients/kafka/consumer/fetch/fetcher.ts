@@ -408,6 +408,7 @@ export class Fetcher {
     } else if (!ASK_AGAIN.has(errorCode)) {
       this.context.fail(
         new BrokerError(errorCode, `fetch of ${partition} at offset ${partition.fetchOffset}`),
+        partition.topic,
       );
     }
   }

@@ -29,4 +29,6 @@ export interface ClassicHooks {
   onHeartbeat(): void;
   /** A join or a heartbeat has failed and will be retried. */
   onRetry(): void;
+  /** The member leaves because `maxPollIntervalMs` has elapsed. Replaces the warning in the log. */
+  onPollTimeout(): void;
 }

@@ -431,7 +431,8 @@ export class ClassicMembership implements GroupMembership {
     const { identity } = this;
     const { maxPollIntervalMs } = this.options;
     const reason = `no record was asked for within maxPollIntervalMs (${maxPollIntervalMs} ms)`;
-    this.cluster.env.log.warn(`left group ${identity.groupId}: ${reason}`);
+    if (this.hooks === undefined) this.cluster.env.log.warn(`left group ${identity.groupId}: ${reason}`);
+    else this.hooks.onPollTimeout();
     this.attempt++;
     this.lose(reason);
     if (identity.groupInstanceId === null) await this.tellLeaving(identity, reason);
