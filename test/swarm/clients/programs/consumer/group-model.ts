@@ -51,6 +51,15 @@ export class GroupModel {
     return log.next(from, this.shape.isolation);
   }
 
+  /** Where a consumer continues to deliver `record` again: unparsable records just before it are tried again too. */
+  rewoundTo({ log, offset }: ModelRecord): number {
+    for (let from = offset; from > 0; from--) {
+      const before = this.next(log, from - 1);
+      if (before?.offset === from - 1 && !this.unparsable.has(before.value)) return from;
+    }
+    return 0;
+  }
+
   /** The first record below `end` that is neither processed nor skipped on purpose. */
   firstUnprocessed(log: PartitionLog, end = log.end, key?: string | null): ModelRecord | undefined {
     let record = this.next(log, this.skippedBelow.get(nameOf(log)) ?? 0);

@@ -111,8 +111,10 @@ class PollingMember extends Member {
   private beginRead(): void {
     if (!this.isLeft) this.processReturned();
     else {
-      for (const [{ offset, log }, owned] of this.returned)
-        if (owned.log === log) Object.assign(owned, { from: Math.min(owned.from, offset), isExact: false });
+      for (const [record, owned] of this.returned) {
+        const from = Math.min(owned.from, this.context.model.rewoundTo(record));
+        if (owned.log === record.log) Object.assign(owned, { from, isExact: false });
+      }
     }
     this.isLeft = false;
   }
