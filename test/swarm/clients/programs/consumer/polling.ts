@@ -1,4 +1,5 @@
 import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
+import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { CallbackError } from '../../client-process.ts';
 import { inRange, pick } from '../../draw.ts';
@@ -84,9 +85,18 @@ class PollingMember extends Member {
   }
 
   private read(call: () => Promise<readonly Delivered[]>): Promise<readonly Delivered[]> {
-    this.inOrder(() => this.beginRead());
+    let wasLeft = false;
+    this.inOrder(() => {
+      wasLeft = this.isLeft;
+      this.beginRead();
+    });
     const before = this.lastRead;
-    const read = call().then(async (records) => {
+    const called = call();
+    called.catch((error: unknown) => {
+      // Another read is pending, so this one was refused and has changed nothing.
+      if (isKafkaError(error, 'INVALID_STATE')) this.isLeft ||= wasLeft;
+    });
+    const read = called.then(async (records) => {
       if (records.length === 0) return records;
       // Two reads of one turn may resolve in either order.
       await before;
