@@ -108,7 +108,9 @@ class GroupRun<M extends Member> implements ProgramRun {
 
   async settle(): Promise<void> {
     const { world } = this;
-    const loops = this.apps.map((app) => this.readToTheEnd(app).catch((error: unknown) => world.fail(error)));
+    const loops = this.apps
+      .flatMap((app) => [this.staySubscribed(app), this.readToTheEnd(app)])
+      .map((loop) => loop.catch((error: unknown) => world.fail(error)));
     await world.eventually('every partition has one owner and is read to its end', () => this.missing());
     this.isSettled = true;
     const closed = this.apps.map(({ member }) =>
@@ -268,14 +270,31 @@ class GroupRun<M extends Member> implements ProgramRun {
     ];
   }
 
-  /** Reads as an application does that handles every error. The last subscription of the script stays in force. */
+  /**
+   * Reads all topics once an `unsubscribe` has ended; otherwise the last subscription of the script stays in force.
+   * This is a loop of its own because `unsubscribe` does not end a `run`.
+   */
+  private async staySubscribed(app: App<M>): Promise<void> {
+    while (!this.isSettled) {
+      const { member } = app;
+      const isIdle = this.isManual
+        ? member.owned.size === 0 || member.isUnassigned
+        : member.topics === undefined;
+      try {
+        if (isIdle && !member.isUnsubscribing && !member.isClosed) this.readAll(member);
+      } catch (error) {
+        this.ignore(error);
+      }
+      await app.process.sleep(200);
+    }
+  }
+
+  /** Reads as an application does that handles every error. */
   private async readToTheEnd(app: App<M>): Promise<void> {
     while (!this.isSettled) {
       if (app.member.isClosed) this.replace(app);
       const { member } = app;
       try {
-        const isIdle = this.isManual ? member.owned.size === 0 : member.topics === undefined;
-        if (isIdle && !member.isUnsubscribing) this.readAll(member);
         member.resume(member.consumer.paused());
         await member.readOn();
       } catch (error) {

@@ -38,6 +38,8 @@ export abstract class Member {
   /** The topics of the last `subscribe`; undefined after `unsubscribe`. */
   topics: readonly string[] | undefined;
   isClosed = false;
+  /** From `unsubscribe` to the next `assign`. In a handler `unsubscribe` resolves before the partitions are gone. */
+  isUnassigned = false;
   /** By partition name. */
   readonly owned = new Map<string, Owned>();
   /** Names of the partitions whose position a ListOffsets response may have moved forward. */
@@ -71,6 +73,9 @@ export abstract class Member {
 
   assign(partitions: readonly TopicPartition[]): void {
     this.consumer.assign(partitions);
+    // `assign` throws until `unsubscribe` has ended.
+    if (this.isUnassigned) this.inOrder(() => this.owned.clear());
+    this.isUnassigned = false;
     this.inOrder(() => {
       const names = new Set(partitions.map(nameOf));
       for (const name of this.owned.keys()) if (!names.has(name)) this.owned.delete(name);
@@ -85,6 +90,7 @@ export abstract class Member {
         this.inOrder(() => this.owned.clear());
     };
     this.topics = undefined;
+    this.isUnassigned = true;
     this.unsubscribes++;
     forget();
     await done.finally(() => {
