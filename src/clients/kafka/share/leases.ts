@@ -28,7 +28,7 @@ export class Leases<K, V> {
   /** Whether `renew` was said since the last `collect`. */
   isRenewalAsked = false;
   private readonly given = new Map<string, Lease<K, V>>();
-  private renewed: Lease<K, V>[] = [];
+  private readonly renewed: Lease<K, V>[] = [];
   private renewing = 0;
   private readonly onRenewed: () => void;
 
@@ -107,10 +107,9 @@ export class Leases<K, V> {
     return [...groups.values()].map(({ acknowledgements }) => acknowledgements);
   }
 
-  /** Records whose locks have begun anew, in hand again. */
-  takeRenewed(): ConsumerRecord<K, V>[] {
-    const renewed = this.renewed;
-    this.renewed = [];
+  /** Hands out up to `max` records whose locks have been renewed. They have to be acknowledged again. */
+  takeRenewed(max: number): ConsumerRecord<K, V>[] {
+    const renewed = this.renewed.splice(0, max);
     for (const { record, origin } of renewed) this.give(record, origin);
     return renewed.map(({ record }) => record);
   }

@@ -381,7 +381,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       this.ensureOpen();
       deliveries.throwFailure();
       const records = leases.hasRenewals
-        ? leases.takeRenewed()
+        ? leases.takeRenewed(max)
         : deliveries.take(max, (record, { batch }) => leases.give(record, batch));
       if (records.length > 0) {
         sendOff();

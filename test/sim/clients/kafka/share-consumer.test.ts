@@ -522,6 +522,23 @@ describe('a share consumer that is told what becomes of a record', () => {
       assert.equal((await take(consumer))[0], record);
     });
   });
+
+  it('keeps the renewed records that a loop has not reached for the next call', async () => {
+    await tell(async ({ witness, append, member }) => {
+      await append(0, 3);
+      const consumer = member({ acknowledgementMode: 'explicit' });
+      for (const record of await take(consumer)) consumer.acknowledge(record, 'renew');
+      for await (const record of consumer) {
+        consumer.acknowledge(record);
+        break;
+      }
+      const rest = await take(consumer);
+      assert.deepEqual(offsetsOf(rest), [1, 2]);
+      for (const record of rest) consumer.acknowledge(record);
+      await consumer.commit();
+      assert.equal(witness.count('accepted'), 3);
+    });
+  });
 });
 
 describe('the settings of a share group', () => {
