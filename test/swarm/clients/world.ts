@@ -68,6 +68,8 @@ export class World {
   readonly processes: ClientProcess[] = [];
   /** Called with each request of a process and the response that it gets, injected errors included. */
   readonly requestListeners: ((exchange: Exchange) => void)[] = [];
+  /** Called with each response that a broker produces for a process, before a fault delays or drops it. */
+  readonly servedListeners: ((apiKey: number, response: unknown) => void)[] = [];
   /** The steps that have run and their outcomes, for the report of a failed seed. */
   readonly notes: string[] = [];
   /** The script and the faults have ended. */
@@ -202,7 +204,15 @@ export class World {
         for (const listener of this.requestListeners) listener(exchange);
         return response;
       };
-      const response = this.requestFaults.intercept(request, context, next, wait);
+      const observeServed = (response: unknown): unknown => {
+        for (const listener of this.servedListeners) listener(apiKey, response);
+        return response;
+      };
+      const serve: typeof next = (...changed) => {
+        const served = next(...changed);
+        return served instanceof Promise ? served.then(observeServed) : observeServed(served);
+      };
+      const response = this.requestFaults.intercept(request, context, serve, wait);
       return response instanceof Promise ? response.then(observe) : observe(response);
     };
   }

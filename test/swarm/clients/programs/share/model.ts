@@ -44,15 +44,17 @@ export class ShareModel {
   private readonly finished = new Set<string>();
   /** By value: the delivery count with which a program first got the record. */
   private readonly firstDeliveries = new Map<string, number>();
-  /** By place: the highest delivery count in a response. */
+  /** By place: the highest delivery count in a broker's response, even if that was then delayed or lost. */
   private readonly deliveryCounts = new Map<string, number>();
-  /** Fetches whose response the model has not seen. Each may have used up a delivery. */
-  private lostResponses = 0;
 
   constructor(world: World, rules: GroupRules) {
     this.world = world;
     this.rules = rules;
     world.requestListeners.push((exchange) => this.see(exchange));
+    world.servedListeners.push((apiKey, response) => {
+      if (apiKey === ApiKey.ShareFetch && typeof response === 'object')
+        this.countDeliveries(response as Infer<typeof ShareFetchResponse>);
+    });
   }
 
   /** Whether the script has had anything but API calls and writes so far. */
@@ -102,25 +104,23 @@ export class ShareModel {
 
   /** A record that was neither processed nor delivered as often as the limit allows. */
   unfinished(): string | undefined {
-    // The model sees a delayed response only if the delay ends before its broker or the run does.
-    const delayed = this.world.notes.filter((note) => note.includes('ShareFetch: delayed response')).length;
     return this.records()
       .map(({ log, offset }) => placeOf({ topic: log.topic, partition: log.partition, offset }))
-      .find((place) => {
-        const count = (this.deliveryCounts.get(place) ?? 0) + this.lostResponses + delayed;
-        return !this.finished.has(place) && count < this.rules.deliveryLimit;
-      });
+      .find(
+        (place) =>
+          !this.finished.has(place) && (this.deliveryCounts.get(place) ?? 0) < this.rules.deliveryLimit,
+      );
   }
 
   private see({ apiKey, request, response }: Exchange): void {
     if (apiKey !== ApiKey.ShareFetch && apiKey !== ApiKey.ShareAcknowledge) return;
     this.checkAcknowledgements(request as Infer<typeof ShareFetchRequest>);
-    if (typeof response !== 'object') {
-      if (apiKey === ApiKey.ShareFetch) this.lostResponses++;
-      return;
-    }
-    const { errorCode, responses = [] } = response as Partial<Infer<typeof ShareFetchResponse>>;
+    if (typeof response !== 'object') return;
+    const { errorCode } = response as Partial<Infer<typeof ShareFetchResponse>>;
     if (errorCode === ErrorCode.INVALID_REQUEST) this.world.violate('requests are valid', 'INVALID_REQUEST');
+  }
+
+  private countDeliveries({ responses = [] }: Partial<Infer<typeof ShareFetchResponse>>): void {
     for (const { topicId, partitions } of responses) {
       for (const { partitionIndex, acquiredRecords = [] } of partitions) {
         for (const { firstOffset, lastOffset, deliveryCount } of acquiredRecords) {
