@@ -121,7 +121,8 @@ class TransformRun implements ProgramRun {
     const replaceProducer = async (): Promise<void> => {
       const clients = current();
       await clients.consumer.stop();
-      if (this.world.isCalm) return;
+      // Promise reactions of a process that was killed in this turn still run.
+      if (this.world.isCalm || !app.clients.includes(clients)) return;
       void clients.producer.close(closing);
       clients.producer = new Producer(process.env, app.producerOptions);
       await transform(clients);
