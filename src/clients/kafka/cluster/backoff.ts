@@ -27,3 +27,19 @@ export function repeatBackoffMs(
   if (attempt <= immediate) return 0;
   return backoffMs(random, settings.retryBackoffMs, settings.retryBackoffMaxMs, attempt - immediate);
 }
+
+/**
+ * When a partition is retried after `delayMs`, rounded to a multiple of `retryBackoffMs`. Without the rounding, jitter would give
+ * each failing partition a request of its own.
+ */
+export function partitionRetryAtMs(
+  nowMs: number,
+  delayMs: number,
+  { retryBackoffMs }: RetrySettings,
+): number {
+  if (delayMs === 0 || retryBackoffMs === 0) return nowMs + delayMs;
+  return (
+    Math.max(Math.round((nowMs + delayMs) / retryBackoffMs), Math.floor(nowMs / retryBackoffMs) + 1) *
+    retryBackoffMs
+  );
+}

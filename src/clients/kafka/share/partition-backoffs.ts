@@ -1,6 +1,6 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Timer } from '../../../env/timers.ts';
-import { backoffMs } from '../cluster/backoff.ts';
+import { backoffMs, partitionRetryAtMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { partitionKey, type SharePartition } from './share-partition.ts';
 
@@ -50,7 +50,9 @@ export class PartitionBackoffs {
       this.onOver();
     };
     failures.timer?.cancel();
-    failures.timer = env.timers.after(delayMs, over, { inBackground: true });
+    failures.timer = env.timers.after(partitionRetryAtMs(nowMs, delayMs, settings) - nowMs, over, {
+      inBackground: true,
+    });
     return failures.count >= PERSISTENT_COUNT && nowMs - failures.sinceMs >= PERSISTENT_MS;
   }
 

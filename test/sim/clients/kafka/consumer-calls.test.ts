@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { HandlerWorld, numbered } from './handler-world.ts';
 
 describe('a consumer', () => {
@@ -41,6 +43,29 @@ describe('a consumer', () => {
       const c = join('c');
       await world.until(() => c.assignment().length === 1);
       assert.equal(a.assignment().length, 1);
+    }));
+
+  it('retries many failing partitions together', () =>
+    HandlerWorld.tell(async (world) => {
+      let requests = 0;
+      const partitions = Array.from({ length: 40 }, (_, partition) => ({ topic: 'wide', partition }));
+      await world.servers.createTopic(
+        'wide',
+        partitions.map(() => [1]),
+      );
+      world.servers.interceptors.push(async (_request, { apiKey }, next) => {
+        const response = await next();
+        if (apiKey !== ApiKey.OffsetFetch) return response;
+        requests++;
+        return {
+          groups: [{ groupId: 'group', errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, topics: [] }],
+        };
+      });
+      const consumer = world.member('a', { retryBackoffMs: 100, retryBackoffMaxMs: 100 });
+      await consumer.unsubscribe();
+      consumer.assign(partitions);
+      await consumer.poll({ timeoutMs: 3000 });
+      assert.ok(requests > 10 && requests < 40, `${requests} requests`);
     }));
 
   it('keeps a subscription that follows an unsubscribe that was not awaited', () =>
