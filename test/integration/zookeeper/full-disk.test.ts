@@ -57,10 +57,10 @@ describe('a server of three whose disk is full', { timeout: 240_000 }, () => {
         }
       }
 
-      async function allServe(): Promise<(string | undefined)[]> {
+      async function allServe(ids = [1, 2, 3]): Promise<(string | undefined)[]> {
         const deadlineMs = performance.now() + PATIENCE_MS;
         for (;;) {
-          const states = await Promise.all([1, 2, 3].map(stateOf));
+          const states = await Promise.all(ids.map(stateOf));
           if (states.every((state) => state !== undefined) && states.includes('leader')) return states;
           if (performance.now() > deadlineMs)
             assert.fail(`${states}: ${[...output.values()].join('\n---\n')}`);
@@ -98,7 +98,10 @@ describe('a server of three whose disk is full', { timeout: 240_000 }, () => {
       });
 
       it('ends with an error that says why, and nothing that was acknowledged is lost', async () => {
-        for (const id of [1, 2, 3]) start(id, id === full ? String(LIMIT_BLOCKS) : 'unlimited');
+        // Server 2 starts last: if server 3 were slow to start, the other two would elect a leader without it.
+        for (const id of [1, 3]) start(id, id === full ? String(LIMIT_BLOCKS) : 'unlimited');
+        await allServe([1, 3]);
+        start(2, 'unlimited');
         assert.equal((await allServe())[full - 1], role);
         const child = children.get(full);
         assert.ok(child !== undefined);
