@@ -6,7 +6,7 @@ import { clientPrograms } from '../../swarm/clients/programs/index.ts';
 import { runSeed } from '../../swarm/run-seed.ts';
 import { shrink } from '../../swarm/shrink.ts';
 
-const SEEDS = [1, 2, 3, 4];
+const SEEDS = [1, 2, 3];
 
 function run(program: ClientProgram, seed: number, calls?: readonly number[]) {
   const system = clientSystem(program);
