@@ -4,6 +4,7 @@ import type { QuotaEntity } from '../../clients/kafka/admin/quotas.ts';
 import type { ScramAlteration, ScramMechanism } from '../../clients/kafka/admin/scram-credentials.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { HIDDEN } from '../../security/secret-settings.ts';
+import { strayKeys, strayKeysMessage } from '../../security/stray-settings.ts';
 import { loadProperties } from '../client-settings.ts';
 import { illegalArgument, JavaError } from '../java-error.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
@@ -47,6 +48,9 @@ function parsePairs(text: string): [string, string][] {
 export function parseChanges(options: ConfigsOptions): Changes {
   const file = options.text('add-config-file');
   const added = file === undefined ? new Map<string, string>() : loadProperties(createNodeEnv(), file);
+  // The broker would store such lines as keys, and repeat them in errors.
+  const [stray] = strayKeys(added, (key) => /^(?:[a-z_]+|\w[\w-]*\.[\w.-]+)$/.test(key));
+  if (stray !== undefined) throw illegalArgument(`${file}: ${strayKeysMessage(stray[1])}`);
   const text = options.text('add-config');
   for (const [key, value] of text === undefined ? [] : parsePairs(text)) added.set(key, value);
   const format = added.get('message.format.version');

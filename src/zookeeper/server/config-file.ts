@@ -4,6 +4,7 @@ import { isQuoted } from '../../base/is-quoted.ts';
 import { shortened } from '../../base/shortened.ts';
 import type { Disk } from '../../env/disk.ts';
 import { shownValue } from '../../security/secret-settings.ts';
+import { strayKeys } from '../../security/stray-settings.ts';
 import {
   encodingWarnings,
   PropertiesError,
@@ -89,6 +90,8 @@ class ConfigReader {
   private readonly ensembleValues = new Map<string, unknown>();
   private readonly warnings: string[] = [];
   private content: Buffer = Buffer.alloc(0);
+  /** Keys that may be parts of a secret. */
+  private readonly strays = new Set<string>();
   private readonly withoutEffect: string[] = [];
   /** What asks for a guard that there is not, by key: the last line counts. */
   private readonly missingGuards = new Map<string, string>();
@@ -148,6 +151,11 @@ class ConfigReader {
     return lines;
   }
 
+  /** A key as messages name it. */
+  private shownKey(key: string): string {
+    return this.strays.has(key) ? 'the text' : key;
+  }
+
   private readLines(path: string): Property[] {
     const content = this.readFile(path);
     if (path === this.path) this.content = content;
@@ -158,6 +166,9 @@ class ConfigReader {
         value: value.trim(),
         line,
       }));
+      const pairs = lines.map(({ key, value }) => [key, value] as const);
+      for (const key of strayKeys(pairs, (name) => BY_NAME.has(name) || ENSEMBLE_KEYS.has(name)).keys())
+        this.strays.add(key);
       return this.lastOfEachKey(path, lines);
     } catch (cause) {
       if (cause instanceof PropertiesError) throw new ZooKeeperConfigError(cause.message, { cause });
@@ -185,7 +196,7 @@ class ConfigReader {
     for (const { key, line } of lines) {
       const earlier = seen.get(key);
       if (earlier !== undefined)
-        this.warnings.push(`${path}, line ${line}: ${key} replaces that of line ${earlier}`);
+        this.warnings.push(`${path}, line ${line}: ${this.shownKey(key)} replaces that of line ${earlier}`);
       seen.set(key, line);
     }
     return lines.filter(({ key, line }) => seen.get(key) === line);
@@ -209,7 +220,7 @@ class ConfigReader {
 
   private readLine({ key, value, line }: Property, keysOfFile: ReadonlySet<string>): void {
     const where = this.settings === undefined ? `${this.path}, line ${line}: ${key}` : `${this.path}: ${key}`;
-    if (isQuoted(value))
+    if (isQuoted(value) && !this.strays.has(key))
       this.warnings.push(`${shown(where, value)}: the quotes belong to the value: leave them out`);
     const named = BY_NAME.get(key);
     const setting = named ?? BY_PROPERTY.get(key);
@@ -234,7 +245,9 @@ class ConfigReader {
       if (this.isEnsembleLine(key, value, where)) continue;
       const remedy =
         key === 'version' ? 'it is the ending of the file name' : 'give server.N, group.N and weight.N';
-      throw new ZooKeeperConfigError(`${where} does not belong here: ${remedy}`);
+      throw new ZooKeeperConfigError(
+        `${path}, line ${line}: ${this.shownKey(key)} does not belong here: ${remedy}`,
+      );
     }
     this.configVersion = versionInName(path);
     this.nextQuorum = this.readNextConfig();
@@ -281,6 +294,11 @@ class ConfigReader {
       this.ensembleValues.set(key, this.parse(ensembleKey, value, where));
     } else if (WITHOUT_EFFECT.has(key) || WITHOUT_EFFECT_PREFIXES.some((prefix) => key.startsWith(prefix))) {
       this.withoutEffect.push(key);
+    } else if (this.strays.has(key)) {
+      const place = where.slice(0, where.length - key.length);
+      this.warnings.push(
+        `${place}the text is unknown and ignored: if it continues a value, end the line before it with \\${suggestion(key)}`,
+      );
     } else {
       this.warnings.push(`${where} is unknown and ignored: check its spelling${suggestion(key)}`);
     }

@@ -7,6 +7,8 @@ import {
   defaultValue,
 } from '../../../base/config-keys/config-def.ts';
 import { ConfigError, invalidValue } from '../../../base/config-keys/config-error.ts';
+import { isSecretKey } from '../../../security/secret-settings.ts';
+import { strayKeys, strayKeysMessage } from '../../../security/stray-settings.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import { commonDefs } from './common-defs.ts';
 import { discreetMap, discreetValues } from './hide-secrets.ts';
@@ -52,13 +54,16 @@ export function parseClientConfig<D extends ConfigDefs & SharedDefs>(
   }
   const shared = configValues<SharedDefs>({ ...commonDefs, ...securityDefs }, checked);
   refuseJavaClasses(checked);
+  const strays = strayKeys(given, (key) => Object.hasOwn(defs, key) || LIBRDKAFKA_KEYS.has(key));
+  const settings = new Map([...given].filter(([key]) => !strays.has(key)));
   return {
     values: discreetValues(configValues(defs, checked), given.keys()),
     given,
     notes: [
       ...backoffNotes(shared, given),
-      ...unusedNotes(defs, given),
-      ...securityWarnings(given).map((text) => ({ level: 'warn' as const, text })),
+      ...[...new Set(strays.values())].map(strayNote),
+      ...unusedNotes(defs, settings),
+      ...securityWarnings(settings).map((text) => ({ level: 'warn' as const, text })),
     ],
   };
 }
@@ -158,6 +163,10 @@ function backoffNotes(values: SharedValues, given: ReadonlyMap<string, string>):
     );
   }
   return notes.map((text) => ({ level: 'warn', text }));
+}
+
+function strayNote(previous: string | undefined): ConfigNote {
+  return { level: isSecretKey(previous ?? '') ? 'warn' : 'info', text: strayKeysMessage(previous) };
 }
 
 /** `AbstractConfig.logUnused`, and the keys that mean nothing here. */

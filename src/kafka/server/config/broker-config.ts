@@ -11,6 +11,7 @@ import {
 import { ConfigError, invalidValue } from '../../../base/config-keys/config-error.ts';
 import { isQuoted } from '../../../base/is-quoted.ts';
 import { shortened } from '../../../base/shortened.ts';
+import { strayKeys } from '../../../security/stray-settings.ts';
 import { parsePropertiesFile } from '../../../storage/properties.ts';
 import { authorizerKeys, authorizerSettings, authorizerWarning } from './authorizer-config.ts';
 import { allBrokerDefs, type BrokerValues } from './broker-defs/index.ts';
@@ -271,21 +272,25 @@ function remedy(key: string): string {
 /** Prefixes under which plug-ins find their own settings. */
 const foreignPrefixes = ['listener.name.', 'rsm.config.', 'rlmm.config.', 'metric.reporter.'];
 
+/** The keys in server.properties that may be parts of a secret, and must not be shown. */
+export function strayBrokerKeys(layers: ConfigLayers): ReadonlyMap<string, string | undefined> {
+  return strayKeys(layers.static, (key) => definitionOf(key) !== undefined || authorizerKeys.includes(key));
+}
+
 function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string>): string[] {
   const warnings: string[] = [];
-  /** Of the line before, if that has a secret or is taken for the rest of one. */
-  let secretKey: string | undefined;
+  const strays = strayBrokerKeys(layers);
   for (const [key, value] of layers.static) {
     const where = places.get(key);
     if (where === undefined) continue;
     const definition = definitionOf(key);
-    if (secretKey !== undefined && definition === undefined && !key.includes('.')) {
+    if (strays.has(key)) {
+      const owner = strays.get(key) ?? 'a value';
       warnings.push(
-        `${where}: this is no setting: if it belongs to ${secretKey}, end the line before it with \\`,
+        `${where}: this is not a setting: if it belongs to ${owner}, end the line before it with \\`,
       );
       continue;
     }
-    secretKey = definition?.type === 'PASSWORD' ? key : undefined;
     if (isQuoted(value)) warnings.push(`${where}: the quotes belong to the value of ${key}: leave them out`);
     if (/^listener\.name\.[^.]*[A-Z][^.]*\.(?:.*\.)?(?:ssl|sasl|reauth)\./.test(key)) {
       warnings.push(`${where}: ${key} has no effect: write the listener's name in small letters`);

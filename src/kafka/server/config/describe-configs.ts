@@ -3,7 +3,7 @@
 import type { ConfigDef, ConfigDefs, ConfigType } from '../../../base/config-keys/config-def.ts';
 import type { DescribeConfigsResponse } from '../../../wire/kafka/messages/32-describe-configs.ts';
 import type { Draft } from '../../../wire/kafka/schema/index.ts';
-import { type BrokerConfig, definitionOf } from './broker-config.ts';
+import { type BrokerConfig, definitionOf, strayBrokerKeys } from './broker-config.ts';
 import { allBrokerDefs, brokerDefs } from './broker-defs/index.ts';
 import { brokerSynonyms, isDynamic } from './dynamic-keys.ts';
 import { checkedGroupConfig } from './group-config.ts';
@@ -101,8 +101,9 @@ export function describeGroup(
 /** All configuration of this broker, by name. */
 export function describeBroker(config: BrokerConfig, options: DescribeOptions): ConfigEntry[] {
   const { layers, checked } = config;
+  const strays = strayBrokerKeys(layers);
   const names = new Set([
-    ...layers.static.keys(),
+    ...[...layers.static.keys()].filter((key) => !strays.has(key)),
     ...layers.dynamicDefault.keys(),
     ...layers.dynamicBroker.keys(),
   ]);

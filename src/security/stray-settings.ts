@@ -1,0 +1,37 @@
+/**
+ * A line of a properties file that lacks its continuation backslash turns the next lines into keys. Such keys may be parts
+ * of a private key or a password, so no message may contain them.
+ */
+import { isSecretKey } from './secret-settings.ts';
+
+const NAME = /^\w[\w.-]*$/;
+const DOTTED_LOWER_CASE = /^[a-z]+(?:\.[a-z0-9]+)+$/;
+
+/** The unknown keys that do not look like settings, each with the key of the last real setting before it. */
+export function strayKeys(
+  settings: Iterable<readonly [key: string, value: string]>,
+  isKnown: (key: string) => boolean,
+): Map<string, string | undefined> {
+  const strays = new Map<string, string | undefined>();
+  let previous: string | undefined;
+  for (const [key, value] of settings) {
+    if (isKnown(key) || looksLikeSetting(key, value, previous)) previous = key;
+    else strays.set(key, previous);
+  }
+  return strays;
+}
+
+function looksLikeSetting(key: string, value: string, previous: string | undefined): boolean {
+  // Base64 padding is parsed as a separator and a value.
+  const hasValue = /[^=\s]/.test(value);
+  if (!NAME.test(key)) return false;
+  if (previous !== undefined && isSecretKey(previous)) return hasValue && key.includes('.');
+  return hasValue || DOTTED_LOWER_CASE.test(key);
+}
+
+/** Describes stray keys by the setting that they follow. */
+export function strayKeysMessage(previous: string | undefined): string {
+  return previous === undefined
+    ? 'The properties begin with text that is not a setting: remove it'
+    : `The text after ${previous} is not a setting: if it continues that value, end each line but the last with \\`;
+}
