@@ -48,6 +48,7 @@ export function keyedBatch({ records, timestamp = 1000, ...options }: KeyedBatch
 /** Appends as the only replica. */
 export function appendKeyed(log: UnifiedLog, batch: KeyedBatch): number {
   const { firstOffset } = log.appendAsLeader(keyedBatch(batch), 0);
+  log.cleanable.isFullyReplicated = () => true;
   log.updateHighWatermark(log.logEnd);
   return firstOffset;
 }

@@ -1,6 +1,8 @@
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
+import type { TopicPartition } from '../log/topic-partition.ts';
+import type { PartitionImage } from '../metadata/cluster-image.ts';
 import type { ReplicationGuards } from './guards.ts';
 import type { IsrChanges } from './isr-changes.ts';
 import type { ReplicaCounts } from './replica-counts.ts';
@@ -20,6 +22,8 @@ export interface PartitionContext {
   brokerEpoch(): number;
   /** Epoch of a broker's registration, -1 when only its being there is known; undefined when it is gone. */
   liveBrokerEpoch(brokerId: number): number | undefined;
+  /** The partition in the metadata cache. */
+  metadataOf(topicPartition: TopicPartition): PartitionImage | undefined;
   /** `min.insync.replicas` of a topic. */
   minInsyncReplicas(topic: string): number;
 }

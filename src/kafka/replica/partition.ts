@@ -173,6 +173,16 @@ export class Partition {
     log.writes.onProgress = () => {
       if (this.log === log) this.hasStored();
     };
+    log.cleanable.isFullyReplicated = () => this.isFullyReplicated;
+  }
+
+  /** Whether every assigned replica is in the ISR. A follower learns of ISR changes only from the metadata cache. */
+  private get isFullyReplicated(): boolean {
+    const { leading } = this;
+    if (leading !== undefined) return [...leading.followerStates.keys()].every((id) => leading.isr.has(id));
+    const known = this.context.metadataOf(this.topicPartition);
+    if (known === undefined || known.leaderEpoch < this.leaderEpoch) return false;
+    return known.replicas.every((id) => known.isr.includes(id));
   }
 
   private hasStored(): void {

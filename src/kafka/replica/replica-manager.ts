@@ -197,6 +197,7 @@ export class ReplicaManager {
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs,
       brokerEpoch: options.brokerEpoch,
       liveBrokerEpoch: (id) => options.metadata.image.broker(id)?.epoch,
+      metadataOf: ({ topic, partition }) => options.metadata.image.partition(topic, partition),
       minInsyncReplicas: (topic) => options.settingsFor(topic).minInsyncReplicas,
     };
   }

@@ -67,6 +67,7 @@ describe('compaction of what Apache has compacted', () => {
     const before = new Map(logs.map((log) => [log, committed(log)]));
     for (const log of logs) {
       log.updateHighWatermark(log.logEnd);
+      log.cleanable.isFullyReplicated = () => true;
       log.roll();
       // Everything anew, as if the checkpoint were lost.
       log.cleanable.cleanedOffset = log.logStartOffset;

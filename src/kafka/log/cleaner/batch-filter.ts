@@ -28,6 +28,8 @@ export interface BatchFilterOptions {
   readonly nowMs: number;
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number;
+  /** False while a replica may lack tombstones and markers: then they stay beyond their delete horizon. */
+  readonly isFullyReplicated: boolean;
   /** Magic 0 and 1 have no delete horizon: whether their tombstones stay, judged by the age of the segment. */
   readonly keepLegacyTombstones: boolean;
   /** First offset that this cleaning leaves alone. */
@@ -41,7 +43,8 @@ type EmptyBatch = 'keep' | 'drop';
 /**
  * Decides batch by batch what a cleaning keeps: of each key the last record, tombstones and transaction markers
  * until their delete horizon, the last batch of each active producer and of the cleaning itself even without
- * records (LogCleaner.cleanInto and MemoryRecords.filterTo in Apache's).
+ * records (LogCleaner.cleanInto and MemoryRecords.filterTo in Apache's). Unlike LogCleaner of 3.9, it removes no
+ * tombstone or marker while a replica is out of sync: that replica would keep the deleted value or the aborted records.
  */
 export class BatchFilter {
   private readonly options: BatchFilterOptions;
@@ -56,10 +59,9 @@ export class BatchFilter {
    */
   *filter(batch: RecordBatch): Steps<Buffer | undefined> {
     batch.ensureValid();
-    const { transactions, stats, nowMs } = this.options;
+    const { transactions, stats } = this.options;
     const isUnneeded = batch.isControl ? transactions.passControl(batch) : transactions.passData(batch);
-    const horizon = batch.deleteHorizonMs;
-    const dropsRecords = isUnneeded && (!batch.isControl || (horizon !== undefined && horizon <= nowMs));
+    const dropsRecords = isUnneeded && (!batch.isControl || this.isExpired(batch));
     const ifEmpty = this.isKeptEmpty(batch) ? 'keep' : 'drop';
     const kept = dropsRecords
       ? emptied(batch, ifEmpty)
@@ -68,6 +70,12 @@ export class BatchFilter {
     if (dropsRecords) stats.messagesRead += batch.count ?? 0;
     stats.bytesWritten += kept?.length ?? 0;
     return kept;
+  }
+
+  /** Whether the tombstones or the marker in a batch may be removed. */
+  private isExpired({ deleteHorizonMs }: RecordBatch): boolean {
+    const { isFullyReplicated, nowMs } = this.options;
+    return isFullyReplicated && deleteHorizonMs !== undefined && deleteHorizonMs <= nowMs;
   }
 
   private isKeptEmpty(batch: RecordBatch): boolean {
@@ -124,15 +132,14 @@ export class BatchFilter {
   }
 
   private isNeeded(batch: RecordBatch, body: Buffer, scanner: RecordScanner, offset: number): boolean {
-    const { map, nowMs, stats } = this.options;
+    const { map, stats } = this.options;
     if (offset > map.latestOffset) return true;
     if (!scanner.hasKey) {
       stats.invalidMessages += 1;
       return false;
     }
     if (offset < map.get(body, scanner.key)) return false;
-    const horizon = batch.deleteHorizonMs;
-    return scanner.hasValue || horizon === undefined || nowMs < horizon;
+    return scanner.hasValue || !this.isExpired(batch);
   }
 
   /** Of magic 0 and 1: one message, or a wrapper around several. */
@@ -166,14 +173,14 @@ export class BatchFilter {
   }
 
   private isLegacyNeeded(record: LogRecord): boolean {
-    const { map, stats, keepLegacyTombstones } = this.options;
+    const { map, stats, keepLegacyTombstones, isFullyReplicated } = this.options;
     if (record.offset > map.latestOffset) return true;
     if (record.key === null) {
       stats.invalidMessages += 1;
       return false;
     }
     const isLatest = record.offset >= map.get(record.key, { start: 0, end: record.key.length });
-    return isLatest && (record.value !== null || keepLegacyTombstones);
+    return isLatest && (record.value !== null || keepLegacyTombstones || !isFullyReplicated);
   }
 }
 

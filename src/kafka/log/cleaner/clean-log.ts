@@ -161,6 +161,7 @@ export class LogCleaning {
           lastRecords,
           nowMs: times.nowMs,
           deleteRetentionMs: times.deleteRetentionMs,
+          isFullyReplicated: log.isFullyReplicated(),
           keepLegacyTombstones: segment.modifiedMs > times.legacyHorizonMs,
           endOffset: this.options.target.firstUncleanableOffset,
           stats: this.options.stats,

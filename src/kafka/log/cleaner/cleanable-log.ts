@@ -37,6 +37,11 @@ export class CleanableLog {
   private readonly failures: LogDirFailures;
   private readonly isClosed: () => boolean;
   private readonly hotTail: HotTail;
+  /**
+   * Whether every assigned replica has the log up to its high watermark. The partition sets this when the controller has given
+   * it a role; until then nothing is known about the other replicas.
+   */
+  isFullyReplicated: () => boolean = () => false;
 
   constructor(parts: CleanableLogParts) {
     this.topicPartition = parts.topicPartition;

@@ -27,6 +27,7 @@ it('a leader asks again and again for an ISR that cannot be sent, and logs that 
     replicaLagTimeMaxMs: 10,
     brokerEpoch: () => 1,
     liveBrokerEpoch: () => 1,
+    metadataOf: () => undefined,
     minInsyncReplicas: () => 1,
   };
   const log = (await loadedManager(env)).getOrCreate(A, { isNew: true, topicId: undefined });
