@@ -1,4 +1,5 @@
-import { describeDiskError, isDiskError, isOutOfDescriptors, storageError } from './log-error.ts';
+import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
+import { describeDiskError, isDiskError, storageError } from './log-error.ts';
 
 /** Which log directories have failed. A failed one stays so until a restart. */
 export class LogDirFailures {

@@ -1,4 +1,6 @@
 import { MalformedError } from '../../base/malformed-error.ts';
+import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
+
 /** The protocol errors that a log itself can raise, by their names in Kafka's error table. */
 export type LogErrorName =
   | 'CORRUPT_MESSAGE'
@@ -45,11 +47,6 @@ export function isDiskError(error: unknown): error is Error & { code: string } {
 /** What a call off the main thread meets when a rename has overtaken it. */
 export function isMissing(error: unknown): boolean {
   return isDiskError(error) && error.code === 'ENOENT';
-}
-
-/** Whether the process, or the system, has as many files open as it may: the disk itself is sound. */
-export function isOutOfDescriptors(error: unknown): boolean {
-  return isDiskError(error) && (error.code === 'EMFILE' || error.code === 'ENFILE');
 }
 
 /** The message of a disk error, with what to do where the disk is not to blame. */

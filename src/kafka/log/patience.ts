@@ -1,5 +1,6 @@
+import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { Env } from '../../env/env.ts';
-import { isOutOfDescriptors, LogError } from './log-error.ts';
+import { LogError } from './log-error.ts';
 
 const PAUSE_MS = 200;
 

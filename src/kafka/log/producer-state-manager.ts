@@ -1,9 +1,9 @@
 import { assert } from '../../base/assert.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { RecordBatch } from '../../wire/kafka/records/batch.ts';
-import { isOutOfDescriptors } from './log-error.ts';
 import { type ActiveProducer, type AppendOrigin, type LogOffsetMetadata, offsetOnly } from './log-types.ts';
 import { type CompletedTransaction, ProducerAppend, type StartedTransaction } from './producer-append.ts';
 import { ProducerKeepsakes } from './producer-keepsakes.ts';

@@ -42,15 +42,21 @@ export class TransactionIndex {
     return this.index;
   }
 
-  append(entry: AbortedTransactionEntry): void {
+  /** Creates the file if there is none, which takes a file descriptor. */
+  create(): IndexFile {
     this.index ??= new IndexFile(this.disk, this.path, ENTRY_BYTES, KEPT_BYTES);
-    this.index.inBackground = this.inBackground;
-    const count = this.index.entries;
+    return this.index;
+  }
+
+  append(entry: AbortedTransactionEntry): void {
+    const index = this.create();
+    index.inBackground = this.inBackground;
+    const count = index.entries;
     assert(
-      count === 0 || this.entry(this.index, count - 1).lastOffset < entry.lastOffset,
+      count === 0 || this.entry(index, count - 1).lastOffset < entry.lastOffset,
       `aborted transactions out of order in ${this.path}`,
     );
-    const { buffer, at } = this.index.append();
+    const { buffer, at } = index.append();
     buffer.writeInt16BE(CURRENT_VERSION, at);
     buffer.writeBigInt64BE(entry.producerId, at + 2);
     writeInt64(buffer, at + 10, entry.firstOffset);

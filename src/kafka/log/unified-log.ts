@@ -194,7 +194,7 @@ export class UnifiedLog {
 
   /** All four offsets with their positions. */
   offsets(): LogOffsetSnapshot {
-    return this.guard('look up an offset', () => this.bounds.snapshot());
+    return this.guard('look up an offset', () => this.bounds.snapshot(), 'guardRepeatable');
   }
 
   /** Sets the high watermark, held between log start and log end; returns what it became. */
@@ -269,6 +269,9 @@ export class UnifiedLog {
       }
       if (verified !== undefined) this.verifications.require(analyzed.batches, verified);
       const segment = next === undefined ? active : this.roll(next);
+      // Before the marker is written: if no descriptor is free, the append fails as a whole and can be retried.
+      if (check.completed.some(({ aborted }) => aborted))
+        this.guard('index an abort', () => segment.transactionIndex.create(), 'guardRepeatable');
       this.write(analyzed);
       this.producers.update(check.updates);
       for (const completed of check.completed) {
@@ -477,8 +480,8 @@ export class UnifiedLog {
 
   /** Applies retention and the log start offset, to so many segments at a time; returns how many went. */
   deleteOldSegments(): number {
+    this.guard('delete old segments', () => this.local.finishSwap(), 'guardRepeatable');
     return this.guard('delete old segments', () => {
-      this.local.finishSwap();
       let count = 0;
       for (const rule of retentionRules(this, this.context.env.clock.nowMs()))
         count += this.deleteWhere(rule);

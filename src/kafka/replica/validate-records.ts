@@ -1,5 +1,6 @@
 import { addInt64, type Int64, subtractInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { ErrorName } from '../../wire/kafka/errors.ts';
 import {
@@ -23,6 +24,7 @@ import { readInSteps } from '../../wire/kafka/records/read-in-steps.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
 import { repack } from '../../wire/kafka/records/repack.ts';
 import { scanRecords } from '../../wire/kafka/records/scan-records.ts';
+import { describeDiskError, storageError } from '../log/log-error.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
 /** One record of a batch that may not be appended. */
@@ -89,6 +91,8 @@ export function* validateRecords(records: Buffer, options: ValidationOptions): S
   try {
     return yield* validate(records, options);
   } catch (error) {
+    if (error instanceof Error && isOutOfDescriptors(error))
+      throw storageError(`cannot load a compression codec: ${describeDiskError(error)}`, error);
     throw error instanceof MalformedError ? rejected(error) : error;
   }
 }

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { hex } from '../../base/hex.ts';
+import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { DiskFile } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { openOrCreateAsync, syncDirectoryAsync, truncateAsync, writeAsync } from '../../env/off-thread.ts';
@@ -32,6 +33,11 @@ const PADDING_MARGIN_BYTES = 4096;
 const ZEROS_AHEAD_BYTES = 1024 * 1024;
 /** Linux keeps what one call writes as one piece of its cache, and goes through all of that piece for each record and sync. */
 const ZEROS = Buffer.alloc(64 * 1024);
+
+/** How often, and for how long, a new log file is retried while no file descriptor is free. */
+const DESCRIPTOR_RETRY_MS = 100;
+const DESCRIPTOR_TIMEOUT_MS = 60_000;
+const DESCRIPTOR_REMEDY = 'Raise the limit of open files (ulimit -n) above the number of connections';
 
 /** One log file: the records that wait for being written, and the file once it exists. */
 interface OpenLog {
@@ -67,13 +73,14 @@ interface Waiter {
  *     flushing --write or sync fails--> failed, for good: what a failed sync left on disk is unknown
  */
 export class TxnLog {
-  private readonly env: Pick<Env, 'disk' | 'clock' | 'log'>;
+  private readonly env: Pick<Env, 'disk' | 'clock' | 'log' | 'timers'>;
   private readonly options: TxnLogOptions;
   private current: OpenLog | undefined;
   /** Rolled logs that still have records to write, or a file to sync and close. */
   private rolled: OpenLog[] = [];
   private waiters: Waiter[] = [];
   private flushing = false;
+  private isClosing = false;
   private failure: PersistenceError | undefined;
   private lastAppended: number;
   /** Wait for transactions that have not been appended yet. */
@@ -83,7 +90,7 @@ export class TxnLog {
   private syncMs = 0;
 
   /** `lastZxid` is the last transaction that is in the log already. */
-  constructor(env: Pick<Env, 'disk' | 'clock' | 'log'>, options: TxnLogOptions, lastZxid: number) {
+  constructor(env: Pick<Env, 'disk' | 'clock' | 'log' | 'timers'>, options: TxnLogOptions, lastZxid: number) {
     this.env = env;
     this.options = options;
     this.lastAppended = lastZxid;
@@ -173,6 +180,7 @@ export class TxnLog {
   /** Commits what is left and closes the files. */
   async close(): Promise<void> {
     this.awaitNothing();
+    this.isClosing = true;
     try {
       await this.sync();
     } finally {
@@ -277,14 +285,31 @@ export class TxnLog {
   private async createFile(log: OpenLog): Promise<DiskFile> {
     const { disk } = this.env;
     this.env.log.info('creating a transaction log', { path: log.path });
-    const file = await openOrCreateAsync(disk, log.path);
+    const file = await this.withDescriptor(() => openOrCreateAsync(disk, log.path));
     // The log may have been closed meanwhile, without this file.
     if (this.failure !== undefined) file.close();
     this.checkHeld();
     log.file = file;
     if (file.size() > 0) await truncateAsync(file, 0);
-    await syncDirectoryAsync(disk, this.options.directory);
+    await this.withDescriptor(() => syncDirectoryAsync(disk, this.options.directory));
     return file;
+  }
+
+  /** Retries a call that found no free file descriptor. Nothing was written, so that is safe; transactions wait meanwhile. */
+  private async withDescriptor<T>(open: () => Promise<T>): Promise<T> {
+    const { clock, log, timers } = this.env;
+    const deadlineMs = clock.monotonicMs() + DESCRIPTOR_TIMEOUT_MS;
+    for (let isFirst = true; ; isFirst = false) {
+      try {
+        return await open();
+      } catch (error) {
+        if (!isOutOfDescriptors(error) || this.isClosing || clock.monotonicMs() >= deadlineMs) throw error;
+        if (isFirst)
+          log.error(`writes wait for a file descriptor for the next transaction log. ${DESCRIPTOR_REMEDY}`);
+      }
+      await new Promise<void>((resolve) => timers.after(DESCRIPTOR_RETRY_MS, resolve));
+      this.checkHeld();
+    }
   }
 
   private synced(file: DiskFile): void {
@@ -308,7 +333,7 @@ export class TxnLog {
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.failure ??= new PersistenceError(
       `cannot write the transaction log in ${this.options.directory}: ${reason}. ` +
-        'Free or repair the disk, then restart the server',
+        `${isOutOfDescriptors(cause) ? DESCRIPTOR_REMEDY : 'Free or repair the disk'}, then restart the server`,
       { cause },
     );
     const all = [...waiters, ...this.waiters];

@@ -1,4 +1,5 @@
 import * as zlib from 'node:zlib';
+import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
 import { DecompressionError, DecompressionLimitError } from './errors.ts';
 import { measureFrame } from './zstd-frame.ts';
 import { useZstd } from './zstd-program.ts';
@@ -74,6 +75,8 @@ function unpack(frame: Buffer, roomBytes: number, limitBytes: number): Buffer {
     const result = useZstd((library) => library.decompress(frame, { defaultHeapSize: roomBytes }));
     return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
   } catch (error) {
+    // The library could not be loaded, which says nothing about the frame.
+    if (isOutOfDescriptors(error)) throw error;
     const tooLarge =
       error instanceof Error &&
       ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE' ||

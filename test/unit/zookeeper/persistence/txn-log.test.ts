@@ -200,6 +200,36 @@ describe('the transaction log', () => {
     });
   });
 
+  it('waits for a file descriptor when it rolls', async () => {
+    await onMachine(async ({ env, disk }) => {
+      const log = new TxnLog(env, OPTIONS, 0);
+      log.append(entry(1));
+      await log.sync();
+      log.roll();
+      disk.faults.outOfDescriptors = true;
+      env.timers.after(5000, () => {
+        disk.faults.outOfDescriptors = false;
+      });
+      log.append(entry(2));
+      await log.sync();
+      await log.close();
+      assert.deepEqual(env.disk.list(DIRECTORY).sort(), ['log.1', 'log.2']);
+    });
+  });
+
+  for (const end of ['sync', 'close'] as const) {
+    it(`names ulimit -n when ${end} gets no file descriptor`, async () => {
+      await onMachine(async ({ env, disk }) => {
+        const log = new TxnLog(env, OPTIONS, 0);
+        disk.faults.outOfDescriptors = true;
+        log.append(entry(1));
+        const beganMs = env.clock.monotonicMs();
+        await assert.rejects(log[end](), /Raise the limit of open files \(ulimit -n\)/);
+        assert.equal(env.clock.monotonicMs() - beganMs >= 60_000, end === 'sync');
+      });
+    });
+  }
+
   const paddings: [position: number, fileBytes: number, preAlloc: number, expected: number][] = [
     [16, 16, 65_536, 65_552],
     [1000, 65_552, 65_536, 65_552],

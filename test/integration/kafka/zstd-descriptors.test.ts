@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { it } from 'node:test';
+import { inspect } from 'node:util';
+import * as zlib from 'node:zlib';
+import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
+import { TOPIC_SETTINGS } from '../../support/kafka/replicas.ts';
+
+const skip = 'zstdCompressSync' in zlib || process.platform === 'win32';
+
+it('a first zstd batch without a free file descriptor gets a retriable error, and its retry passes', {
+  skip,
+}, () => {
+  const batch = buildBatch([{ timestamp: 1, key: null, value: Buffer.alloc(100) }], { compression: 'zstd' });
+  const module = new URL('../../../src/kafka/replica/validate-records.js', import.meta.url);
+  const program = `
+    import { closeSync, openSync } from 'node:fs';
+    import { validateRecords } from '${module}';
+    const options = { settings: ${inspect(TOPIC_SETTINGS)}, maxMessageBytes: 1e6, magic: 2, nowMs: 1, uncompressedLimitBytes: 1e6 };
+    function validate() {
+      try {
+        Array.from(validateRecords(Buffer.from('${batch.toString('hex')}', 'hex'), options));
+        return 'valid';
+      } catch (error) {
+        return error.error;
+      }
+    }
+    const open = [];
+    try {
+      for (;;) open.push(openSync('/dev/null'));
+    } catch {}
+    const first = validate();
+    for (const descriptor of open) closeSync(descriptor);
+    console.log(first, validate());`;
+  const command = 'ulimit -n 256 && exec "$0" --input-type=module -e "$1"';
+  const output = execFileSync('bash', ['-c', command, process.execPath, program], { encoding: 'utf8' });
+  assert.equal(output, 'KAFKA_STORAGE_ERROR valid\n');
+});
