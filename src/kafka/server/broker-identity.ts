@@ -1,6 +1,6 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
-import { checkMetaProperties, writeMetaProperties } from '../log/meta-properties.ts';
+import { checkMetaProperties, readMetaProperties, writeMetaProperties } from '../log/meta-properties.ts';
 import { randomUuid } from '../metadata/uuid.ts';
 import type { ZkStores } from '../zk/stores.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
@@ -37,7 +37,12 @@ export async function establishIdentity(
  * keep one that was mistyped, for they would be refused when it is put right.
  */
 export function claimDirectories(env: Env, logDirs: readonly string[], identity: BrokerIdentity): void {
-  for (const logDir of logDirs) writeMetaProperties(env.disk, env.clock, logDir, identity);
+  for (const logDir of logDirs) {
+    const meta = readMetaProperties(env.disk, logDir);
+    // A file that is correct is not rewritten: a full disk must not prevent the start.
+    if (meta?.clusterId === identity.clusterId && meta.brokerId === identity.brokerId) continue;
+    writeMetaProperties(env.disk, env.clock, logDir, identity);
+  }
 }
 
 /** An id that no broker has had: above `reserved.broker.max.id`, from the version of a node that all write to. */
