@@ -428,3 +428,22 @@ scenario('operations are told to those who ask', async ({ admin }) => {
   assert.equal((await ask(true))?.clusterAuthorizedOperations, 8096);
   assert.equal((await ask(false))?.clusterAuthorizedOperations, -0x8000_0000);
 });
+
+scenario(
+  'a topic that another client creates during validation already exists',
+  async ({ admin, broker }) => {
+    const { topics } = broker.stores;
+    const list = topics.topics.bind(topics);
+    topics.topics = async () => {
+      topics.topics = list;
+      const partitions = new Map([[0, { replicas: [1], addingReplicas: [], removingReplicas: [] }]]);
+      await topics.create('a.b', { topicId: null, partitions });
+      return list();
+    };
+    const created = await callHandler(createTopicsHandler(admin), createTopics, 7, {
+      topics: [newTopic('a.b')],
+      timeoutMs: 5000,
+    });
+    assert.equal(created?.topics[0]?.errorCode, ErrorCode.TOPIC_ALREADY_EXISTS);
+  },
+);

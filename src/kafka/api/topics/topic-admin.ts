@@ -218,6 +218,8 @@ export class TopicAdmin {
     if (!/[._]/.test(name)) return null;
     const colliding = (await stores.topics.topics()).filter((other) => topicNamesCollide(name, other));
     if (colliding.length === 0) return null;
+    // Another request may have created the topic between the two reads.
+    if (colliding.includes(name)) return alreadyExists(name);
     return apiError(
       ErrorCode.INVALID_TOPIC_EXCEPTION,
       `Topic '${name}' collides with existing topics: ${colliding.join(', ')}`,
