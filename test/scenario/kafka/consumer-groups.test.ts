@@ -539,3 +539,49 @@ describe('a share group', () => {
     assert.equal(h.log.replay().epochGroups.share.get(GROUP)?.keptStates.initialized.size, 0);
   });
 });
+
+describe('a change of the selected assignor', () => {
+  const subscribedTopicNames = ['left', 'right'];
+
+  /** Restarts three static members, and returns the number of partitions of each. */
+  async function restarted(h: GroupHarness, run: string, serverAssignor: string | null) {
+    for (const topic of subscribedTopicNames) h.around.setTopic(topic, 2);
+    const all = ['a', 'b', 'c'].map(
+      (instanceId) =>
+        new EpochMember(h, 'consumer', `${instanceId}-${run}`, {
+          instanceId,
+          subscribedTopicNames,
+          serverAssignor,
+        }),
+    );
+    await settle(...all);
+    for (const each of all) await each.send({ memberEpoch: -2 }).promise;
+    return all.map(({ partitions }) => partitions.length).sort();
+  }
+
+  it('by static members computes a new assignment, also when they stop naming one', async () => {
+    const { h } = await started();
+    assert.deepEqual(await restarted(h, 'first', 'uniform'), [1, 1, 2]);
+    assert.deepEqual(await restarted(h, 'second', 'range'), [0, 2, 2]);
+    assert.deepEqual(await restarted(h, 'third', null), [1, 1, 2]);
+  });
+
+  it('by group.consumer.assignors computes a new assignment', async () => {
+    const { h } = await started();
+    assert.deepEqual(await restarted(h, 'first', null), [1, 1, 2]);
+    h.config = { ...h.config, assignors: ['range', 'uniform'] };
+    await h.failOver();
+    assert.deepEqual(await restarted(h, 'second', null), [0, 2, 2]);
+  });
+});
+
+it('a static member that restarts without its pattern loses the topics of that pattern', async () => {
+  const { h, member } = await started();
+  h.around.setTopic('logs', 1);
+  const before = await member('a', { instanceId: 'one', subscribedTopicRegex: 'log.*' }).beat();
+  assert.equal(before.partitions.length, 5);
+  await before.beat({ memberEpoch: -2 });
+  const after = member('b', { instanceId: 'one' });
+  await settle(after);
+  assert.deepEqual(after.partitions, ALL);
+});

@@ -93,7 +93,9 @@ export class ConsumerGroups {
       this.checkPattern(request.subscribedTopicRegex);
     if (refusal !== undefined) return answer(respond, refusal);
     conversions.commitTo(draft);
-    members.takeUp(draft, memberId, profileOf(request, draft.group.members.get(memberId) ?? NO_PROFILE), {
+    // A join has all fields: a restarted static member does not inherit an assignor or a pattern that it no longer sets.
+    const before = joins ? undefined : draft.group.members.get(memberId);
+    members.takeUp(draft, memberId, profileOf(request, before ?? NO_PROFILE), {
       owned,
       sight: request.sight ?? 'all',
     });

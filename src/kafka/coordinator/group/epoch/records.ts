@@ -43,7 +43,7 @@ export interface MemberProgress {
 
 export interface GroupEpoch {
   readonly epoch: number;
-  /** Stands for the topics and partitions that there were to assign. */
+  /** Stands for the topics and partitions that there were to assign, and for the assignor. */
   readonly metadataHash: bigint;
 }
 

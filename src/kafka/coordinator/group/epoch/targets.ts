@@ -80,18 +80,18 @@ export class Targets {
     return this.assignors.find((name) => (votes.get(name) ?? 0) === most) ?? 'uniform';
   }
 
-  /** The next epoch, if members want other topics (`hasChanged`) or the cluster has other partitions of them. */
+  /** The next epoch, if members want other topics (`hasChanged`), those have other partitions, or the assignor changes. */
   advance(draft: Draft, hasChanged: boolean, looker?: Looker): void {
     const image = this.image();
     const checked = getOrPut(this.checked, image, () => new WeakMap());
     // A share group has more to assign when more states are kept.
-    const isChecked = checked.get(draft.base) === draft.base.keptStates;
+    const isChecked = draft.group === draft.base && checked.get(draft.base) === draft.base.keptStates;
     if (!hasChanged && isChecked && !this.isDue(draft.base, image, looker)) return;
     checked.delete(draft.base);
     const written = draft.records.length;
     const isResolved = this.resolvePatterns(draft, image, looker);
     const { group } = draft;
-    const metadataHash = hashOf(assignableOf(group, image));
+    const metadataHash = hashOf(assignableOf(group, image), this.assignorOf(group));
     // A pattern's new topics may be such as others read already.
     if (hasChanged || draft.records.length > written || metadataHash !== group.metadataHash) {
       draft.write({ type: 'epoch', value: { epoch: group.epoch + 1, metadataHash } });
@@ -189,9 +189,11 @@ function assignableOf(group: EpochGroup, image: ClusterImage): Assignable {
 }
 
 /** Not Apache's function: a coordinator that finds another's hash merely begins a new epoch. */
-function hashOf(assignable: Assignable): bigint {
+function hashOf(assignable: Assignable, assignor: string): bigint {
   if (assignable.size === 0) return 0n;
   const hash = createHash('sha256');
   for (const [topicId, { length }] of assignable) hash.update(`${topicId}:${length},`);
+  // The default assignors are left out, so that the hashes stored by earlier releases stay valid.
+  if (assignor !== 'uniform' && assignor !== SHARE_ASSIGNOR) hash.update(assignor);
   return hash.digest().readBigInt64BE();
 }
