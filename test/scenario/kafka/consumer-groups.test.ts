@@ -585,3 +585,45 @@ it('a static member that restarts without its pattern loses the topics of that p
   await settle(after);
   assert.deepEqual(after.partitions, ALL);
 });
+
+describe('an assignment whose response is lost', () => {
+  /** What librdkafka sends while nothing changes, also after a request timeout. */
+  const unchanged = { subscribedTopicNames: null, rebalanceTimeoutMs: -1, topicPartitions: null };
+  const isSent = async (member: EpochMember) => {
+    const response = await member.send(unchanged).promise;
+    assert(!(response instanceof Refusal));
+    return response.assignment !== null;
+  };
+
+  it('is resent once per heartbeat interval until the member acknowledges it', async () => {
+    const { h, member } = await started();
+    const [a, b] = [member('a'), member('b')];
+    await settle(a);
+    await b.beat();
+    assert.deepEqual([await isSent(a), await isSent(a)], [true, false]);
+    await h.pass(5000);
+    assert.deepEqual([await isSent(a), await isSent(a)], [true, false]);
+    await h.pass(5000);
+    assert.equal((await a.beat(unchanged)).partitions.length, 2);
+    await a.beat({ ...unchanged, topicPartitions: a.owned });
+    assert.equal(await isSent(b), true);
+    await h.pass(5000);
+    assert.equal((await b.beat({ ...unchanged, topicPartitions: [] })).partitions.length, 2);
+    await b.beat({ ...unchanged, topicPartitions: b.owned });
+    await h.pass(5000);
+    assert.deepEqual([await isSent(a), await isSent(b)], [false, false]);
+  });
+
+  it('is resent to a member of a share group that shows its previous epoch', async () => {
+    const { h } = await started();
+    const a = new EpochMember(h, 'share', 'a');
+    await settle(a);
+    await settle(new EpochMember(h, 'share', 'b'));
+    assert.equal(await isSent(a), true);
+    await a.beat(unchanged);
+    await h.pass(5000);
+    assert.equal((await a.beat(unchanged)).partitions.length, 2);
+    await h.pass(5000);
+    assert.equal(await isSent(a), false);
+  });
+});

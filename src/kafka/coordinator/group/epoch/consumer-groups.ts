@@ -104,7 +104,12 @@ export class ConsumerGroups {
       request.rebalanceTimeoutMs !== -1 &&
       (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null) &&
       owned !== null;
-    return members.answerHeartbeat(draft, memberId, joins || saysAll, respond);
+    return members.answerHeartbeat(
+      draft,
+      memberId,
+      { memberEpoch, owned, isFull: joins || saysAll },
+      respond,
+    );
   }
 
   /** Takes members out, and answers once that is committed. */

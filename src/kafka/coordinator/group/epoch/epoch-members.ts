@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { getOrPut } from '../../../../base/get-or-put.ts';
 import type { Clock } from '../../../../env/clock.ts';
 import type { Log } from '../../../../env/log.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
@@ -10,15 +11,10 @@ import { epochWriteError } from '../append-errors.ts';
 import type { GroupTable } from '../group-table.ts';
 import { type Duty, type GroupResult, type GroupTimer, memberTimerKey } from '../group-timers.ts';
 import type { WriteGate } from '../write-gate.ts';
+import { AssignmentDelivery, type MemberReport } from './assignment-delivery.ts';
 import type { Draft } from './draft.ts';
 import type { EpochGroup } from './epoch-group.ts';
-import {
-  areSamePartitions,
-  eachPartition,
-  hasPartition,
-  listPartitions,
-  type Partitions,
-} from './partitions.ts';
+import { eachPartition, hasPartition, listPartitions, type Partitions } from './partitions.ts';
 import { areSameNames, NO_PROFILE } from './profile.ts';
 import { reconcile } from './reconcile.ts';
 import type { MemberProfile } from './records.ts';
@@ -87,6 +83,8 @@ function updateProfile(draft: Draft, memberId: string, profile: MemberProfile): 
 /** What consumer groups and share groups do alike with their members: the steps of a heartbeat, leaving, the time for each duty. */
 export class EpochMembers {
   private readonly parts: EpochMembersParts;
+  /** By the key of the member's heartbeat timer. */
+  private readonly deliveries = new Map<string, AssignmentDelivery>();
 
   constructor(parts: EpochMembersParts) {
     this.parts = parts;
@@ -106,24 +104,31 @@ export class EpochMembers {
     reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged, guards });
   }
 
-  /** Writes what a heartbeat has changed, and answers it. `tellsAll`: the member wants its partitions told, changed or not. */
+  /** Writes what a heartbeat has changed, and responds to it. */
   answerHeartbeat(
     draft: Draft,
     memberId: string,
-    tellsAll: boolean,
+    report: MemberReport,
     respond: Respond<HeartbeatAnswer>,
   ): GroupResult {
     const { kind, groupId } = draft.group;
     const { epoch, assigned } = draft.group.progressOf(memberId);
-    const isNews = tellsAll || !areSamePartitions(assigned, draft.base.progressOf(memberId).assigned);
     const settings = this.parts.settingsOf(groupId);
+    const heartbeatIntervalMs =
+      kind === 'share' ? settings.shareHeartbeatIntervalMs : settings.consumerHeartbeatIntervalMs;
+    const delivery = getOrPut(
+      this.deliveries,
+      memberTimerKey('heartbeat', groupId, memberId),
+      () => new AssignmentDelivery(draft.base.progressOf(memberId).assigned),
+    );
+    const nowMs = this.parts.clock.monotonicMs();
+    const hasAssignment = delivery.onHeartbeat(draft, memberId, report, nowMs, heartbeatIntervalMs);
     this.touch(draft.base, memberId);
     return this.write(draft, respond, {
       memberId,
       memberEpoch: epoch,
-      heartbeatIntervalMs:
-        kind === 'share' ? settings.shareHeartbeatIntervalMs : settings.consumerHeartbeatIntervalMs,
-      assignment: isNews ? listPartitions(assigned) : null,
+      heartbeatIntervalMs,
+      assignment: hasAssignment ? listPartitions(assigned) : null,
     });
   }
 
@@ -189,6 +194,7 @@ export class EpochMembers {
     const profile = group?.members.get(memberId);
     if (group === undefined || profile === undefined) {
       for (const duty of DUTIES) this.release(groupId, memberId, duty);
+      this.deliveries.delete(memberTimerKey('heartbeat', groupId, memberId));
       return;
     }
     this.touch(group, memberId);

@@ -112,7 +112,8 @@ export class ShareGroups {
       { ...NO_PROFILE, clientId, clientHost, rackId, topicNames },
       { owned: null, sight: 'all' },
     );
-    return members.answerHeartbeat(draft, memberId, subscribedTopicNames !== null, respond);
+    const report = { memberEpoch, owned: null, isFull: subscribedTopicNames !== null };
+    return members.answerHeartbeat(draft, memberId, report, respond);
   }
 
   /** For what members read and has no state. */
