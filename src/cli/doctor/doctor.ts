@@ -15,6 +15,7 @@ import { securityOfVerb } from '../zookeeper-access.ts';
 import { checkAddresses } from './addresses.ts';
 import { checkBrokers, checkController, checkVersions } from './brokers.ts';
 import { type Finding, VERDICTS, type Verdict } from './finding.ts';
+import { checkGroups } from './groups.ts';
 import { checkInternalTopics } from './internal-topics.ts';
 import { checkPartitions } from './partitions.ts';
 import { askServers, judgeQuorum } from './quorum.ts';
@@ -80,13 +81,18 @@ async function examineKafka(
 ): Promise<Finding[]> {
   const { bootstrap } = clusterSettings(options);
   const findings = await checkBrokers(env, options, bootstrap, metadata);
+  const areReachable = findings.every(({ verdict }) => verdict !== 'problem');
   findings.push(checkController(metadata));
   const parts = [
     () => checkVersions(env, options, metadata),
     async () => {
       await using admin = new Admin(env, options);
       const brokerIds = [...metadata.brokers.keys()];
-      return [...(await checkPartitions(admin, brokerIds)), ...(await checkInternalTopics(admin, brokerIds))];
+      return [
+        ...(await checkPartitions(admin, brokerIds)),
+        ...(await checkInternalTopics(admin, brokerIds)),
+        ...(areReachable ? await checkGroups(admin) : []),
+      ];
     },
   ];
   for (const part of parts) {

@@ -9,6 +9,7 @@ export interface Finding {
     | 'brokers'
     | 'controller'
     | 'partitions'
+    | 'groups'
     | 'versions'
     | 'quorum'
     | 'clocks';

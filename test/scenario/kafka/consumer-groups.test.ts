@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { Refusal } from '../../../src/kafka/coordinator/group/epoch/requests.ts';
+import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import type { GroupConfig } from '../../../src/kafka/coordinator/group/group-config.ts';
+import type { GroupRecord } from '../../../src/kafka/coordinator/group/records.ts';
+import { replayBatches } from '../../../src/kafka/coordinator/loader.ts';
 import { prefixed } from '../../../src/kafka/coordinator/stored-record.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import {
@@ -10,7 +13,7 @@ import {
   ConsumerProtocolSubscription,
 } from '../../../src/wire/kafka/stored/consumer-protocol.ts';
 import { EpochMember, settle } from '../../support/epoch-members.ts';
-import { flush, GROUP, GroupHarness, Surroundings, watch } from '../../support/group-harness.ts';
+import { flush, GROUP, GroupHarness, quietLog, Surroundings, watch } from '../../support/group-harness.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const ALL = ['orders-0', 'orders-1', 'orders-2', 'orders-3'];
@@ -470,6 +473,37 @@ describe('between the protocols', () => {
     await member('b').beat();
     await h.failOver();
     assert.deepEqual(members(), [old, 'b']);
+  });
+
+  it('disabling the consumer protocol deletes the records of its groups and keeps their offsets', async () => {
+    const { h, member } = await started();
+    await h.commit({ 'orders-0': 5 }).promise;
+    await settle(member('a'));
+    h.config = { ...h.config, epochKinds: [] };
+    await h.failOver();
+    await h.pass(0);
+    assert.deepEqual([h.log.replay().leftovers(GROUP), h.committed()], [[], { 'orders-0': 5 }]);
+  });
+
+  it('a classic group deletes the records that Apache 3.9 skipped, in an order that Apache 4 loads', async () => {
+    const { h, member, listed } = await started();
+    await settle(member('a'));
+    const apache = await started();
+    const old = await classicLeader(apache.h);
+    for (const { bytes } of apache.h.log.batches) h.log.appendRaw(bytes);
+    await h.failOver();
+    const loaded = h.log.batches.length;
+    await h.coordinator.leave(GROUP, [{ memberId: old, groupInstanceId: null, reason: null }]);
+    await h.pass(0);
+    const written: string[] = [];
+    const shard = {
+      replay: ({ type, value }: GroupRecord) => void written.push(value === null ? `no ${type}` : type),
+      replayEndTransaction() {},
+    };
+    for (const { bytes } of h.log.batches.slice(loaded))
+      Array.from(replayBatches(bytes, { partition: 0, shard, codec: groupCodec, log: quietLog }));
+    assert.equal(written.join(), 'no group,no progress,no target,no target-epoch,no profile,no epoch,group');
+    assert.deepEqual([h.log.replay().leftovers(GROUP), listed()], [[], ['classic Empty']]);
   });
 });
 

@@ -55,6 +55,7 @@ import { WriteGate } from './write-gate.ts';
 
 const EXPIRY_TIMER = 'expire-offsets';
 const FORGETTING = 'forget-topics';
+const DISABLED_GROUPS = 'delete-disabled-groups';
 const LOOK_AGAIN_MS = 100;
 /** What KIP-848 calls the groups of JoinGroup and SyncGroup. */
 const CLASSIC_GROUP_TYPE = 'classic';
@@ -104,7 +105,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     this.log = log;
     const groups = new GroupTable(this.store, config.epochKinds);
     const gate = new WriteGate(clock, timers);
-    const rebalancer = new Rebalancer({ config, clock, timers, log });
+    const rebalancer = new Rebalancer({ config, clock, timers, log, store: this.store });
     this.groups = groups;
     this.gate = gate;
     this.rebalancer = rebalancer;
@@ -144,6 +145,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       yield 1 + 4 * members.size;
     }
     this.setExpiry();
+    if (this.removal.hasDisabledGroups) this.sweepSoon(DISABLED_GROUPS, this.removal.deleteDisabledGroups());
   }
 
   unloaded(): void {

@@ -6,7 +6,7 @@ import type { ClassicGroup } from './classic-group.ts';
 import { type GroupConfig, NEW_MEMBER_JOIN_TIMEOUT_MS } from './group-config.ts';
 import { GroupMember, NO_BYTES } from './group-member.ts';
 import type { GroupResult } from './group-timers.ts';
-import { groupRecord, joinedResult, type Rebalancer } from './rebalancer.ts';
+import { joinedResult, type Rebalancer } from './rebalancer.ts';
 import {
   type HeartbeatRequest,
   type JoinRequest,
@@ -219,7 +219,7 @@ export class Membership {
     const { generation } = group;
     const assignments = new Map(group.members.map((each) => [each.memberId, each.assignment]));
     return {
-      records: [groupRecord(group, assignments)],
+      records: this.rebalancer.recordsOf(group, assignments),
       committed: (error) => {
         // Fenced again, or swept into a rebalance meanwhile: the answer comes, or came, from there.
         const unchanged = group.is('Stable') && group.generation === generation;
@@ -300,7 +300,7 @@ export class Membership {
       group.members.map(({ memberId }) => [memberId, given.get(memberId) ?? NO_BYTES]),
     );
     return {
-      records: [groupRecord(group, assignments)],
+      records: this.rebalancer.recordsOf(group, assignments),
       committed: (error) => {
         // A rebalance may have begun while the record was under way; those who waited have been sent back then.
         if (!group.is('CompletingRebalance') || group.generation !== generation) return undefined;

@@ -229,6 +229,8 @@ export class OffsetRemoval {
 
   /** Removes offsets whose retention is over, and empty groups that have no offsets left. */
   *expire(): Generator<GroupResult, GroupResult> {
+    // Retries what could not be written after loading.
+    yield* this.deleteDisabledGroups();
     const removalOf = (group: ClassicGroup) => ({ group, doomed: this.expired(group), bury: true });
     const last = yield* this.inPortions(this.living(), removalOf);
     if (!this.groups.epochGroups.some((group) => this.isAbandoned(group))) return last;
@@ -239,6 +241,28 @@ export class OffsetRemoval {
       yield this.gate.hold(group.groupId, { records: group.tombstones() });
     }
     return undefined;
+  }
+
+  /** Whether the log has consumer groups although `group.coordinator.rebalance.protocols` lacks `consumer`. */
+  get hasDisabledGroups(): boolean {
+    return !this.config.epochKinds.includes('consumer') && this.store.epochGroups.consumer.size > 0;
+  }
+
+  /**
+   * Deletes those groups and keeps their offsets. Apache 3.9 would never delete their members, and 4.x would load them again.
+   * Share groups stay: their progress would be lost with them.
+   */
+  *deleteDisabledGroups(): Generator<GroupResult, undefined> {
+    if (!this.hasDisabledGroups) return;
+    for (const group of this.store.epochGroups.consumer.values()) {
+      const classic = this.groups.find(group.groupId);
+      const isInUse = classic !== undefined && (classic.generation > 0 || !classic.is('Empty'));
+      // These tombstones must not follow a classic group's record: see `Rebalancer.recordsOf`.
+      if (isInUse || this.store.groups.has(group.groupId)) continue;
+      const records = group.tombstones();
+      this.pace.spend(records.length * REMOVED_US);
+      yield { records, splittable: true };
+    }
   }
 
   /** A consumer group without members and offsets. Share groups stay until they are deleted, as in Apache 4.3. */

@@ -6,6 +6,7 @@ import { groupWriteError } from './append-errors.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { GroupConfig } from './group-config.ts';
 import { type GroupMember, NO_BYTES } from './group-member.ts';
+import type { GroupStore } from './group-store.ts';
 import {
   type GroupResult,
   type GroupTimer,
@@ -13,7 +14,7 @@ import {
   memberTimerKey,
   syncTimerKey,
 } from './group-timers.ts';
-import type { GroupMetadataRecord, StoredGroup } from './records.ts';
+import type { GroupRecord, StoredGroup } from './records.ts';
 import { type JoinResult, joinError, syncError, UNKNOWN_MEMBER_ID } from './results.ts';
 
 /** Clients choose their rebalance timeout: one of 0 must not make a drawn-out rebalance spin. */
@@ -28,13 +29,8 @@ const NEVER_JOINED: StoredGroup = {
   members: [],
 };
 
-/** The record that makes the group's generation durable. */
-export function groupRecord(
-  group: ClassicGroup,
-  assignments: ReadonlyMap<string, Buffer>,
-): GroupMetadataRecord {
-  return { type: 'group', group: group.groupId, value: group.toStored(assignments) };
-}
+/** Keeps the batch of a group's record small. The remaining tombstones go with its next record. */
+const MAX_LEFTOVER_TOMBSTONES = 1000;
 
 /** What a member is told when the group has a generation. */
 export function joinedResult(group: ClassicGroup, memberId: string): JoinResult {
@@ -66,12 +62,31 @@ export class Rebalancer {
   private readonly clock: Clock;
   private readonly timers: TimerTable<GroupTimer>;
   private readonly log: Log;
+  private readonly store: GroupStore;
 
-  constructor(options: { config: GroupConfig; clock: Clock; timers: TimerTable<GroupTimer>; log: Log }) {
+  constructor(options: {
+    config: GroupConfig;
+    clock: Clock;
+    timers: TimerTable<GroupTimer>;
+    log: Log;
+    store: GroupStore;
+  }) {
     this.config = options.config;
     this.clock = options.clock;
     this.timers = options.timers;
     this.log = options.log;
+    this.store = options.store;
+  }
+
+  /**
+   * The records that make the group's generation durable. They also delete a consumer group or share group that had the id
+   * before: Apache 3.9 skips its records, and 4.x would load them again. Apache 4 fails on such a tombstone while the id
+   * belongs to a classic group, so the classic group is deleted first, in the same batch.
+   */
+  recordsOf(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>): GroupRecord[] {
+    const record = { type: 'group', group: group.groupId, value: group.toStored(assignments) } as const;
+    const leftovers = this.store.leftovers(group.groupId).slice(0, MAX_LEFTOVER_TOMBSTONES);
+    return leftovers.length === 0 ? [record] : [{ ...record, value: null }, ...leftovers, record];
   }
 
   /** The member has shown that it lives: its session starts anew. */
@@ -194,7 +209,7 @@ export class Rebalancer {
   private storeEmpty(group: ClassicGroup): GroupResult {
     this.log.info('group is now empty', { group: group.groupId, generation: group.generation });
     return {
-      records: [groupRecord(group, new Map())],
+      records: this.recordsOf(group, new Map()),
       committed: (error) => {
         // Should the broker fail now, the generation before this one comes back to life and its sessions time out.
         if (error !== ErrorCode.NONE) {

@@ -46,7 +46,7 @@ export interface OffsetRecord {
   readonly value: CommittedOffset | null;
 }
 
-export interface GroupMetadataRecord {
+interface GroupMetadataRecord {
   readonly type: 'group';
   readonly group: string;
   /** Null takes the group away. */

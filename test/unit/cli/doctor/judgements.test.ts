@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isLoopback } from '../../../../src/base/loopback.ts';
 import { checkController, compareVersions } from '../../../../src/cli/doctor/brokers.ts';
+import { judgeGroups } from '../../../../src/cli/doctor/groups.ts';
 import { fragileTopics, missingBrokers } from '../../../../src/cli/doctor/partitions.ts';
 import { judgeQuorum, type ServerAnswer } from '../../../../src/cli/doctor/quorum.ts';
 import { establishedAtMs, judgeClock } from '../../../../src/cli/doctor/zookeeper-view.ts';
@@ -164,4 +165,17 @@ describe('brokers', () => {
       false,
     ]);
   });
+});
+
+it('groups of KIP-848 are listed with the step that a move to Apache 3.9 needs', () => {
+  const group = (groupId: string, type?: string) => ({
+    groupId,
+    type,
+    protocolType: 'consumer',
+    state: 'Stable',
+  });
+  assert.deepEqual(judgeGroups([group('old', 'Classic'), group('older')]), []);
+  const [finding] = judgeGroups([group('old', 'Classic'), group('new', 'Consumer')]);
+  assert.equal(finding?.message, 'groups with group.protocol=consumer: new');
+  assert.match(finding?.remedy ?? '', /rebalance\.protocols=classic/);
 });
