@@ -65,22 +65,67 @@ function ruleOf(
   };
 }
 
-/** Quotations, escapes, classes and dots. */
-const TOKENS = /\\Q.*?(?:\\E|$)|\\u[0-9a-fA-F]{4}|\\p\{\w+\}|\\.|\[\^?\]?(?:\\.|[^\\\]])*\]|\./gs;
+const ESCAPE = /\\u[0-9a-fA-F]{4}|\\[pPx]\{[\w=]+\}|\\x[0-9a-fA-F]{2}|\\[pP]\w|\\0[0-7]{1,3}|\\./gsu;
+/** A quotation, an escape, a class or a character, and the repetition count after it. */
+const TOKENS = new RegExp(
+  String.raw`(\\Q.*?(?:\\E|$)|${ESCAPE.source}|\[\^?\]?(?:\\.|[^\\\]])*\]|.)(?:\{(\d+)(,\d*)?\}(\??))?`,
+  'gsu',
+);
 const JAVA_DOT = '[^\\n\\r\\x{85}\\x{2028}\\x{2029}]';
-const POSIX_CLASS =
-  /^\\p\{(Lower|Upper|ASCII|Alpha|Digit|Alnum|Punct|Graph|Print|Blank|Cntrl|XDigit|Space)\}$/;
+const POSIX_CLASS = /^(?:Lower|Upper|ASCII|Alpha|Digit|Alnum|Punct|Graph|Print|Blank|Cntrl|XDigit|Space)$/;
+/** Java's classes that RE2 lacks or defines differently, as the content of a class. */
+const CLASSES: Readonly<Record<string, string>> = {
+  '\\h': String.raw`\t\x{180e}\p{Zs}`,
+  '\\H': String.raw`\x00-\x08\n-\x1f!-\x9f\xa1-\x{167f}\x{1681}-\x{180d}\x{180f}-\x{1fff}\x{200b}-\x{202e}\x{2030}-\x{205e}\x{2060}-\x{2fff}\x{3001}-\x{10ffff}`,
+  '\\v': String.raw`\n-\r\x85\x{2028}-\x{2029}`,
+  '\\V': String.raw`\x00-\t\x0e-\x84\x86-\x{2027}\x{202a}-\x{10ffff}`,
+  '\\s': '[:space:]',
+  '\\S': '[:^space:]',
+};
+/** Java's `\p{IsNAME}` that have another name in RE2. */
+const PROPERTIES: ReadonlyMap<string, string> = new Map([
+  ['Letter', 'L'],
+  ['Digit', 'Nd'],
+  ['Punctuation', 'P'],
+  ['Control', 'Cc'],
+  ['Titlecase', 'Lt'],
+  ['WhiteSpace', 'White_Space'],
+]);
+const MAX_RE2_COUNT = 1000;
+
+function translateEscape(token: string, inClass: boolean): string {
+  const asClass = (content: string): string => (inClass ? content : `[${content}]`);
+  if (/^\\u.{4}$/.test(token)) return `\\x{${token.slice(2)}}`;
+  // Java's `\Z`, like its `$`, also matches before a final line break. A rule must match the whole subject in any case.
+  if (token === '\\Z') return '\\z';
+  const content = CLASSES[token];
+  if (content !== undefined) return asClass(content);
+  const [, letter, prefix, name = ''] =
+    /^\\([pP])\{(Is|(?:script|sc|general_category|gc)=)?(\w+)\}$/.exec(token) ?? [];
+  if (letter === undefined) return token;
+  if (prefix === undefined && POSIX_CLASS.test(name))
+    return asClass(`[:${letter === 'P' ? '^' : ''}${name.toLowerCase()}:]`);
+  return `\\${letter}{${(prefix === 'Is' && PROPERTIES.get(name)) || name}}`;
+}
+
+/** `atom{min,max}` within RE2's limit for counts. `max` is Infinity where there is none. */
+function repeated(atom: string, min: number, max: number, lazy: string): string {
+  // No subject is long enough to reach such a maximum.
+  const limit = max > MAX_RE2_COUNT && max >= MAX_SUBJECT_LENGTH ? Number.POSITIVE_INFINITY : max;
+  const isOpen = limit === Number.POSITIVE_INFINITY;
+  const fits = (isOpen ? min : limit) <= MAX_RE2_COUNT;
+  if (min > max) return `${atom}{${min},${max}}`;
+  // Only single characters are split over several counts; RE2 refuses the rest.
+  if (fits || /^(?:[()|*+?}]$|\\Q)/.test(atom)) return `${atom}{${min},${isOpen ? '' : limit}}${lazy}`;
+  const first = Math.min(min, MAX_RE2_COUNT);
+  const rest = Math.min(min, MAX_SUBJECT_LENGTH + 1) - first;
+  return `${atom}{${first},${MAX_RE2_COUNT}}${lazy}${repeated(atom, rest, limit - MAX_RE2_COUNT, lazy)}`;
+}
 
 /** Java's engine backtracks, so that a name could keep it busy for ever. What only such an engine can do is refused. */
 function compile(source: string, refuse: Refuse): RE2JS {
   const dot = /\(\?[a-zA-Z]*s[a-zA-Z]*[-):]/.test(source) ? '.' : JAVA_DOT;
-  const escapes = (text: string, inClass: boolean): string =>
-    text.replace(/\\u[0-9a-fA-F]{4}|\\p\{\w+\}|\\./gs, (token) => {
-      if (/^\\u.{4}$/.test(token)) return `\\x{${token.slice(2)}}`;
-      const posix = POSIX_CLASS.exec(token)?.[1]?.toLowerCase();
-      return posix === undefined ? token : inClass ? `[:${posix}:]` : `[[:${posix}:]]`;
-    });
-  const translated = source.replace(TOKENS, (token) => {
+  const translate = (token: string): string => {
     if (token === '.') return dot;
     if (token.startsWith('\\Q')) return token;
     const isClass = token.startsWith('[');
@@ -88,14 +133,22 @@ function compile(source: string, refuse: Refuse): RE2JS {
     if (isClass && /&&|\[/.test(token.slice(1).replace(/\\./gs, '_'))) {
       refuse('whose classes within classes are not supported: list the characters');
     }
-    return escapes(token, isClass);
-  });
+    return token.replace(ESCAPE, (escaped) => translateEscape(escaped, isClass));
+  };
+  const translated = source.replace(
+    TOKENS,
+    (_, token: string, min?: string, upTo?: string, lazy?: string) => {
+      if (min === undefined) return translate(token);
+      const max = upTo === ',' ? Number.POSITIVE_INFINITY : Number(upTo?.slice(1) ?? min);
+      return repeated(translate(token), Number(min), max, lazy ?? '');
+    },
+  );
   try {
     return RE2JS.compile(translated);
   } catch (error) {
     if (!(error instanceof RE2JSException)) throw error;
     return refuse(
-      `whose pattern cannot be used (${error.message}): write it without look-around, back references and possessive forms`,
+      `whose pattern cannot be used (${error.message}): write it without look-around, back references, possessive forms and groups that repeat more than ${MAX_RE2_COUNT} times`,
     );
   }
 }

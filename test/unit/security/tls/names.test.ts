@@ -44,6 +44,22 @@ describe('rules that map subjects to users', () => {
     assert.equal(principalMapper('RULE:^CN=(a).*$/$1/,DEFAULT')(`CN=${'a'.repeat(3000)}`), undefined);
   });
 
+  test("Java's escapes, properties and large counts are translated", () => {
+    for (const [pattern, matching, other] of [
+      ['.*\\Z', 'a', 'a\n'],
+      ['a\\h[\\h-]\\H', 'a\u00a0\tb', 'a\u00a0\t\u3000'],
+      ['\\v\\V\\s\\S', '\na\vb', '\na\v\v'],
+      ['\\p{IsAlphabetic}+', 'Zoë李', 'a1'],
+      ['[\\p{IsLatin}\\p{IsDigit}]+\\P{Alpha}', 'ë1-', '李1-'],
+      ['[a-z]{1,2000}', 'a'.repeat(2000), 'a'.repeat(2001)],
+      ['\\x61{1001}', 'a'.repeat(1001), 'a'.repeat(1000)],
+      ['(?:ab){2,5000}', 'abab', 'ab'],
+    ]) {
+      const map = principalMapper(`RULE:^CN=(${pattern})$/$1/`);
+      assert.deepEqual([map(`CN=${matching}`), map(`CN=${other}`)], [matching, undefined], pattern);
+    }
+  });
+
   test('what RE2 cannot do, or would read in another way, is refused', () => {
     for (const pattern of ['(?!CN=admin)(.*)', '(a)\\1', '(a*+)', '([a-z&&[^b]])', '([a[b]])']) {
       assert.throws(() => principalMapper(`RULE:${pattern}/$1/`), /ssl.principal.mapping.rules has the rule/);
