@@ -170,8 +170,8 @@ export function checkDelete(context: WriteContext, request: DeleteRequest): Chec
 }
 
 /**
- * The server's own deletion of an empty container or an old TTL node: no ACL is asked. Whether it is one, the reaper sees to:
- * clients that ask for it may delete ordinary nodes, too, as in 3.9.5.
+ * The server's own deletion of an empty container or an old TTL node: no ACL is checked. Only the reaper submits it, and
+ * the reaper checks the node's type.
  */
 export function checkDeleteContainer(context: WriteContext, path: string | null): Checked {
   if (path === null) return ErrorCode.MARSHALLINGERROR;

@@ -29,7 +29,7 @@ export interface RequestClient extends Watcher {
 export interface Request {
   readonly sessionId: bigint;
   readonly cxid: number;
-  /** An operation code; see {@link isKnownOperation}. */
+  /** An operation code; see {@link isClientOperation}. */
   readonly type: number;
   readonly body: Buffer;
   /** Absent for requests of the server itself (expired sessions, empty containers) and of other servers' clients. */
@@ -88,7 +88,11 @@ export function isWrite(type: number): boolean {
   return WRITES.has(type);
 }
 
-/** Whether a client may ask for the operation (Request.isValid); `check` exists within a multi only. */
-export function isKnownOperation(type: number): boolean {
+/**
+ * Whether a client may send the operation; `check` exists within a multi only. Departs from Request.isValid of 3.9.5,
+ * which accepts the server's internal operations too: deleteContainer checks no ACL.
+ */
+export function isClientOperation(type: number): boolean {
+  if (type === OpCode.deleteContainer || type === OpCode.createSession) return false;
   return WRITES.has(type) || READS.has(type);
 }

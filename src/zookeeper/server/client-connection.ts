@@ -18,7 +18,7 @@ import {
 } from '../../wire/zookeeper/protocol.ts';
 import { CreateSessionTxn } from '../../wire/zookeeper/txn.ts';
 import {
-  isKnownOperation,
+  isClientOperation,
   isWrite,
   type Reply,
   type Request,
@@ -280,8 +280,8 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
       this.answerLogin(xid, this.login.auth(scheme ?? '', auth ?? Buffer.alloc(0)));
     } else if (type === OpCode.sasl) {
       this.answerLogin(xid, this.login.sasl(GetSASLRequest.read(reader).token));
-    } else if (!isKnownOperation(type)) {
-      this.host.refused(this, 'closing a connection: it asks for an operation that there is not', { type });
+    } else if (!isClientOperation(type)) {
+      this.host.refused(this, 'closing a connection: unknown or server-internal operation', { type });
       this.send(xid, -1, { error: ErrorCode.UNIMPLEMENTED });
       this.closeAfterReplies();
     } else {
@@ -306,15 +306,13 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   private submit(cxid: number, type: number, body: Buffer): void {
     const { sessionId } = this;
     const { identities } = this.login;
-    // The session exists: its timeout is what was negotiated, not what the client now claims.
-    const ownBody = type === OpCode.createSession ? this.createSessionBody() : body;
     this.outstanding++;
     if (this.host.isOverloaded()) this.throttle();
     this.host.submit({
       sessionId,
       cxid,
       type,
-      body: ownBody,
+      body,
       client: this,
       identities,
       owner: this.host.owner,
@@ -326,11 +324,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   createSession(sessionId: bigint, timeoutMs: number): void {
     this.sessionId = sessionId;
     this.sessionTimeoutMs = timeoutMs;
-    this.submit(0, OpCode.createSession, Buffer.alloc(0));
-  }
-
-  private createSessionBody(): Buffer {
-    return CreateSessionTxn.encode({ timeOut: this.sessionTimeoutMs });
+    this.submit(0, OpCode.createSession, CreateSessionTxn.encode({ timeOut: timeoutMs }));
   }
 
   private throttle(): void {

@@ -113,6 +113,14 @@ export class OrderingServer implements ServerRole {
 
   /** A write of another server's client. Its answer is the commit; even what cannot be read gets one. */
   submitForwarded(request: Request): void {
+    // Apache's followers forward these from any client. A learner itself only creates sessions that do not exist yet.
+    const isInternal =
+      request.type === OpCode.deleteContainer ||
+      (request.type === OpCode.createSession && this.sessions.tracker.get(request.sessionId) !== undefined);
+    if (isInternal) {
+      this.options.propose(this.sessions.refuse(request, ErrorCode.UNIMPLEMENTED));
+      return;
+    }
     this.order(request, (txn) => {
       this.options.propose(txn ?? this.sessions.refuse(request, ErrorCode.MARSHALLINGERROR));
     });
