@@ -136,7 +136,11 @@ export const SETTINGS: readonly Setting[] = [
     'largeRequestThreshold',
     (value) => limitOrNone(decodedInteger)(value) || -1,
   ),
-  propertyKey('largeRequestMaxBytes', 'largeRequestMaxBytes', decodedInteger(1, MAX_INT)),
+  propertyKey('largeRequestMaxBytes', 'largeRequestMaxBytes', (value, warn) => {
+    const bytes = limitOrNone(decodedInteger)(value);
+    if (bytes === 0) warn('is not positive: the default applies');
+    return bytes || undefined;
+  }),
   propertyKey('connection_throttle_tokens', 'connectionThrottleTokens', limitOrNone(decodedInteger)),
   propertyKey('connection_throttle_fill_time', 'connectionThrottleFillTimeMs', decodedInteger(1, MAX_INT)),
   propertyKey('connection_throttle_fill_count', 'connectionThrottleFillCount', decodedInteger(0, MAX_INT)),

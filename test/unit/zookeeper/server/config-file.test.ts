@@ -207,6 +207,7 @@ describe('zoo.cfg', () => {
     ['dataDir=/y', /zoo\.cfg, line 2: dataDir replaces that of line 1/],
     ['admin.httpVersion=11', /without effect here: admin\.httpVersion/],
     ['metricsProvider.numWorkerThreads=2', /without effect here: metricsProvider\.numWorkerThreads/],
+    ['largeRequestMaxBytes=-1', /largeRequestMaxBytes=-1 is not positive: the default applies$/],
     ['snapCount=1', /snapCount=1 is too little: 2 counts$/],
     ['autopurge.snapRetainCount=1', /snapRetainCount=1 is too little: 3 counts$/],
     ['nio.numWorkerThreads=4', /without effect here: nio\.numWorkerThreads/],
