@@ -1,6 +1,7 @@
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { type HttpRequest, type HttpResponse, HttpServer } from '../../http/http-server.ts';
+import type { ACL, Id } from '../../wire/zookeeper/data.ts';
 import { Perms } from '../../wire/zookeeper/op-codes.ts';
 import {
   ADMIN_COMMANDS,
@@ -19,6 +20,21 @@ const BY_NAME: ReadonlyMap<string, AdminCommand> = new Map(
 
 const HTTP_SCHEMES: readonly string[] = ['digest', 'ip', 'x509'];
 
+/** Commands that show paths, session ids or settings, or that change something: enforced authentication applies to them. */
+const RESTRICTED: ReadonlySet<string> = new Set([
+  'connection_stat_reset',
+  'connections',
+  'dump',
+  'environment',
+  'initial_configuration',
+  'observer_connection_stat_reset',
+  'set_trace_mask',
+  'stat_reset',
+  'system_properties',
+  'watches',
+  'watches_by_path',
+]);
+
 /** The names of Apache's command, which is sent by POST. */
 const RESTORE: ReadonlySet<string> = new Set(['restore', 'rest']);
 const NO_RESTORE =
@@ -32,7 +48,7 @@ export interface AdminServerOptions extends Monitored {
 
 /**
  * Answers commands over HTTP, in Apache's JSON (JettyAdminServer, Commands). Departs from 3.9.5 in having no `restore`,
- * in answering nothing but GET, and in plain-text pages for what is not found.
+ * in applying enforced authentication, in answering nothing but GET, and in plain-text pages for what is not found.
  */
 export class AdminServer {
   private readonly options: AdminServerOptions;
@@ -61,8 +77,15 @@ export class AdminServer {
   }
 
   /** Rejects when the port cannot be had. */
-  start(): Promise<void> {
-    return this.http.start();
+  async start(): Promise<void> {
+    await this.http.start();
+    const { env, core } = this.options;
+    if (core.loginRules.enforced.length === 0 || core.config.adminNeedClientAuth === true) return;
+    env.log.warn(
+      'the AdminServer serves statistics without authentication: set admin.enableServer=false, or restrict it with ' +
+        'admin.serverAddress or admin.needClientAuth',
+      { address: core.config.adminAddress, port: this.port },
+    );
   }
 
   get port(): number {
@@ -100,15 +123,19 @@ export class AdminServer {
     if (command.needsService && this.options.core.role === undefined) {
       return refusal(name, 'This ZooKeeper instance is not currently serving requests');
     }
-    const denial = command.needsAuth === true ? this.denial(name, request) : undefined;
+    const denial = this.denial(command, name, request);
     if (denial !== undefined) return denial;
     const answer = await command.run(this.context, request.query);
     return 'fields' in answer ? toResponse(command.names[0], answer) : answer;
   }
 
-  /** Why the request may not have what takes all permissions on the root. */
-  private denial(name: string, { headers, remoteHost, tls }: HttpRequest): HttpResponse | undefined {
-    const { access, tree, security } = this.options.core;
+  /** The response to a caller who may not run the command. */
+  private denial(command: AdminCommand, name: string, request: HttpRequest): HttpResponse | undefined {
+    const { access, tree, security, loginRules } = this.options.core;
+    const { enforced } = loginRules;
+    const isRestricted = enforced.length > 0 && RESTRICTED.has(command.names[0]);
+    if (command.needsAuth !== true && !isRestricted) return undefined;
+    const { headers, remoteHost, tls } = request;
     const info = headers.get('authorization');
     if (info === undefined) return refusal(name, 'Auth info is missing for the command', 401);
     const [scheme = '', auth, ...more] = info.split(' ');
@@ -117,9 +144,11 @@ export class AdminServer {
     const isClaim = more.length === 0 && HTTP_SCHEMES.includes(scheme);
     const identities =
       (isClaim ? access.authenticate(scheme, Buffer.from(auth ?? ''), client) : undefined) ?? [];
-    if (identities.length === 0) return refusal(name, 'Not authenticated', 401);
     const root = tree.get('/');
     const acl = root === undefined ? [] : tree.aclOf(root);
+    if (!identities.some((identity) => isAuthenticated(identity, enforced, acl)))
+      return refusal(name, 'Not authenticated', 401);
+    if (command.needsAuth !== true) return undefined;
     const needed = [Perms.READ, Perms.WRITE, Perms.CREATE, Perms.DELETE, Perms.ADMIN];
     const isAllowed = needed.every((permission) => access.permits(acl, permission, identities));
     return isAllowed ? undefined : refusal(name, 'Not authorized', 403);
@@ -145,6 +174,15 @@ export class AdminServer {
     const contentType = isStreaming ? 'application/octet-stream' : 'application/json';
     return { status: 200, contentType, headers, body };
   }
+}
+
+/**
+ * Anyone can make up a `digest` identity, and HTTP has no SASL. So an identity outside the enforced schemes counts only if
+ * the operator has named its credentials: as the superuser, or in the root's ACL.
+ */
+function isAuthenticated({ scheme, id }: Id, enforced: readonly string[], rootAcl: readonly ACL[]): boolean {
+  if (enforced.length === 0 || scheme === 'super' || enforced.includes(scheme ?? '')) return true;
+  return scheme !== 'ip' && rootAcl.some((entry) => entry.id.scheme === scheme && entry.id.id === id);
 }
 
 async function* fileChunks(disk: Disk, path: string, bytes: number): AsyncGenerator<Buffer> {

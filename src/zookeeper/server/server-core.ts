@@ -84,7 +84,7 @@ export class ServerCore implements ConnectionHost {
   readonly security: ServerSecurity;
   readonly plainPort: ClientPort;
   readonly securePort: ClientPort;
-  private readonly loginRules: LoginRules;
+  readonly loginRules: LoginRules;
   /** The identity of this server among the owners of sessions. */
   readonly owner: unknown = this;
   readonly startedAtMs: number;

@@ -8,6 +8,7 @@ import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import type { GetACLResponse } from '../../../src/wire/zookeeper/protocol.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/index.ts';
+import { digestId } from '../../../src/zookeeper/pipeline/auth-schemes.ts';
 import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
 import { sessionPassword } from '../../../src/zookeeper/session/session-password.ts';
 import { RawZkClient } from '../../support/raw-zk-client.ts';
@@ -374,6 +375,32 @@ describe('the AdminServer', () => {
       assert.match(await snapshot(ann), /^HTTP\/1.1 200.*Strict-Transport-Security/s);
     },
   );
+
+  story('applies enforced authentication to snapshots, paths, sessions and resets', async (zk) => {
+    await zk.boot({
+      ...SASL,
+      sessionRequireClientSASLAuth: 'true',
+      'DigestAuthenticationProvider.superDigest': digestId('root:right'),
+      'admin.rateLimiterIntervalInMS': '0',
+    });
+    assert.match(zk.logged, /AdminServer serves statistics without authentication/);
+    const status = async (command: string, auth?: string) => {
+      const header = auth === undefined ? '' : `Authorization: ${auth}\r\n`;
+      return (await said(zk.raw(ADMIN), get(command, header))).split(' ')[1];
+    };
+    for (const command of ['snapshot?streaming=false', 'dump', 'cons', 'wchp', 'icfg', 'stat_reset']) {
+      for (const auth of [undefined, 'ip', 'digest nobody:nothing', 'digest root:wrong'])
+        assert.equal(await status(command, auth), '401', `${command} ${auth}`);
+      assert.equal(await status(command, 'digest root:right'), '200', command);
+    }
+    for (const command of ['ruok', 'monitor', 'srvr']) assert.equal(await status(command), '200', command);
+    const [ann] = await zk.user('ann');
+    const acl = [...aclOf('digest', digestId('backup:right')), ...aclOf('ip', '0.0.0.0/0')];
+    await ann.call(OpCode.setACL, { path: '/', acl, version: -1 });
+    assert.equal(await status('snapshot?streaming=false', 'digest backup:right'), '200');
+    for (const auth of ['digest backup:wrong', 'ip'])
+      assert.equal(await status('snapshot?streaming=false', auth), '401', auth);
+  });
 
   story('takes for x509 no chain beyond what its authorities allow', async (zk) => {
     await zk.boot({
