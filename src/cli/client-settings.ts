@@ -1,5 +1,4 @@
 import { ConfigError } from '../base/config-keys/config-error.ts';
-import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import type { ClusterOptions } from '../clients/kafka/cluster/cluster-options.ts';
 import { parseAdminConfig } from '../clients/kafka/config/admin-config.ts';
 import type { ConfigNote, SystemProperties } from '../clients/kafka/config/client-config.ts';
@@ -8,10 +7,12 @@ import { type ProducerConfig, parseProducerConfig } from '../clients/kafka/confi
 import type { Env } from '../env/env.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { isKnownHost } from '../env/node/host-names.ts';
+import { NodeDisk } from '../env/node/node-disk.ts';
 import { TlsError } from '../env/tls.ts';
 import { parsePropertiesFile } from '../storage/properties.ts';
 import { textOfFile } from '../storage/text-file.ts';
 import { JavaError } from './java-error.ts';
+import { javaProperties } from './java-flags.ts';
 import { logLine } from './log-line.ts';
 import { tellTrouble } from './network-warnings.ts';
 
@@ -49,7 +50,7 @@ export function readTextOrThrow(env: Env, path: string): string {
 
 /** What Apache's scripts hand to the JVM of a tool: the JAAS file is named there. */
 export function kafkaOpts(): SystemProperties {
-  return systemProperties(splitFlags(process.env['KAFKA_OPTS']));
+  return javaProperties(new NodeDisk(), 'kafka-run-class');
 }
 
 /** Stores and logins that cannot be used fail the making of the client, as in Java; refusals are logged as there. */

@@ -1,73 +1,114 @@
-import { join } from 'node:path';
+/** The one place that collects the `-D` flags which Apache's scripts and the JVM itself take from variables and files. */
+import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import type { Disk } from '../env/disk.ts';
 import { textOfFile } from '../storage/text-file.ts';
+import { CliError } from './failure.ts';
 
-/** Environment variables, those of the shell files in the configuration directory included. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Shell files that Apache's zkEnv.sh reads from the configuration directory. */
-const SHELL_FILES = ['zookeeper-env.sh', 'java.env'];
+const KAFKA_TOOL = [
+  'KAFKA_HEAP_OPTS',
+  'KAFKA_JVM_PERFORMANCE_OPTS',
+  'KAFKA_GC_LOG_OPTS',
+  'KAFKA_JMX_OPTS',
+  'KAFKA_LOG4J_OPTS',
+  'JAVA_DEBUG_OPTS',
+  'KAFKA_OPTS',
+];
+const ZOOKEEPER_CLIENT = ['CLIENT_JVMFLAGS', 'JVMFLAGS'];
 
-/**
- * The environment as Apache's scripts have it: the process's own, then the assignments in `zookeeper-env.sh` and
- * `java.env`. Of shell only assignments are understood; `warn` hears of every other line.
- */
-export function readEnvironment(
-  disk: Disk,
-  configDir: string,
-  own: Environment,
-  warn: (text: string) => void,
-): Environment {
-  const environment: Record<string, string | undefined> = { ...own };
-  for (const path of SHELL_FILES.map((name) => join(configDir, name))) {
-    if (disk.stat(path)?.kind !== 'file') continue;
-    for (const [index, line] of textOfFile(disk.readFile(path)).split(/\r?\n/).entries()) {
-      if (/^\s*(#.*)?$/.test(line)) continue;
-      const assignment = /^\s*(?:export\s+)?([A-Za-z_]\w*)=(.*?)\s*;?\s*$/.exec(line);
-      const value = assignment === null ? undefined : shellWord(assignment[2] ?? '', environment);
-      if (assignment?.[1] === undefined || value === undefined) {
-        if (/^\s*export\s+[\w\s]+$/.test(line)) continue;
-        const shown = /passw|secret|superDigest/i.test(line) ? '' : `: ${line.trim()}`;
-        warn(`${path}, line ${index + 1} is no plain NAME=value and is ignored${shown}`);
-      } else {
-        environment[assignment[1]] = value;
-      }
+/** The variables that each script puts on Java's command line, in that order. */
+export const SCRIPT_VARIABLES = {
+  'kafka-run-class': KAFKA_TOOL,
+  'kafka-server-start': [...KAFKA_TOOL, 'EXTRA_ARGS'],
+  'zookeeper-server-start': [...KAFKA_TOOL, 'EXTRA_ARGS'],
+  'zookeeper-shell': [...ZOOKEEPER_CLIENT, ...KAFKA_TOOL],
+  zkServer: ['SERVER_JVMFLAGS', 'JVMFLAGS'],
+  zkCli: ZOOKEEPER_CLIENT,
+  streamkeeper: [...KAFKA_TOOL, ...ZOOKEEPER_CLIENT],
+} as const;
+
+export type Script = keyof typeof SCRIPT_VARIABLES;
+
+/** Java reads these itself, before and after its command line. Unlike the others, they may contain quotes. */
+const BEFORE = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS'];
+const AFTER = '_JAVA_OPTIONS';
+
+const SECURITY_SETTING =
+  /(?:^|-D|[\s"'])(?:zookeeper\.[\w.-]*(?:ssl|sasl|auth|acl|secur|super|https|portUnif|admin\.|4lw)|java\.security\.auth|javax\.net\.ssl)/i;
+
+/** An `@file` may name a VM options file, which may name no other. */
+const MAX_FILE_DEPTH = 2;
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', f: '\f' };
+
+export function mentionsSecurity(text: string): boolean {
+  return SECURITY_SETTING.test(text);
+}
+
+/** Every variable whose flags reach the JVM of a script; later ones win. */
+export function variablesOf(script: Script): string[] {
+  return [...BEFORE, ...SCRIPT_VARIABLES[script], AFTER];
+}
+
+/** The system properties that Java would have under a script. Throws CliError for what may hide a security setting. */
+export function javaProperties(
+  disk: Pick<Disk, 'readFile'>,
+  script: Script,
+  environment: Environment = process.env,
+): Map<string, string> {
+  const flags = variablesOf(script).flatMap((name) => {
+    if (name === 'JAVA_DEBUG_OPTS' && !environment['KAFKA_DEBUG']) return [];
+    const text = environment[name] ?? '';
+    const words = BEFORE.includes(name) || name === AFTER ? quotedWords(text, name) : splitFlags(text);
+    return withFiles(disk, words, name, 0);
+  });
+  return systemProperties(flags);
+}
+
+/** Replaces `@file` and `-XX:VMOptionsFile=file` with the flags in the file. */
+function withFiles(disk: Pick<Disk, 'readFile'>, words: string[], where: string, depth: number): string[] {
+  return words.flatMap((word) => {
+    const path = /^(?:@(?!@)|-XX:VMOptionsFile=)(.+)$/.exec(word)?.[1];
+    if (path === undefined) {
+      if (word.startsWith('-D') || !mentionsSecurity(word.split('=', 1)[0] ?? '')) return [word];
+      throw new CliError(
+        `${where} has a security setting that is not a flag: write -Dname=value, without quotes`,
+      );
     }
-  }
-  return environment;
+    if (depth === MAX_FILE_DEPTH)
+      throw new CliError(`${where}: option files are nested too deeply: merge them`);
+    let text: string;
+    try {
+      text = textOfFile(disk.readFile(path));
+    } catch (cause) {
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      throw new CliError(
+        `${where} names the option file ${path}, which cannot be read (${reason}): correct or remove it`,
+      );
+    }
+    return withFiles(
+      disk,
+      word.startsWith('@') ? argumentFileWords(text) : quotedWords(text, path),
+      path,
+      depth + 1,
+    );
+  });
 }
 
-/** One shell word with its quotes and variables resolved; undefined for anything that only a shell understands. */
-function shellWord(text: string, environment: Environment): string | undefined {
-  let value = '';
-  let rest = text;
-  while (rest !== '') {
-    const part = /^(?:'([^']*)'|"((?:[^"\\]|\\.)*)"|((?:[^'"\s\\`|&;<>()]|\\.)+)|(\s+#.*)$)/.exec(rest);
-    if (part === null) return undefined;
-    const [all, single, double, bare, comment] = part;
-    rest = rest.slice(all.length);
-    if (comment !== undefined) break;
-    const expanded = single ?? expand(double ?? bare ?? '', environment);
-    if (expanded === undefined) return undefined;
-    value += expanded;
-  }
-  return value;
+function quotedWords(text: string, where: string): string[] {
+  return (text.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+|["']/g) ?? []).map((word) => {
+    if (word === '"' || word === "'")
+      throw new CliError(`${where} has an unmatched quote: close or remove it`);
+    return word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2');
+  });
 }
 
-/** `$NAME`, `${NAME}` and `${NAME:-default}`, and escaped characters. */
-function expand(text: string, environment: Environment): string | undefined {
-  let isForeign = false;
-  const value = text.replace(
-    /\\(.)|\$(?:(\w+)|\{(\w+)(?::?-([^}]*))?\}|(.))|`/g,
-    (all, escaped?: string, plain?: string, braced?: string, otherwise?: string) => {
-      if (escaped !== undefined) return escaped;
-      const name = plain ?? braced;
-      if (name === undefined) {
-        isForeign = true;
-        return all;
-      }
-      return environment[name] ?? otherwise ?? '';
-    },
-  );
-  return isForeign ? undefined : value;
+/** The syntax of `java @file`: comments, and escapes inside quotes, which also end with their line. */
+function argumentFileWords(text: string): string[] {
+  const quoted = /(["'])((?:\\\r?\n|\\.|(?!\1)[^\\\r\n])*)\1?/g;
+  const unescaped = (inner: string): string =>
+    inner.replace(/\\(?:\r?\n\s*|(.))/g, (_, char: string = '') => ESCAPES[char] ?? char);
+  return (text.match(new RegExp(`#.*|(?:${quoted.source}|[^\\s"'#])+`, 'g')) ?? [])
+    .filter((word) => !word.startsWith('#'))
+    .map((word) => word.replace(quoted, (_, _quote: string, inner: string) => unescaped(inner)));
 }

@@ -1,5 +1,4 @@
 import { resolve } from 'node:path';
-import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
 import {
@@ -11,6 +10,7 @@ import {
 import { encodingWarnings } from '../storage/properties.ts';
 import { startDaemon } from './daemon.ts';
 import { CliError, runCommand } from './failure.ts';
+import { javaProperties } from './java-flags.ts';
 import { KAFKA_VERSION } from './kafka-version.ts';
 import { collectOverride } from './overrides.ts';
 import { reportStandstills } from './standstills.ts';
@@ -67,7 +67,7 @@ await runCommand(async () => {
   const broker = await startBroker(env, config, {
     onFatal,
     process: nodeProcessFacts,
-    systemProperties: systemProperties(splitFlags(process.env['KAFKA_OPTS'])),
+    systemProperties: javaProperties(env.disk, 'kafka-server-start'),
   });
   closeOnSignal(
     () => broker.close(),

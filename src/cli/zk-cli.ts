@@ -6,7 +6,8 @@ import { openTerminal, type Terminal } from '../env/node/terminal.ts';
 import { decodedInteger } from '../zookeeper/server/config-values.ts';
 import { unreachableText } from './doctor/addresses.ts';
 import { CliError, runCommand } from './failure.ts';
-import { readEnvironment } from './java-flags.ts';
+import type { Script } from './java-flags.ts';
+import { readEnvironment } from './shell-files.ts';
 import { tellingUnreachable } from './unreachable.ts';
 import { Shell } from './zk-shell/shell.ts';
 import { zooKeeperProperties } from './zookeeper-access.ts';
@@ -19,6 +20,7 @@ interface Invocation {
   clientConfiguration: string | undefined;
   /** What `zookeeper-shell.sh` hands on. */
   tlsFile: string | undefined;
+  script: Script;
   json: boolean;
   /** The command of a one-shot call. */
   words: readonly string[];
@@ -33,6 +35,7 @@ function parse(args: readonly string[]): Invocation {
     waitForConnection: false,
     clientConfiguration: undefined,
     tlsFile: undefined,
+    script: 'zkCli',
     json: false,
     words: [],
   };
@@ -49,6 +52,7 @@ function parse(args: readonly string[]): Invocation {
     else if (arg === '-r') invocation.readOnly = true;
     else if (arg === '-client-configuration') invocation.clientConfiguration = valueFor(arg);
     else if (arg === '-zk-tls-config-file') invocation.tlsFile = valueFor(arg);
+    else if (arg === '-zookeeper-shell') invocation.script = 'zookeeper-shell';
     else if (arg === '-waitforconnection') invocation.waitForConnection = true;
     else if (arg === '--json') invocation.json = true;
   }
@@ -64,20 +68,27 @@ function timeoutOf(text: string): number {
 }
 
 /** As Apache's script has them: from the variables, its shell files, and the files that are named. */
-function propertiesOf(env: Env, { clientConfiguration, tlsFile }: Invocation): Map<string, string> {
+function propertiesOf(env: Env, { clientConfiguration, tlsFile, script }: Invocation): Map<string, string> {
   const directory = process.env['ZOOCFGDIR'] ?? 'conf';
-  const environment = readEnvironment(env.disk, directory, process.env, (text) => console.error(text));
+  const environment = readEnvironment(env.disk, directory, process.env, {
+    script,
+    warn: (text) => console.error(text),
+    refuse: (text) => {
+      throw new CliError(text);
+    },
+  });
   return zooKeeperProperties(env, {
-    flags: [environment['CLIENT_JVMFLAGS'], environment['JVMFLAGS']],
+    script,
+    environment,
     file: clientConfiguration,
     tlsFile,
   });
 }
 
-/** The properties of the client that mean nothing here are named. */
+/** The properties of the client that mean nothing here are named, except those of logging and JMX. */
 function maxFrameBytesOf(properties: ReadonlyMap<string, string>): number | undefined {
   const ignored = [...properties.keys()].filter(
-    (key) => key.startsWith('zookeeper.') && !isSecurityProperty(key),
+    (key) => /^zookeeper\.(?!log\.|root\.logger|jmx\.)/.test(key) && !isSecurityProperty(key),
   );
   if (ignored.length > 0) console.error(`known, but without effect here: ${ignored.join(', ')}`);
   const text = properties.get('jute.maxbuffer');

@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from 'node:path';
-import { splitFlags, systemProperties } from '../base/system-properties.ts';
+import { systemProperties } from '../base/system-properties.ts';
 import { fourLetterWord } from '../clients/zookeeper/four-letter-word.ts';
 import type { ZooKeeperSecurity } from '../clients/zookeeper/security.ts';
 import type { Env } from '../env/env.ts';
@@ -11,7 +11,8 @@ import { completeConfig } from '../zookeeper/server/config.ts';
 import { loadServerConfig, type ServerConfigFile } from '../zookeeper/server/config-file.ts';
 import { SERVER_VERSION } from '../zookeeper/server/version.ts';
 import { CliError, runCommand } from './failure.ts';
-import { type Environment, readEnvironment } from './java-flags.ts';
+import { type Environment, javaProperties } from './java-flags.ts';
+import { readEnvironment } from './shell-files.ts';
 import { waitUntil } from './wait-until.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from './zookeeper-foreground.ts';
 
@@ -45,7 +46,15 @@ function parse(args: readonly string[], env: Env): Invocation {
   }
   const [verb, named] = rest;
   if (verb === undefined || rest.length > 2) throw new CliError(usage);
-  const environment = readEnvironment(env.disk, configDir, process.env, (text) => console.error(text));
+  const environment = readEnvironment(env.disk, configDir, process.env, {
+    script: 'zkServer',
+    warn: (text) => console.error(text),
+    refuse: (text) => {
+      // A running server can still be stopped and queried.
+      if (verb.includes('start')) throw new CliError(text);
+      console.error(text);
+    },
+  });
   const given = named ?? environment['ZOOCFG'] ?? 'zoo.cfg';
   // A bare name lies in the configuration directory, as in Apache's script, unless it is here.
   const inPlace = dirname(given) !== '.' || (named !== undefined && env.disk.stat(given) !== undefined);
@@ -64,16 +73,15 @@ function parse(args: readonly string[], env: Env): Invocation {
 }
 
 /** `-Dname=value` settings, where Apache's script takes them from; later ones win. */
-function propertiesOf({ environment, flags }: Invocation): Map<string, string> {
+function propertiesOf(env: Env, { environment, flags }: Invocation): Map<string, string> {
   const autocreate =
     (environment['ZOO_DATADIR_AUTOCREATE_DISABLE'] ?? '') === ''
       ? []
       : ['-Dzookeeper.datadir.autocreate=false'];
-  return systemProperties([
-    ...autocreate,
-    ...splitFlags(environment['SERVER_JVMFLAGS']),
-    ...splitFlags(environment['JVMFLAGS']),
-    ...flags,
+  return new Map([
+    ...systemProperties(autocreate),
+    ...javaProperties(env.disk, 'zkServer', environment),
+    ...systemProperties(flags),
   ]);
 }
 
@@ -97,7 +105,7 @@ function dataDirOf(env: Env, invocation: Invocation): string {
 function load(env: Env, invocation: Invocation): ServerConfigFile {
   const path = invocation.configPath;
   requireFile(env, path);
-  return loadServerConfig(env.disk, path, propertiesOf(invocation));
+  return loadServerConfig(env.disk, path, propertiesOf(env, invocation));
 }
 
 function pidFile(dataDir: string, environment: Environment): string {
@@ -219,12 +227,10 @@ async function statusSecurity(env: Env, invocation: Invocation): Promise<ZooKeep
   const { zooKeeperProperties } = await import('./zookeeper-access.ts');
   const { loadZooKeeperSecurity } = await import('../clients/zookeeper/security-properties.ts');
   const { environment, configPath } = invocation;
-  const given = zooKeeperProperties(env, {
-    flags: [environment['CLIENT_JVMFLAGS'], environment['JVMFLAGS']],
-  });
-  const ofFile = zooKeeperProperties(env, { flags: [], file: configPath });
+  const given = zooKeeperProperties(env, { script: 'zkCli', environment });
+  const ofFile = zooKeeperProperties(env, { file: configPath });
   const own = [
-    ...propertiesOf(invocation),
+    ...propertiesOf(env, invocation),
     ...Array.from(ofFile, ([key, value]) => [`zookeeper.${key}`, value] as const),
     ['zookeeper.ssl.hostnameVerification', 'false'] as const,
   ];

@@ -1,5 +1,5 @@
 /** How every command learns to secure its way to ZooKeeper. */
-import { splitFlags, systemProperties } from '../base/system-properties.ts';
+
 import {
   KAFKA_TLS_KEYS,
   type LoadedSecurity,
@@ -8,10 +8,12 @@ import {
 import type { Env } from '../env/env.ts';
 import { parsePropertiesFile } from '../storage/properties.ts';
 import { CliError } from './failure.ts';
+import { type Environment, javaProperties, type Script } from './java-flags.ts';
 
 export interface PropertySources {
-  /** The values of the variables whose `-Dname=value` a script hands to Java; later ones win. */
-  readonly flags: readonly (string | undefined)[];
+  /** The script whose `-D` flags apply. */
+  readonly script?: Script;
+  readonly environment?: Environment;
   /** Any properties of the client, as `zkCli.sh -client-configuration` takes them. */
   readonly file?: string | undefined;
   /** `--zk-tls-config-file`, of which only Kafka's settings of TLS count: it may be a server.properties. */
@@ -20,9 +22,9 @@ export interface PropertySources {
 
 /** Files win over flags. */
 export function zooKeeperProperties(env: Env, sources: PropertySources): Map<string, string> {
-  const { flags, file, tlsFile } = sources;
+  const { script, environment, file, tlsFile } = sources;
   return new Map([
-    ...systemProperties(flags.flatMap(splitFlags)),
+    ...(script === undefined ? [] : javaProperties(env.disk, script, environment)),
     ...propertiesIn(env, file),
     ...propertiesIn(env, tlsFile).filter(([key]) => Object.hasOwn(KAFKA_TLS_KEYS, key)),
   ]);
@@ -30,16 +32,12 @@ export function zooKeeperProperties(env: Env, sources: PropertySources): Map<str
 
 /** For Kafka's commands. */
 export function securityOfTool(env: Env, tlsFile?: string): Promise<LoadedSecurity> {
-  return loadZooKeeperSecurity(
-    env,
-    zooKeeperProperties(env, { flags: [process.env['KAFKA_OPTS']], tlsFile }),
-  );
+  return loadZooKeeperSecurity(env, zooKeeperProperties(env, { script: 'kafka-run-class', tlsFile }));
 }
 
 /** For the verbs of `streamkeeper`; `file` is their `--zookeeper-config`. */
 export function securityOfVerb(env: Env, file: string | undefined): Promise<LoadedSecurity> {
-  const flags = ['KAFKA_OPTS', 'CLIENT_JVMFLAGS', 'JVMFLAGS'].map((name) => process.env[name]);
-  return loadZooKeeperSecurity(env, zooKeeperProperties(env, { flags, file }));
+  return loadZooKeeperSecurity(env, zooKeeperProperties(env, { script: 'streamkeeper', file }));
 }
 
 function propertiesIn({ disk }: Env, path: string | undefined): [string, string][] {

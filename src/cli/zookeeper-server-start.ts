@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
-import { splitFlags, systemProperties } from '../base/system-properties.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { loadServerConfig } from '../zookeeper/server/config-file.ts';
 import { startDaemon } from './daemon.ts';
 import { CliError, runCommand } from './failure.ts';
+import { javaProperties } from './java-flags.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from './zookeeper-foreground.ts';
 
 const usage = 'USAGE: zookeeper-server-start.sh [-daemon] zookeeper.properties';
@@ -19,6 +19,6 @@ await runCommand(async () => {
     throw new CliError(`${path}: no such file: name a zookeeper.properties`);
   }
   if (isDaemon) return startDaemon(args.slice(1), 'zookeeper.out');
-  const flags = systemProperties(splitFlags(process.env['KAFKA_OPTS']));
+  const flags = javaProperties(env.disk, 'zookeeper-server-start');
   return serveZooKeeper(env, loadServerConfig(env.disk, resolve(path), flags));
 }, ZOOKEEPER_EXIT_CODES);

@@ -13,8 +13,7 @@ await runCommand(async () => {
   const at = rest.indexOf('-zk-tls-config-file');
   const tls = at < 0 ? [] : rest.splice(at, 2);
   if (tls.length === 1) throw new CliError('Error: no filename provided with option -zk-tls-config-file');
-  process.argv.splice(2, Infinity, '-server', server, ...tls, ...rest);
-  process.env['JVMFLAGS'] = `${process.env['JVMFLAGS'] ?? ''} ${process.env['KAFKA_OPTS'] ?? ''}`;
+  process.argv.splice(2, Infinity, '-zookeeper-shell', '-server', server, ...tls, ...rest);
   await import('./zk-cli.ts');
   return Number(process.exitCode ?? 0);
 });

@@ -94,6 +94,23 @@ function addHandParsed(facts: Facts, name: string, code: string): void {
   }
 }
 
+/** The variables with JVM flags are in a table, by the name of the script; an unset one counts as empty. */
+async function addFlagVariables(facts: Facts, name: string, code: string, checkout: Checkout): Promise<void> {
+  if (!checkout.modules('cli').includes('cli/java-flags')) return;
+  const { SCRIPT_VARIABLES = {} } = await checkout.load<{ SCRIPT_VARIABLES?: Record<string, string[]> }>(
+    'cli/java-flags',
+  );
+  const named = found(code, /'-?([\w-]+)'/g);
+  for (const [script, variables] of Object.entries(SCRIPT_VARIABLES)) {
+    if (!named.includes(script)) continue;
+    facts.add(
+      `${name} variable`,
+      'takes',
+      variables.flatMap((variable) => [`['${variable}']`, `['${variable}'] ?? ''`]),
+    );
+  }
+}
+
 async function addShell(facts: Facts, checkout: Checkout): Promise<void> {
   const { COMMAND_NAMES } = await checkout.load<{ COMMAND_NAMES: string[] }>('cli/zk-shell/shell');
   facts.add('zkCli verb', 'takes', COMMAND_NAMES);
@@ -117,7 +134,9 @@ export async function recordCommands(checkout: Checkout): Promise<string> {
     const name = basename(path, '.sh');
     const [module] = found(readFileSync(join(checkout.root, path), 'utf8'), /dist\/bundle\/([\w-]+)\.js/g);
     if (!tables.includes(`cli/options/${module}`)) {
-      addHandParsed(facts, name, checkout.code(`cli/${module}`));
+      const code = checkout.code(`cli/${module}`);
+      addHandParsed(facts, name, code);
+      await addFlagVariables(facts, name, code, checkout);
       continue;
     }
     for (const table of Object.values(await checkout.load<Record<string, object>>(`cli/options/${module}`))) {

@@ -19,7 +19,7 @@ export async function migrateSecurity(
 ): Promise<number> {
   const env = createNodeEnv({ logLevel: 'silent' });
   const tlsFile = options.text('zk-tls-config-file');
-  const properties = zooKeeperProperties(env, { flags: [process.env['KAFKA_OPTS']], tlsFile });
+  const properties = zooKeeperProperties(env, { script: 'kafka-run-class', tlsFile });
   const security = await loadZooKeeperSecurity(env, properties);
   if (!security.isIdentified) {
     const file = properties.get(JAAS_FILE_PROPERTY);

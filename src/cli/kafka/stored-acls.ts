@@ -22,7 +22,7 @@ export function withZooKeeperAcls(
   work: (service: AclService) => Promise<void>,
 ): Promise<void> {
   const env = createNodeEnv({ logLevel: 'silent' });
-  const properties = zooKeeperProperties(env, { flags: [process.env['KAFKA_OPTS']] });
+  const properties = zooKeeperProperties(env, { script: 'kafka-run-class' });
   return withStoredAcls(env, settingsOf(env, options), properties, (acls) =>
     work({
       // The command line has been checked for ANY, MATCH and unknown operations.
