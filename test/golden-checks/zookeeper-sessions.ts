@@ -2,8 +2,14 @@ import assert from 'node:assert/strict';
 import { ByteReader } from '../../src/base/byte-reader.ts';
 import { Simulation } from '../../src/env/sim/simulation.ts';
 import { readConnectRequest, readConnectResponse } from '../../src/wire/zookeeper/connect.ts';
+import { ErrorCode } from '../../src/wire/zookeeper/errors.ts';
 import { OpCode, SpecialXid } from '../../src/wire/zookeeper/op-codes.ts';
-import { ReplyHeader, RequestHeader, WatcherEvent } from '../../src/wire/zookeeper/protocol.ts';
+import {
+  DeleteRequest,
+  ReplyHeader,
+  RequestHeader,
+  WatcherEvent,
+} from '../../src/wire/zookeeper/protocol.ts';
 import { digestId, startZooKeeperServer, type ZooKeeperServerOptions } from '../../src/zookeeper/index.ts';
 import { isWrite } from '../../src/zookeeper/pipeline/request.ts';
 import { sessionPassword } from '../../src/zookeeper/session/session-password.ts';
@@ -18,6 +24,7 @@ interface Line extends CapturedLine {
   dir: 'open' | 'c2s' | 's2c' | 'server-closed' | 'client-closed-or-reset';
   kind?: 'ConnectRequest' | 'ConnectResponse' | 'request' | 'reply' | 'event' | 'raw' | 'undecoded';
   hex?: string;
+  error?: string;
 }
 
 /** In the order in which the one server of the captures saw them. */
@@ -120,6 +127,8 @@ class Replay {
   private readonly clients = new Map<number, RawZkClient>();
   /** Operation by connection and xid. */
   private readonly requests = new Map<string, number>();
+  /** A server-internal operation that the connection has sent. */
+  private readonly internal = new Map<number, Buffer>();
   replies = 0;
 
   constructor(sim: Simulation, port: number, known: Correspondence) {
@@ -141,7 +150,8 @@ class Replay {
         this.send(line, this.clientOf(line), where);
         return;
       case 's2c':
-        this.receive(line, await this.nextFrame(line, where), where);
+        if (this.internal.has(line.conn)) await this.expectRefusal(line, where);
+        else this.receive(line, await this.nextFrame(line, where), where);
         return;
       case 'server-closed':
         await this.clientOf(line).closed();
@@ -151,6 +161,18 @@ class Replay {
         this.clientOf(line).destroy();
         this.checkNothingMore(line, where);
     }
+  }
+
+  /** Apache's server runs its internal operations for any client. An ordinary delete keeps the two trees equal. */
+  private async expectRefusal(line: Line, where: string): Promise<void> {
+    const request = new ByteReader(this.internal.get(line.conn) ?? Buffer.alloc(0));
+    const { xid, type } = RequestHeader.read(request);
+    const header = ReplyHeader.read(new ByteReader(await this.nextFrame(line, where)));
+    assert.deepEqual(header, { xid, zxid: -1, err: ErrorCode.UNIMPLEMENTED }, where);
+    if (type !== OpCode.deleteContainer || line.error !== 'OK') return;
+    await this.actBehind([
+      { type: OpCode.delete, path: DeleteRequest.read(request).path ?? '', data: Buffer.alloc(0) },
+    ]);
   }
 
   private clientOf(line: Line): RawZkClient {
@@ -171,7 +193,7 @@ class Replay {
   }
 
   /** Some changes went to Apache's server past the capture, while the client that now comes back was away. */
-  private async actBehind(changes: readonly UnseenChange[]): Promise<void> {
+  private async actBehind(changes: readonly Omit<UnseenChange, 'zxid'>[]): Promise<void> {
     if (changes.length === 0) return;
     const actor = await RawZkClient.open(this.sim.host('server').env.net, this.port);
     await actor.connect();
@@ -192,6 +214,8 @@ class Replay {
     } else {
       const { xid, type } = RequestHeader.read(new ByteReader(bytes));
       this.requests.set(`${line.conn} ${xid}`, type);
+      if (type === OpCode.deleteContainer || type === OpCode.createSession)
+        this.internal.set(line.conn, bytes);
       if (type === OpCode.setWatches || type === OpCode.setWatches2) {
         const zxid = bytes.readBigInt64BE(8);
         assert.ok(zxid > 0n, where);
