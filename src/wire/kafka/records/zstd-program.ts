@@ -1,6 +1,5 @@
 import { closeSync, openSync, readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { devNull } from 'node:os';
 import { dirname, join, sep } from 'node:path';
 
 const PACKAGE = '@bokuweb/zstd-wasm';
@@ -43,7 +42,7 @@ export function useZstd<T>(action: (library: Library) => T): T {
 
 function start(): { library: Library; loader: Loader } {
   // Throws EMFILE if no descriptor is free. Node's resolver would report a missing package instead, and cache that.
-  closeSync(openSync(devNull, 'r'));
+  closeSync(openSync(new URL(import.meta.url), 'r'));
   // All of the package anew, as each of its modules refers to the program that it was loaded for.
   const load = createRequire(import.meta.url);
   // Node 20 leaves links unresolved when the last file that it looked at was a pipe, and would load the modules twice.
