@@ -1,7 +1,7 @@
 /** From the options of security to what they mean, or to a `StartError` before anything is started. */
 import { closestWord } from '../../base/closest-word.ts';
 import { shortened } from '../../base/shortened.ts';
-import { type StoredAcl, storedAclOf } from '../../kafka/server/provision.ts';
+import { internalTopics, type StoredAcl, storedAclOf } from '../../kafka/server/provision.ts';
 import { StartError } from '../start-error.ts';
 import type { InitialAcl, Mechanism, SecureProtocol, SecurityOptions } from './security-types.ts';
 
@@ -90,12 +90,15 @@ function usersOf(given: NonNullable<SecurityOptions['users']>): Map<string, stri
 }
 
 function rightsOfApplication(name: string): InitialAcl[] {
-  return (['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const).map((resourceType) => ({
-    principal: `User:${name}`,
-    operation: 'ALL',
-    resourceType,
-    resourceName: '*',
-  }));
+  const all = { principal: `User:${name}`, operation: 'ALL' } as const;
+  const allowed = (['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const).map(
+    (resourceType): InitialAcl => ({ ...all, resourceType, resourceName: '*' }),
+  );
+  // The wildcard also matches the internal topics, which hold the offsets and transactions of every user.
+  const denied = [...internalTopics].map(
+    (resourceName): InitialAcl => ({ ...all, resourceType: 'TOPIC', resourceName, permissionType: 'DENY' }),
+  );
+  return [...allowed, ...denied];
 }
 
 const ACL_FIELDS = [

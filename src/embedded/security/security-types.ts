@@ -18,7 +18,10 @@ export interface SecurityOptions {
   mechanisms?: readonly Mechanism[];
   /** Besides the super user `admin`, who may be named to give it a password. Default: `app`. */
   users?: readonly (string | { name: string; password?: string })[];
-  /** Default: each user may do everything with all topics, groups and transactional ids, and nothing with the cluster. */
+  /**
+   * Default: each user may do everything with all topics, groups and transactional ids, and nothing with the cluster or the
+   * internal topics.
+   */
   acls?: readonly InitialAcl[];
   /** For the servers' certificate, besides this machine's loopback and what is bound and advertised. */
   hosts?: readonly string[];

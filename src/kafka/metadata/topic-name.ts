@@ -4,7 +4,7 @@ export const groupMetadataTopic = '__consumer_offsets';
 export const transactionStateTopic = '__transaction_state';
 export const shareGroupStateTopic = '__share_group_state';
 
-const internalTopics: ReadonlySet<string> = new Set([
+export const internalTopics: ReadonlySet<string> = new Set([
   groupMetadataTopic,
   transactionStateTopic,
   shareGroupStateTopic,

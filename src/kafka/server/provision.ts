@@ -23,6 +23,8 @@ import type { AclAdmin } from '../authorizer/acl-admin.ts';
 import type { ConfigStore } from '../zk/config-store.ts';
 import { sanitize } from '../zk/znodes/entity-config.ts';
 
+export { internalTopics } from '../metadata/topic-name.ts';
+
 export type StoredAcl = Acl;
 
 export interface ProvisionParts {

@@ -40,6 +40,7 @@ async function write(
 async function principalsWithAcls(servers: SecuredServers): Promise<string[]> {
   await using admin = adminOf(servers, servers.security.user('admin'));
   return (await admin.describeAcls({}))
+    .filter(({ permissionType }) => permissionType === 'ALLOW')
     .map(({ principal, resourceType }) => `${principal} ${resourceType}`)
     .sort();
 }
@@ -209,6 +210,24 @@ describe('a data directory', { timeout: 120_000 }, () => {
     assert.deepEqual(await principalsWithAcls(servers), ['User:alice TOPIC', 'User:alice TRANSACTIONAL_ID']);
     await assert.rejects(write(servers, bob), { code: 'SASL_AUTHENTICATION_FAILED' });
     assert.equal(existsSync(join(directory, 'security/users/bob')), false);
+  });
+
+  it('denies applications the internal topics, also when it was secured without these ACLs', async () => {
+    const acls = planOf({ users: ['alice'] }).acls.filter(({ permissionType }) => permissionType === 'ALLOW');
+    await (await start({ ...onDisk, security: { users: ['alice'], acls } })).close();
+    const config = { 'offsets.topic.num.partitions': '1', 'transaction.state.log.num.partitions': '1' };
+    const security = { users: ['alice', 'carol'] };
+    await using servers = await start({ ...onDisk, kafka: { port: 0, config }, security });
+    const { bootstrapServers } = servers;
+    const carol = servers.security.user('carol');
+    await using producer = createProducer({ bootstrapServers, transactionalId: 't', ...carol.options });
+    await producer.initTransactions();
+    producer.beginTransaction();
+    await producer.sendOffsetsToTransaction([{ topic: 'orders', partition: 0, offset: 1 }], { groupId: 'g' });
+    await producer.commitTransaction();
+    await using alice = adminOf(servers, servers.security.user('alice'));
+    for (const topic of ['__consumer_offsets', '__transaction_state', '__share_group_state'])
+      await assert.rejects(alice.deleteTopics([topic]), { code: 'TOPIC_AUTHORIZATION_FAILED' });
   });
 
   it('never starts open again, be its secrets damaged or gone', async () => {
