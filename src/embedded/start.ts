@@ -132,7 +132,7 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     }
     if (outside === undefined) zookeeper = await startKeeper(place, options);
     const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
-    broker = await startKafka(place, options, zookeeperConnect);
+    broker = await startKafka(place, options, zookeeperConnect, zookeeper?.mode === 'standalone');
     const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
     const servers = running(broker, zookeeper, metrics, {
       zookeeperConnect,
@@ -257,6 +257,7 @@ async function startKafka(
   { env, directory, host, securing, observed }: Place,
   options: StartOptions,
   zookeeperConnect: string,
+  isOwnStandalone: boolean,
 ): Promise<Broker> {
   const port = options.kafka?.port ?? 9092;
   const config = texts(options.kafka?.config);
@@ -283,9 +284,21 @@ async function startKafka(
   const secured = securing?.brokerOptions(loaded.config.logDirectories);
   const metrics = options.metrics ? { onObserved: (broker: Observed) => void observed.push(broker) } : {};
   const told = { process: nodeProcessFacts, ...(fatal && { onFatal: fatal }), ...metrics, ...secured };
-  return startBroker(env, loaded.config, told).catch((error: unknown) => {
+  const own =
+    isOwnStandalone && loaded.config.zookeeperConnect === zookeeperConnect
+      ? { ownZooKeeper: { otherLogDirs: furtherLogDirs(env, directory) } }
+      : {};
+  return startBroker(env, loaded.config, { ...told, ...own }).catch((error: unknown) => {
     throw portTaken(error, port, host, '--kafka-port');
   });
+}
+
+/** The log directories that `streamkeeper start --brokers N` has created for the brokers after the first. */
+function furtherLogDirs({ disk }: Env, directory: string): string[] {
+  const found: string[] = [];
+  const next = () => `${directory}/kafka-${found.length + 1}`;
+  while (disk.stat(next())?.kind === 'directory') found.push(next());
+  return found;
 }
 
 function codeOf(error: unknown): string {

@@ -77,7 +77,7 @@ const SERVING: readonly Allowance[] = [
   ['kafka/log/split-segment', 'syncNow', 'mends segments of brokers before 2.0'],
   ['kafka/log/log-manager', 'volume', 'DescribeLogDirs'],
   ['kafka/zk/session-file', 'stat readFile open write remove', 'once for each ZooKeeper session'],
-  ['kafka/server/zookeeper', 'read write', 'once for each ZooKeeper session'],
+  ['kafka/server/zookeeper', 'read write lock', 'once for each ZooKeeper session; lock only at the start'],
 ];
 
 /** Servers whose event loop waits for a disk serve nobody meanwhile: few places may do that, and each says why. */

@@ -24,7 +24,7 @@ export async function checkAdvertisedAddresses(
   waitMs: number,
 ): Promise<void> {
   const giveUpMs = env.clock.monotonicMs() + waitMs;
-  for (;;) {
+  for (let isFirst = true; ; isFirst = false) {
     const taken = await findTaken(brokers, registration);
     if (taken === undefined) return;
     const { host, port, brokerId } = taken;
@@ -34,7 +34,8 @@ export async function checkAdvertisedAddresses(
           'give this broker advertised.listeners of its own, or stop the other one',
       );
     }
-    env.log.info('waiting for the registration of a broker that was here before', { brokerId, host, port });
+    if (isFirst)
+      env.log.warn('waiting for the session that has registered this address to expire', { ...taken });
     await new Promise<void>((resolve) => void env.timers.after(LOOK_AGAIN_MS, resolve));
   }
 }

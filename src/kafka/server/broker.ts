@@ -59,7 +59,7 @@ import { type BoundListener, SocketServer } from './socket-server.ts';
 import { renewStoredPasswords } from './stored-passwords.ts';
 import { TopicConfigs } from './topic-configs.ts';
 import { refuseUnsupportedGuards } from './unsupported-guards.ts';
-import { connectZooKeeper, linkTo, type ZooKeeperLink } from './zookeeper.ts';
+import { connectZooKeeper, linkTo, type OwnZooKeeper, type ZooKeeperLink } from './zookeeper.ts';
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
@@ -90,6 +90,8 @@ export interface BrokerOptions {
   readonly onObserved?: (observed: Observed) => void;
   /** @internal In the place of `zookeeper.ssl.*` and a JAAS file. */
   readonly zookeeperSecurity?: LoadedSecurity;
+  /** @internal Set when `zookeeper.connect` names a standalone server of this process. */
+  readonly ownZooKeeper?: OwnZooKeeper;
   /** @internal Called when the directories are this broker's, and before it reads users and opens a port. */
   readonly provision?: (parts: ProvisionParts) => Promise<void>;
   /** Rules of replication to go without, to show what they are for. */
@@ -383,7 +385,7 @@ class BrokerServer implements Broker {
     this.dynamicConfig.react((config, before) => presence.reconfigure(sockets, config, before));
     this.followSessions(zk, controller, presence);
     controller.start();
-    await firstMetadata(env, metadata, this, this.authorization !== undefined);
+    await firstMetadata(env, metadata, this, stores.election, this.authorization !== undefined);
     const { brokerId } = this;
     const { groups } = coordination;
     this.status.serve({

@@ -6,7 +6,7 @@ import {
 } from '../../clients/zookeeper/security-properties.ts';
 import type { Env } from '../../env/env.ts';
 import { describeDiskError, isDiskError } from '../log/log-error.ts';
-import { clientSessions, endSession, ensureChroot } from '../zk/client-session.ts';
+import { clientSessions, endSession, ensureChroot, type ZooKeeperOptions } from '../zk/client-session.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { SessionFile } from '../zk/session-file.ts';
 import { ZkConnection } from '../zk/zk-connection.ts';
@@ -17,6 +17,15 @@ export interface ZooKeeperLink {
   readonly connection: ZkConnection;
   /** Ends the session in good order. */
   close(): Promise<void>;
+}
+
+/**
+ * A standalone ZooKeeper that has just started in this process. It does not share its sessions with the ZooKeeper of a copy of
+ * the data, so a session in an unlocked log directory has no running owner, whatever the address and the lock's identity were.
+ */
+export interface OwnZooKeeper {
+  /** Of the other brokers that were started with it. One of their sessions may hold `/controller`. */
+  readonly otherLogDirs: readonly string[];
 }
 
 /** Opens sessions that someone else provides. */
@@ -36,6 +45,7 @@ export async function connectZooKeeper(
   given: {
     readonly systemProperties?: ReadonlyMap<string, string>;
     readonly zookeeperSecurity?: LoadedSecurity;
+    readonly ownZooKeeper?: OwnZooKeeper;
   },
   logDir: string,
   lockIdentity: () => string | undefined,
@@ -45,9 +55,9 @@ export async function connectZooKeeper(
   await ensureChroot(env, options);
   const file = new SessionFile(env.disk, logDir);
   const left = file.read();
-  if (left !== null && left.connectString === connectString && left.lockIdentity === lockIdentity()) {
-    await endSession(env, options, left);
-  }
+  const isSameLock = left?.connectString === connectString && left.lockIdentity === lockIdentity();
+  if (left !== null && (isSameLock || given.ownZooKeeper !== undefined)) await endSession(env, options, left);
+  for (const other of given.ownZooKeeper?.otherLogDirs ?? []) await endAbandonedSession(env, options, other);
   const opened = (session: { id: bigint; password: Buffer }) => {
     const identity = lockIdentity();
     if (identity === undefined) return;
@@ -61,6 +71,24 @@ export async function connectZooKeeper(
       ifDiskAllows(env, () => file.remove());
     },
   };
+}
+
+/** Ends the session that is saved in another broker's log directory, unless that broker is running. */
+async function endAbandonedSession(env: Env, options: ZooKeeperOptions, logDir: string): Promise<void> {
+  const file = new SessionFile(env.disk, logDir);
+  try {
+    const lock = file.read() === null ? undefined : env.disk.lock(logDir);
+    if (lock === undefined) return;
+    try {
+      const left = file.read();
+      if (left !== null) await endSession(env, options, left);
+    } finally {
+      lock.release();
+    }
+  } catch (error) {
+    if (!isDiskError(error)) throw error;
+    env.log.warn(`cannot close the ZooKeeper session saved in ${logDir}: ${describeDiskError(error)}`);
+  }
 }
 
 /** For a command that works in a broker's stead. One that logs in keeps what it creates for itself, unless it is told otherwise. */

@@ -78,7 +78,7 @@ export class BrokerStore {
         );
       }
       if (!waiting) {
-        this.#env.log.info('waiting for the session of an earlier life of this broker to run out', {
+        this.#env.log.warn('waiting for the session that has registered this broker id to expire', {
           path,
           owner: ownerText,
           waitMs,

@@ -30,7 +30,7 @@ export interface ZooKeeperOptions {
 }
 
 /** How long a session may be on its way before the log says what is waited for. */
-const SILENT_MS = 3000;
+const SILENT_MS = 1000;
 
 /** Opens a session; the wait for a ZooKeeper that is not there is long, and looks like a hang. */
 async function connect(

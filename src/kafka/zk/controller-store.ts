@@ -32,6 +32,8 @@ export interface ElectedController extends ControllerEpoch {
 
 /** Controller election: `/controller` and `/controller_epoch`; and `/feature`, which every controller sees to. */
 export class ControllerStore {
+  /** What `/controller` held when it was last read. */
+  lastSeen: { readonly brokerId: number; readonly kraftControllerEpoch: number } | null = null;
   readonly #zk: ZkConnection;
   readonly #env: { clock: Clock; log: Log };
 
@@ -43,7 +45,9 @@ export class ControllerStore {
   /** The broker that is the controller; null without one. The watch also waits for one to appear. */
   async controllerId(watch?: Watch): Promise<number | null> {
     const stat = await this.#zk.run((session) => session.exists(controllerPath, watch));
-    return stat === null ? null : ((await this.registration())?.brokerId ?? null);
+    const found = stat === null ? null : await this.registration();
+    this.lastSeen = found;
+    return found?.brokerId ?? null;
   }
 
   /** The controller and the version of its node. */
