@@ -1,3 +1,4 @@
+import { JsonLimitError, parseJson as parseLimited } from '../base/json.ts';
 import { shortened } from '../base/shortened.ts';
 import { JavaError } from './java-error.ts';
 import { jsonMistake } from './json-mistake.ts';
@@ -9,22 +10,15 @@ const MAPPING = 'com.fasterxml.jackson.databind.JsonMappingException';
 /** JSON of a file. Throws what `refused` makes of the place and kind of the mistake where it is none. */
 export function parseJson(text: string, refused: (mistake: string) => JavaError): unknown {
   try {
-    return JSON.parse(text) as unknown;
-  } catch {
-    throw refused(jsonMistake(text));
+    return parseLimited(text);
+  } catch (error) {
+    throw refused(error instanceof JsonLimitError ? error.message : jsonMistake(text));
   }
 }
 
-/** A value for an error text: its beginning, for it may be of any size, and nested deeper than the engine can print. */
+/** A value for an error message: its beginning, because it may be of any size. */
 function shown(value: unknown): string {
-  let text: string;
-  try {
-    text = JSON.stringify(value);
-  } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
-    text = Array.isArray(value) ? '[[...' : '{...';
-  }
-  return shortened(text);
+  return shortened(JSON.stringify(value));
 }
 
 export function asObject(value: unknown): JsonObject {

@@ -1,4 +1,5 @@
 import { inspect, isDeepStrictEqual, types } from 'node:util';
+import { parseJson } from '../base/json.ts';
 import type { ConsumerRecord } from '../clients/kafka/consumer/consumer-record.ts';
 import { refuseUnknown } from './checks.ts';
 
@@ -102,7 +103,7 @@ export function isContent(bytes: Buffer | null, expected: Content | undefined): 
   if (wanted.equals(bytes)) return true;
   if (typeof expected === 'string' || ArrayBuffer.isView(expected)) return false;
   try {
-    return isDeepStrictEqual(JSON.parse(bytes.toString()), JSON.parse(wanted.toString()));
+    return isDeepStrictEqual(parseJson(bytes.toString()), parseJson(wanted.toString()));
   } catch (error) {
     if (error instanceof SyntaxError) return false;
     throw error;

@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/json.ts';
 import type { ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import type { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
 import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
@@ -49,7 +50,7 @@ export async function compareWithZooKeeper(
 async function json(client: ZooKeeperClient, path: string, key: string): Promise<unknown> {
   try {
     const { data } = await client.getData(path);
-    const value: unknown = JSON.parse(data?.toString('utf8') ?? 'null');
+    const value: unknown = parseJson(data?.toString('utf8') ?? 'null');
     return typeof value === 'object' && value !== null && key in value
       ? (value as Readonly<Record<string, unknown>>)[key]
       : undefined;

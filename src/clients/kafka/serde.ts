@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/json.ts';
 import { KafkaError } from './kafka-error.ts';
 
 /** Where the bytes belong. */
@@ -87,7 +88,7 @@ export function jsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
       return Buffer.from(text, 'utf8');
     },
     deserialize(bytes) {
-      const value: unknown = JSON.parse(bytes.toString('utf8'));
+      const value: unknown = parseJson(bytes.toString('utf8'));
       return check === undefined ? (value as T) : check(value);
     },
   };

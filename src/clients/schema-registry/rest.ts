@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { parseJson } from '../../base/json.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { pause } from '../../base/pause.ts';
 import { unlessAborted } from '../../base/unless-aborted.ts';
@@ -25,7 +26,7 @@ function codeOf(status: number): SchemaRegistryErrorCode {
 
 function jsonIn({ body }: HttpAnswer): unknown {
   try {
-    return JSON.parse(body.toString());
+    return parseJson(body.toString());
   } catch {
     return undefined;
   }

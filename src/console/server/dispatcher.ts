@@ -11,6 +11,7 @@ import type { ConsoleOptions } from './console-options.ts';
 import { Downloads } from './downloads.ts';
 import type { AreaParts, Download } from './handlers.ts';
 import { json } from './json-answer.ts';
+import { parseInput } from './json-input.ts';
 
 /** A record or a node of some megabytes, in Base64. */
 const MOST_BODY_BYTES = 16 * 1024 * 1024;
@@ -112,13 +113,8 @@ async function inputOf(call: Call, request: HttpRequest): Promise<unknown> {
   // Another site's form cannot send this type, and its scripts would have to ask first.
   if (!/^application\/json\s*(?:;|$)/i.test(request.headers.get('content-type') ?? ''))
     throw new ConsoleError('BAD_REQUEST', 'calls need Content-Type: application/json', 415);
-  const checked = v.safeParse(
-    v.pipe(v.string(), v.parseJson(), call.takes),
-    `${await request.readBody(MOST_BODY_BYTES)}`,
-    {
-      abortEarly: true,
-    },
-  );
+  const input = parseInput('the request', `${await request.readBody(MOST_BODY_BYTES)}`);
+  const checked = v.safeParse(call.takes, input, { abortEarly: true });
   if (checked.success) return checked.output;
   const [issue] = checked.issues;
   throw new ConsoleError(

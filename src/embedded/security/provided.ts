@@ -1,4 +1,5 @@
 /** What earlier starts have put into ZooKeeper, as the mark of a secured data directory has it. It holds no secret. */
+import { parseJson } from '../../base/json.ts';
 import type { Disk } from '../../env/disk.ts';
 import { type StoredAcl, storedAclOf } from '../../kafka/server/provision.ts';
 import { textOfFile } from '../../storage/text-file.ts';
@@ -30,7 +31,7 @@ export function readProvided(disk: Disk, directory: string): Provided | undefine
 function parse(text: string): Provided | undefined {
   try {
     // Whatever is not as its type says is false below, or throws.
-    const { clusterId, users, acls: given }: Provided = JSON.parse(text);
+    const { clusterId, users, acls: given } = parseJson(text) as Provided;
     const acls = given.map((acl) => storedAclOf({ ...acl })).filter((acl) => typeof acl !== 'string');
     const isWhole =
       acls.length === given.length && users.every((name) => typeof name === 'string' && USER_NAME.test(name));

@@ -1,5 +1,7 @@
 /** The secrets of secured servers: made once, kept, and renewed where they have to be. */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { parseJson } from '../../base/json.ts';
 import type { Env } from '../../env/env.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
 import { makeAuthority, makeCertificate } from '../../security/tls/make-certificates.ts';
@@ -82,7 +84,7 @@ function lasts({ clock }: Maker, identity: TlsIdentity): boolean {
 export function parseSecrets(text: string): Secrets | undefined {
   try {
     // Whatever is not as its type says is false below, or throws.
-    const secrets: Secrets = JSON.parse(text);
+    const secrets = parseJson(text) as Secrets;
     const { version, protocol, mechanisms, authority, users } = secrets;
     const words = [
       ...WORDS.map((name) => secrets[name]),

@@ -1,3 +1,4 @@
+import { JsonLimitError, parseJson } from '../../base/json.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { shortened } from '../../base/shortened.ts';
 
@@ -59,8 +60,9 @@ export class ZnodeObject {
   static parse(path: string, data: Buffer | null): ZnodeObject {
     let value: unknown;
     try {
-      value = JSON.parse((data ?? Buffer.alloc(0)).toString());
-    } catch {
+      value = parseJson((data ?? Buffer.alloc(0)).toString());
+    } catch (error) {
+      if (error instanceof JsonLimitError) throw new MalformedError(`znode ${path}: ${error.message}`);
       throw new MalformedError(`znode ${path} does not hold JSON: ${excerpt(data)}`);
     }
     if (!isObject(value)) throw new MalformedError(`znode ${path} holds no JSON object: ${excerpt(data)}`);
@@ -144,14 +146,8 @@ function isInteger(value: unknown): boolean {
   return Number.isSafeInteger(value);
 }
 
-/** JSON can be read at any depth, and not be written again. */
 function shown(value: unknown): string {
-  try {
-    return shortened(String(JSON.stringify(value)));
-  } catch (error) {
-    if (error instanceof RangeError) return 'something that is nested too deep';
-    throw error;
-  }
+  return shortened(String(JSON.stringify(value)));
 }
 
 function excerpt(data: Buffer | null): string {

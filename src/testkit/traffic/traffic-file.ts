@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { parseJson } from '../../base/json.ts';
 import type { ApiName } from '../../wire/kafka/apis.ts';
 import { itemsOf, type Struct, TOPIC_RESOURCE } from '../requests/subjects.ts';
 import { askedOf, responseOf } from './exchange.ts';
@@ -112,7 +113,7 @@ function linesOf(content: Buffer): Buffer[] {
 /** Undefined for what is no object of JSON. */
 function parsed(line: Buffer | undefined): Struct | undefined {
   try {
-    const value: unknown = JSON.parse(line?.toString() ?? '');
+    const value: unknown = parseJson(line?.toString() ?? '');
     return typeof value === 'object' && value !== null ? (value as Struct) : undefined;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;

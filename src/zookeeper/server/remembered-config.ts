@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/json.ts';
 import type { Disk } from '../../env/disk.ts';
 import { replaceFileAsync } from '../../storage/replace-file.ts';
 import { parseQuorumConfig } from '../election/quorum-config.ts';
@@ -37,7 +38,7 @@ export class RememberedConfig {
     const { disk, path } = this;
     if (disk.stat(path) === undefined) return undefined;
     try {
-      const texts = JSON.parse(disk.readFile(path).toString('utf8')) as Partial<Record<string, unknown>>;
+      const texts = parseJson(disk.readFile(path).toString('utf8')) as Partial<Record<string, unknown>>;
       const [given, committed, proposed] = FIELDS.map((field) =>
         parseQuorumConfig(String(texts[field]), field),
       );

@@ -1,3 +1,4 @@
+import { parseJson } from '../../../base/json.ts';
 import type { BrokerNode } from '../cluster/cluster-metadata.ts';
 import { KafkaError } from '../kafka-error.ts';
 
@@ -112,7 +113,7 @@ export function decodeOffset(path: string, data: Buffer | null): number {
 
 function parse(path: string, data: Buffer | null): Record<string, unknown> {
   try {
-    const value: unknown = JSON.parse(data?.toString() ?? '');
+    const value: unknown = parseJson(data?.toString() ?? '');
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
       return value as Record<string, unknown>;
     }

@@ -1,3 +1,4 @@
+import { parseJson } from '../../../base/json.ts';
 import { isObject } from '../definitions.ts';
 
 const MARK = '\0whole';
@@ -5,7 +6,7 @@ const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /** As `JSON.parse`, with a bigint for a whole number of up to 19 digits beyond 2^53: Java writes longs so. */
 export function parseExactly(text: string): unknown {
-  const rounded: unknown = JSON.parse(text);
+  const rounded: unknown = parseJson(text);
   if (!/\d{16}/.test(text)) return rounded;
   const marked = text.replace(STRING_OR_NUMBER, (token) =>
     /^-?\d{16,19}$/.test(token) && !Number.isSafeInteger(Number(token))

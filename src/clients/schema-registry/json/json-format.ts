@@ -1,5 +1,6 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
+import { parseJson } from '../../../base/json.ts';
 import { isObject } from '../definitions.ts';
 import type { Compile, FormatOptions } from '../format.ts';
 import { failure } from '../registry-error.ts';
@@ -8,7 +9,7 @@ import { validatorOf } from './validator.ts';
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 export const compileJsonSchema: Compile = (text, referred, maxValues) => {
-  const schema: unknown = JSON.parse(text);
+  const schema: unknown = parseJson(text);
   const name = isObject(schema) && typeof schema.title === 'string' ? schema.title : undefined;
   // Made when it is first needed: records can be read whatever their schema says.
   let validator: ((value: unknown) => void) | Error | undefined;
@@ -27,13 +28,13 @@ export const compileJsonSchema: Compile = (text, referred, maxValues) => {
   };
   const read = (reader: ByteReader, { validate = false }: FormatOptions) => {
     const json = UTF8.decode(reader.bytes(reader.remaining));
-    const value: unknown = JSON.parse(json);
+    const value: unknown = parseJson(json);
     if (validate) check(value);
     return { name, value, json };
   };
   // The text goes as it is, with all digits of its numbers.
   const writeJson = (writer: ByteWriter, json: string, { validate = true }: FormatOptions): void => {
-    const value: unknown = JSON.parse(json);
+    const value: unknown = parseJson(json);
     if (validate) check(value);
     writer.utf8(json);
   };

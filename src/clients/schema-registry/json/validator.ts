@@ -3,6 +3,7 @@ import { Ajv2019 } from 'ajv/dist/2019.js';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import draft04 from 'ajv-draft-04';
 import { RE2JS } from 're2js';
+import { parseJson } from '../../../base/json.ts';
 import { isObject } from '../definitions.ts';
 import { Budget, type Source } from '../format.ts';
 
@@ -55,7 +56,7 @@ export function validatorOf(
   }
   const base = isObject(schema) && typeof schema.$id === 'string' ? schema.$id : '';
   for (const { name, text } of referred)
-    ajv.addSchema(JSON.parse(text), ajv.opts.uriResolver.resolve(base, name));
+    ajv.addSchema(parseJson(text) as AnySchema, ajv.opts.uriResolver.resolve(base, name));
   const validate = ajv.compile(schema as AnySchema);
   if ('$async' in validate) throw new Error('$async is no keyword of JSON Schema');
   return (value) => {

@@ -1,3 +1,4 @@
+import { parseJson } from '../../../base/json.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import { watchfulSignal } from '../../../base/watchful-signal.ts';
 import { type Timer, together } from '../../../env/timers.ts';
@@ -34,7 +35,7 @@ interface Terms extends LeaseOptions {
 function parseTerms(data: Buffer | null, path: string): Terms | undefined {
   if (data === null || data.length === 0) return undefined;
   try {
-    const { owner, durationMs, token } = JSON.parse(data.toString()) as Partial<Terms>;
+    const { owner, durationMs, token } = parseJson(data.toString()) as Partial<Terms>;
     if (typeof owner === 'string' && typeof durationMs === 'number' && typeof token === 'string') {
       return { owner, durationMs, token };
     }

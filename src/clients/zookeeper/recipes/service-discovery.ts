@@ -1,3 +1,4 @@
+import { parseJson } from '../../../base/json.ts';
 import { childOf, ensureContainer } from '../retry.ts';
 import type { ZooKeeperClient } from '../zookeeper-client.ts';
 import { ChildrenCache } from './children-cache.ts';
@@ -40,7 +41,7 @@ export class ServiceDiscovery {
 /** Reads an instance; undefined for data that is none. */
 function parseInstance(data: Buffer | null): ServiceInstance | undefined {
   try {
-    const { id, address, port, payload } = JSON.parse(String(data)) as Partial<ServiceInstance>;
+    const { id, address, port, payload } = parseJson(String(data)) as Partial<ServiceInstance>;
     if (typeof id !== 'string' || typeof address !== 'string' || typeof port !== 'number') return undefined;
     return { id, address, port, ...(payload === undefined ? {} : { payload }) };
   } catch (error) {

@@ -1,3 +1,5 @@
+import { parseJson } from '../../../base/json.ts';
+
 const BYTES_IN_LINE = 16;
 /** Deeper levels are not indented further: the blanks would grow with the square of the length. */
 const MOST_INDENTS = 40;
@@ -37,7 +39,7 @@ export function hexDump(data: Uint8Array): string {
 export function isJson(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) return false;
   try {
-    JSON.parse(text);
+    parseJson(text);
     return true;
   } catch {
     return false;

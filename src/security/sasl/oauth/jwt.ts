@@ -1,3 +1,4 @@
+import { parseJson } from '../../../base/json.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 
 /** The members of an object of JSON; a map, so that no name finds what objects inherit. */
@@ -19,7 +20,7 @@ export function membersOf(value: unknown): Members | undefined {
 /** Undefined for what is no object of JSON. The parser's own error would quote the text. */
 export function parseObject(text: string): Members | undefined {
   try {
-    return membersOf(JSON.parse(text));
+    return membersOf(parseJson(text));
   } catch {
     return undefined;
   }

@@ -103,7 +103,7 @@ test('damaged znodes are refused with their path', () => {
     [() => decodeController(Buffer.from('{}')), /"brokerid" must be an integer, not undefined/],
     [
       () => decodeController(Buffer.from(`{"brokerid":${'['.repeat(1e5)}${']'.repeat(1e5)}}`)),
-      /must be an integer/,
+      /\/controller: JSON is nested deeper than 2000/,
     ],
     [() => decodeConsumerOffset('/c', Buffer.from('12x')), /\/c must hold a decimal number/],
     [

@@ -5,6 +5,7 @@ import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-
 import type { Content, Written } from '../../../api/records.ts';
 import { ConsoleError } from '../../console-error.ts';
 import type { AreaParts } from '../../handlers.ts';
+import { parseInput } from '../../json-input.ts';
 import { refusedByRegistry } from './schemas.ts';
 
 const PATIENCE_MS = 10_000;
@@ -24,11 +25,7 @@ export async function bytesOf(
     if (bytes !== undefined) return Buffer.from(bytes);
     throw new ConsoleError('BAD_INPUT', `${name} is no hex: give two of 0-9 and a-f for each byte`);
   }
-  try {
-    JSON.parse(content.text);
-  } catch (error) {
-    throw new ConsoleError('BAD_INPUT', `${name} is no JSON: ${(error as Error).message}`);
-  }
+  parseInput(name, content.text);
   if (content.form !== 'schema') return Buffer.from(content.text);
   if (registry === undefined)
     throw new ConsoleError('NO_REGISTRY', 'this console knows no schemas: start it with --schema-registry');
