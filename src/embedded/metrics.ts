@@ -9,7 +9,11 @@ const DEFAULT_PORT = 9404;
 /** One endpoint for all servers of a start, which join `observed` as they come. */
 export async function serveMetrics(
   env: Env,
-  { host = '127.0.0.1', port }: { readonly host?: string; readonly port?: number },
+  {
+    host = '127.0.0.1',
+    port,
+    token,
+  }: { readonly host?: string; readonly port?: number; readonly token: string | undefined },
   portsOfServers: readonly (number | undefined)[],
   observed: readonly Observed[],
   isStarted: () => boolean,
@@ -21,6 +25,7 @@ export async function serveMetrics(
     openMetricsEndpoint(env, {
       host,
       port,
+      token,
       process: nodeProcessFacts,
       sources: () => observed.flatMap((server) => server.sources()),
       whyNotReady: () =>

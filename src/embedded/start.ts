@@ -62,6 +62,8 @@ export interface Servers extends AsyncDisposable {
   readonly directory: string | undefined;
   /** Of `/metrics`, if they were asked for. */
   readonly metricsUrl?: string;
+  /** The bearer token for `metricsUrl`, on secured servers. A function, so that printing the servers prints no secret. */
+  metricsToken?(): string;
   /** What clients of secured servers need. */
   readonly security?: ClusterSecurity;
   /** The address of the console, where one was asked for. */
@@ -128,16 +130,19 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
         place.observed.push({ sources: () => [clients], whyNotReady: () => undefined });
       const keeper = options.zookeeper ?? {};
       const ports = [options.kafka?.port, 'port' in keeper ? keeper.port : undefined];
-      metrics = await serveMetrics(env, address, ports, place.observed, () => broker !== undefined);
+      const guarded = { ...address, token: securing?.metricsToken };
+      metrics = await serveMetrics(env, guarded, ports, place.observed, () => broker !== undefined);
     }
     if (outside === undefined) zookeeper = await startKeeper(place, options);
     const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
     broker = await startKafka(place, options, zookeeperConnect, zookeeper?.mode === 'standalone');
     const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
+    const token = metrics && securing?.metricsToken;
     const servers = running(broker, zookeeper, metrics, {
       zookeeperConnect,
       directory: inMemory ? undefined : directory,
       ...secured,
+      ...(token !== undefined && { metricsToken: () => token }),
     });
     return options.console ? await withConsole(real, servers, options) : servers;
   } catch (error) {
@@ -181,7 +186,7 @@ function running(
   broker: Broker,
   zookeeper: RunningZooKeeperServer | undefined,
   metrics: MetricsEndpoint | undefined,
-  facts: Pick<Servers, 'zookeeperConnect' | 'directory' | 'security'>,
+  facts: Pick<Servers, 'zookeeperConnect' | 'directory' | 'security' | 'metricsToken'>,
 ): Servers {
   let closing: Promise<void> | undefined;
   const close = () => {

@@ -1,18 +1,24 @@
 import { addressOf } from '../base/address.ts';
+import { isLoopback } from '../base/loopback.ts';
 import type { Env } from '../env/env.ts';
 import type { ProcessFacts } from '../env/process-facts.ts';
-import { HttpServer } from '../http/http-server.ts';
+import { hasBearerToken } from '../http/bearer-token.ts';
+import { type HttpRequest, type HttpResponse, HttpServer } from '../http/http-server.ts';
 import { ProcessMetrics } from './process-metrics.ts';
 import { metricsRoutes, type Observed, plainText } from './routes.ts';
 
 const IDLE_TIMEOUT_MS = 30_000;
 /** Silent connections take the places of probes, and a probe that fails has the server killed. */
 const HEAD_TIMEOUT_MS = 3000;
+/** Hosts that no web site can point at this machine: IP addresses, and the names by which containers reach their host. */
+const SAFE_HOST = /^(?:\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:.]+\]|host\.(?:docker|containers)\.internal)$/i;
 
 export interface MetricsEndpointOptions extends Observed {
   readonly host: string;
   /** 0 takes a free one. */
   readonly port: number;
+  /** The bearer token that `/metrics` requires. The probes need none. */
+  readonly token?: string | undefined;
   /** Adds the metrics of the process and its event loop. */
   readonly process?: ProcessFacts | undefined;
 }
@@ -42,7 +48,9 @@ export async function openMetricsEndpoint(
     idleTimeoutMs: IDLE_TIMEOUT_MS,
     headTimeoutMs: HEAD_TIMEOUT_MS,
     answer: async (request) =>
-      (await routes(request)) ?? plainText(404, 'Not Found: here are /metrics, /health and /ready'),
+      refusal(request, options) ??
+      (await routes(request)) ??
+      plainText(404, 'Not Found: here are /metrics, /health and /ready'),
   });
   await server.start();
   const dialled = host === '0.0.0.0' || host === '::' ? '127.0.0.1' : host;
@@ -54,4 +62,20 @@ export async function openMetricsEndpoint(
       await server.close();
     },
   };
+}
+
+function refusal(request: HttpRequest, { host, token }: MetricsEndpointOptions): HttpResponse | undefined {
+  if (request.path !== '/metrics') return undefined;
+  if (token !== undefined) {
+    if (hasBearerToken(request, token)) return undefined;
+    const text = 'Unauthorized: send the content of security/metrics.token as "Authorization: Bearer TOKEN"';
+    return { headers: { 'WWW-Authenticate': 'Bearer' }, ...plainText(401, text) };
+  }
+  // DNS rebinding: a web site resolves its own name to 127.0.0.1. Browsers always send Host.
+  const name = request.headers.get('host')?.replace(/:\d+$/, '');
+  if (!isLoopback(host) || name === undefined || isLoopback(name) || SAFE_HOST.test(name)) return undefined;
+  return plainText(
+    403,
+    'Forbidden: use 127.0.0.1 or localhost as the host, or bind the metrics port to another address',
+  );
 }

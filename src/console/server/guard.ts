@@ -1,6 +1,6 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
 import { isLoopback } from '../../base/loopback.ts';
 import type { Env } from '../../env/env.ts';
+import { hasBearerToken } from '../../http/bearer-token.ts';
 import type { HttpRequest } from '../../http/http-server.ts';
 import { ConsoleError } from './console-error.ts';
 
@@ -50,11 +50,6 @@ export function admit({ headers }: HttpRequest, token: string | undefined): void
       403,
     );
   }
-  const shown = /^Bearer (.*)$/i.exec(headers.get('authorization') ?? '')?.[1] ?? '';
-  if (!timingSafeEqual(digest(shown), digest(token)))
+  if (!hasBearerToken({ headers }, token))
     throw new ConsoleError('NO_TOKEN', 'this console needs its token', 401);
-}
-
-function digest(text: string): Buffer {
-  return createHash('sha256').update(text).digest();
 }

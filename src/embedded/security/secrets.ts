@@ -1,6 +1,6 @@
 /** The secrets of secured servers: made once, kept, and renewed where they have to be. */
 
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
 import { parseJson } from '../../base/json.ts';
 import type { Env } from '../../env/env.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
@@ -35,6 +35,11 @@ export interface Secrets
 type Maker = Pick<Env, 'clock' | 'random' | 'log'>;
 
 export const certificateOf = ({ chain }: TlsIdentity): string => chain[0] ?? '';
+
+/** Derived, so that all brokers of a cluster have the same one. It is sent without TLS, and so must not reveal a password. */
+export function metricsTokenOf({ brokerPassword }: Secrets): string {
+  return createHmac('sha256', brokerPassword).update('metrics').digest('hex');
+}
 
 export function secretsFor(env: Maker, plan: Plan, kept: Secrets | undefined): Secrets {
   // No shell, JAAS or properties file has to quote it, and it begins with no dash.

@@ -9,7 +9,7 @@ import type { SecurityConfig } from '../../zookeeper/server/security/security-co
 import { StartError } from '../start-error.ts';
 import { ADMIN, BROKER, listOf, type Plan, planOf, refuseUnknown } from './plan.ts';
 import { NOTHING_PROVIDED, type Provided, readProvided, writeProvided } from './provided.ts';
-import { certificateOf, type Secrets, secretsFor, serverIdentity } from './secrets.ts';
+import { certificateOf, metricsTokenOf, type Secrets, secretsFor, serverIdentity } from './secrets.ts';
 import {
   makePrivateDirectory,
   readSecrets,
@@ -85,6 +85,10 @@ export class Securing {
 
   get protocol(): SecureProtocol {
     return this.#secrets.protocol;
+  }
+
+  get metricsToken(): string {
+    return metricsTokenOf(this.#secrets);
   }
 
   keeperSecurity(settings: { readonly adminEnabled?: boolean | undefined }): SecurityConfig {

@@ -9,7 +9,7 @@ import { propertyLine } from '../../storage/properties.ts';
 import { replaceFile } from '../../storage/replace-file.ts';
 import { textOfFile } from '../../storage/text-file.ts';
 import { StartError } from '../start-error.ts';
-import { parseSecrets, type Secrets, type UserSecrets } from './secrets.ts';
+import { metricsTokenOf, parseSecrets, type Secrets, type UserSecrets } from './secrets.ts';
 import type { ClusterSecurity, UserAccess } from './security-types.ts';
 import { quoted } from './user-access.ts';
 
@@ -64,6 +64,7 @@ export function writeClientFiles(
   writeStoreOf(disk, [ca, security.ca], join(directory, 'truststore.p12'), () =>
     pkcs12TrustStore(random, [security.ca], TRUST_STORE_PASSWORD),
   );
+  writePrivateFile(disk, join(directory, 'metrics.token'), metricsTokenOf(secrets));
   makePrivateDirectory(disk, join(directory, 'users'));
   for (const user of secrets.users) writeUser(env, directory, user, security.user(user.name));
   const folder = join(directory, 'zookeeper');

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { get } from 'node:http';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { start } from '../../../src/embedded/index.ts';
+import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { openMetricsEndpoint } from '../../../src/metrics/endpoint.ts';
+import { Workspace } from '../../../tools/workspace.ts';
+
+function statusOf(url: string | URL, headers: Record<string, string> = {}): Promise<number | undefined> {
+  return new Promise((resolve, reject) => {
+    get(url, { headers, agent: false }, (response) => resolve(response.resume().statusCode)).on(
+      'error',
+      reject,
+    );
+  });
+}
+
+test('a metrics port on loopback rejects the host names of web sites; on another address it accepts any', async (t) => {
+  const env = createNodeEnv({ logLevel: 'silent' });
+  // The socket is on loopback whatever address the endpoint asks for.
+  const net = Object.assign(Object.create(env.net), {
+    listen: (...[options, ...rest]: Parameters<typeof env.net.listen>) =>
+      env.net.listen({ ...options, host: '127.0.0.1' }, ...rest),
+  });
+  for (const [host, byName] of [
+    ['127.0.0.1', 403],
+    ['0.0.0.0', 200],
+  ] as const) {
+    const options = { host, port: 0, sources: () => [], whyNotReady: () => undefined };
+    const { url, close } = await openMetricsEndpoint({ ...env, net }, options);
+    t.after(close);
+    for (const name of ['site.example:9404', '127.0.0.1.example'])
+      assert.equal(await statusOf(url, { host: name }), byName);
+    for (const name of ['localhost:9404', '127.0.0.1', '[::1]:9404', 'host.docker.internal:9404'])
+      assert.equal(await statusOf(url, { host: name }), 200);
+  }
+});
+
+test('the metrics of secured servers need the token, and the probes do not', {
+  timeout: 60_000,
+}, async (t) => {
+  const workspace = new Workspace('metrics');
+  t.after(() => workspace.remove());
+  const directory = workspace.dir('security');
+  await using servers = await start({
+    ...{ zookeeper: { port: 0 }, kafka: { port: 0 }, metrics: { port: 0 } },
+    ...({ storage: 'memory', logLevel: 'silent', security: { directory } } as const),
+  });
+  const url = servers.metricsUrl ?? '';
+  const token = readFileSync(join(directory, 'metrics.token'), 'utf8');
+  assert.equal(servers.metricsToken?.(), token);
+  assert.equal(await statusOf(url), 401);
+  assert.equal(await statusOf(url, { authorization: 'Bearer wrong' }), 401);
+  assert.equal(await statusOf(url, { authorization: `Bearer ${token}`, host: 'broker.example' }), 200);
+  for (const path of ['/health', '/ready']) assert.equal(await statusOf(new URL(path, url)), 200);
+});
