@@ -6,6 +6,7 @@ import { TlsError } from '../../env/tls.ts';
 import type { UserAndPassword } from '../../security/sasl/exchange.ts';
 import { JAAS_FILE_PROPERTY, readJaasFile } from '../../security/sasl/jaas/jaas-file.ts';
 import { userAndPasswordOf } from '../../security/sasl/jaas/login-modules.ts';
+import { jvmTrustStore, withJvmTrustStore } from '../../security/tls/store-settings.ts';
 import { zooKeeperTlsSettings } from '../../security/tls/zookeeper-settings.ts';
 import { type Handshake, handshakeOf, loginOf, type ZooKeeperSecurity } from './security.ts';
 
@@ -85,11 +86,12 @@ function userOf(env: Env, properties: Properties): UserAndPassword | undefined {
 async function readHandshake(env: Env, properties: Properties): Promise<Handshake> {
   // Errors are to name a setting as it is written.
   const isOfKafka = Object.entries(KAFKA_TLS_KEYS).some(([key, own]) => key !== own && properties.has(key));
-  const settings = await zooKeeperTlsSettings(env, (name) => propertyOf(properties, name), {
+  const configured = await zooKeeperTlsSettings(env, (name) => propertyOf(properties, name), {
     side: 'client',
     prefix: PREFIX,
     spelling: isOfKafka ? 'kafka' : 'zookeeper',
   });
+  const settings = await withJvmTrustStore(env.disk, configured, (name) => properties.get(name));
   const algorithm = properties.get(ALGORITHM)?.trim().toUpperCase();
   if (algorithm !== undefined && algorithm !== '' && algorithm !== 'HTTPS') {
     // Kafka turns the check off for every other word.
@@ -112,9 +114,11 @@ async function readHandshake(env: Env, properties: Properties): Promise<Handshak
 
 /** Java's client reads its stores for every connection, and so outlives its certificate. Here when they have changed. */
 async function renewingHandshake(env: Env, properties: Properties): Promise<Handshake> {
-  const paths = ['keystore', 'truststore'].flatMap(
-    (store) => propertyOf(properties, `${PREFIX}${store}.location`) || [],
-  );
+  const paths = [
+    propertyOf(properties, `${PREFIX}keystore.location`),
+    propertyOf(properties, `${PREFIX}truststore.location`) ||
+      jvmTrustStore((name) => properties.get(name))?.location.value,
+  ].flatMap((path) => path || []);
   const stampOf = async (): Promise<string> =>
     // What keeps a file from being looked at is told by the reading.
     JSON.stringify(await Promise.allSettled(paths.map((path) => statAsync(env.disk, path))));

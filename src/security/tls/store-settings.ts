@@ -2,12 +2,13 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Disk } from '../../env/disk.ts';
 import { openAsync, statAsync } from '../../env/off-thread.ts';
-import type { TlsIdentity } from '../../env/tls.ts';
+import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
 import type { KeyManager } from './choose-key.ts';
 import { StoreError } from './store.ts';
 
 /** Twenty times the roots that a system believes. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
+const JVM_TRUST_STORE = 'javax.net.ssl.trustStore';
 
 /** The value of a setting by its name. A list may be a text with commas. */
 export type SettingSource = (name: string) => string | readonly string[] | boolean | null | undefined;
@@ -111,4 +112,26 @@ export async function loadTrusted(disk: Disk, store: StoreSettings, trustsOwn: b
   return blaming(store, store.location, () =>
     pem ? readPemCertificates(bytes) : readTrustStore(bytes, { password: store.password.value, trustsOwn }),
   );
+}
+
+/** The store of `-Djavax.net.ssl.trustStore`, which Java uses wherever no trust store is configured. */
+export function jvmTrustStore(systemProperty: SettingSource): StoreSettings | undefined {
+  const get = (suffix: string): Setting =>
+    settingOf(`-D${JVM_TRUST_STORE}${suffix}`, systemProperty(JVM_TRUST_STORE + suffix));
+  const [location, password] = [get(''), get('Password')];
+  if (location.value === undefined) return undefined;
+  return { location, type: get('Type'), password, keyPassword: password };
+}
+
+/**
+ * Settings without a trust store get that of the JVM, if one is named. A missing file is a `ConfigError`, whereas
+ * TrustStoreManager of JDK 17 then trusts the public CAs.
+ */
+export async function withJvmTrustStore(
+  disk: Disk,
+  settings: TlsSettings,
+  systemProperty: SettingSource,
+): Promise<TlsSettings> {
+  const store = settings.trusted === undefined ? jvmTrustStore(systemProperty) : undefined;
+  return store === undefined ? settings : { ...settings, trusted: await loadTrusted(disk, store, true) };
 }

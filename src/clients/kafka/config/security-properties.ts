@@ -9,7 +9,7 @@ import { plainLogin } from '../../../security/sasl/plain.ts';
 import { scramLogin } from '../../../security/sasl/scram.ts';
 import { scramMechanism } from '../../../security/sasl/scram-credential.ts';
 import { kafkaTlsSettings } from '../../../security/tls/kafka-settings.ts';
-import { readNamedFile } from '../../../security/tls/store-settings.ts';
+import { jvmTrustStore, readNamedFile } from '../../../security/tls/store-settings.ts';
 import { textOfFile } from '../../../storage/text-file.ts';
 import type { BrokerSecurity } from '../network/broker-security.ts';
 import type { SecurityConfig } from '../security/security-config.ts';
@@ -147,12 +147,12 @@ async function tlsOf(
   }
   if (!settings.get('ssl.truststore.location') && !settings.get('ssl.truststore.certificates')) {
     // Without a store of its own a client of Java has that of its JVM.
-    for (const [end, suffix] of Object.entries({ location: '', password: 'Password', type: 'Type' })) {
-      const name = `javax.net.ssl.trustStore${suffix}`;
-      const value = system.has('javax.net.ssl.trustStore') ? system.get(name) : undefined;
-      if (value === undefined) continue;
-      settings.set(`ssl.truststore.${end}`, value);
-      written.set(`ssl.truststore.${end}`, `-D${name}`);
+    const store = jvmTrustStore((name) => system.get(name));
+    for (const end of ['location', 'password', 'type'] as const) {
+      const setting = store?.[end];
+      if (setting?.value === undefined) continue;
+      settings.set(`ssl.truststore.${end}`, setting.value);
+      written.set(`ssl.truststore.${end}`, setting.name);
     }
   }
   const nameOf = (name: string) => written.get(name) ?? name;

@@ -28,13 +28,20 @@ export class ListenerGuard {
   sasl: ListenerSasl | undefined;
   private readonly env: Env;
   private readonly source: ListenerSource;
+  private readonly systemProperties: ReadonlyMap<string, string>;
   private login: ClientLogin | undefined;
   private userOfSubject: PrincipalMapper = (subject) => subject;
 
-  private constructor(env: Env, source: ListenerSource, role: ListenerRole) {
+  private constructor(
+    env: Env,
+    source: ListenerSource,
+    role: ListenerRole,
+    systemProperties: ReadonlyMap<string, string>,
+  ) {
     this.env = env;
     this.source = source;
     this.role = role;
+    this.systemProperties = systemProperties;
   }
 
   /** Reads the stores and fetches what logins are checked against. Rejects with a ConfigError. */
@@ -42,13 +49,14 @@ export class ListenerGuard {
     env: Env,
     config: BrokerConfig,
     { listenerName, securityProtocol }: Endpoint,
+    systemProperties: ReadonlyMap<string, string>,
     saslParts: () => SaslParts,
   ): Promise<ListenerGuard> {
     const source = ListenerSource.of(config, listenerName);
     source.check(config);
     const { interBrokerListener, controlPlaneListener } = config.resolvedListeners;
     const linksBrokers = listenerName === interBrokerListener || listenerName === controlPlaneListener;
-    const guard = new ListenerGuard(env, source, { securityProtocol, linksBrokers });
+    const guard = new ListenerGuard(env, source, { securityProtocol, linksBrokers }, systemProperties);
     try {
       if (securityProtocol !== 'SSL') await guard.openSasl(config, saslParts());
       if (securityProtocol !== 'SASL_PLAINTEXT') await guard.openTls();
@@ -88,7 +96,7 @@ export class ListenerGuard {
       source.differencesFrom(tls.source).length > 0 ||
       (looksAtFiles && (await digestOfFiles(env, source)) !== tls.filesDigest);
     if (!isChanged) return undefined;
-    const next = await loadListenerTls(env, source, this.role);
+    const next = await loadListenerTls(env, source, this.role, this.systemProperties);
     await checkExchange(env, tls, next);
     return next;
   }
@@ -116,7 +124,7 @@ export class ListenerGuard {
 
   private async openTls(): Promise<void> {
     const { env, source, role } = this;
-    this.tls = await loadListenerTls(env, source, role);
+    this.tls = await loadListenerTls(env, source, role, this.systemProperties);
     await checkOwnHandshake(env, this.tls);
     const rules = source.setting(MAPPING_RULES);
     if (role.securityProtocol !== 'SSL' || rules === 'DEFAULT') return;

@@ -10,7 +10,7 @@ import {
 } from '../../../env/tls.ts';
 import { alternativeNamesOf, subjectOf } from '../../../security/tls/certificate-names.ts';
 import { kafkaTlsSettings } from '../../../security/tls/kafka-settings.ts';
-import { readNamedFile, settingOf } from '../../../security/tls/store-settings.ts';
+import { readNamedFile, settingOf, withJvmTrustStore } from '../../../security/tls/store-settings.ts';
 import type { SecurityProtocol } from '../config/listeners.ts';
 import { connectionPair } from './connection-pair.ts';
 import type { ListenerSource } from './listener-source.ts';
@@ -31,7 +31,10 @@ export interface ListenerTls {
   readonly client: TlsContext | undefined;
   readonly clientAuth: TlsAcceptOptions['clientAuth'];
   readonly certificate: Buffer;
+  /** Whether `ssl.truststore.*` names one. */
   readonly hasTrustStore: boolean;
+  /** Whether peers are verified against the system's CAs, because the JVM flags name no trust store either. */
+  readonly trustsSystem: boolean;
   /** Of what the files of the stores held. */
   readonly filesDigest: string;
 }
@@ -48,6 +51,7 @@ export async function loadListenerTls(
   env: Env,
   source: ListenerSource,
   { securityProtocol, linksBrokers }: ListenerRole,
+  systemProperties: ReadonlyMap<string, string>,
 ): Promise<ListenerTls> {
   const { setting, nameOf } = source;
   // First: a file that changes meanwhile is taken for changed next time.
@@ -61,14 +65,21 @@ export async function loadListenerTls(
   const asClient = linksBrokers && (await kafkaTlsSettings(env, setting, { side: 'client', nameOf }));
   // Before 2.8 the key meant nothing to SASL_SSL, so it has to be set for the listener itself (KIP-684).
   const asks = securityProtocol === 'SSL' || source.isOwn(CLIENT_AUTH);
+  const clientAuth = (asks && CLIENT_AUTHS[setting(CLIENT_AUTH) ?? '']) || 'none';
+  // A listener that verifies no peer does not depend on the JVM's trust store.
+  const { trusted } =
+    linksBrokers || clientAuth !== 'none'
+      ? await withJvmTrustStore(env.disk, settings, (name) => systemProperties.get(name))
+      : settings;
   try {
     return {
       source,
-      server: tlsContext(env, settings),
-      client: asClient ? tlsContext(env, asClient) : undefined,
-      clientAuth: (asks && CLIENT_AUTHS[setting(CLIENT_AUTH) ?? '']) || 'none',
+      server: tlsContext(env, { ...settings, trusted }),
+      client: asClient ? tlsContext(env, { ...asClient, trusted }) : undefined,
+      clientAuth,
       certificate: ownCertificate(settings.identity),
       hasTrustStore: settings.trusted !== undefined,
+      trustsSystem: trusted === undefined,
       filesDigest,
     };
   } catch (error) {
@@ -78,14 +89,14 @@ export async function loadListenerTls(
 }
 
 /** What is likely to be meant otherwise. */
-export function tlsWarnings({ source, clientAuth, hasTrustStore }: ListenerTls): string[] {
+export function tlsWarnings({ source, clientAuth, trustsSystem }: ListenerTls): string[] {
   const { listenerName } = source;
   if (clientAuth === 'none' && source.setting(CLIENT_AUTH) !== 'none') {
     return [
       `${CLIENT_AUTH} does not hold for SASL_SSL: set ${source.prefixed(CLIENT_AUTH)} to ask clients of ${listenerName} for certificates`,
     ];
   }
-  if (clientAuth === 'none' || hasTrustStore) return [];
+  if (clientAuth === 'none' || !trustsSystem) return [];
   return [
     `listener ${listenerName} takes the certificates of clients from every authority that this system trusts: set ssl.truststore.location`,
   ];

@@ -180,8 +180,8 @@ export class SecuredListeners {
   }
 
   private openGuard(config: BrokerConfig, endpoint: Endpoint): Promise<ListenerGuard> {
-    const { env } = this.parts;
-    return ListenerGuard.open(env, config, endpoint, () => this.saslParts());
+    const { env, systemProperties } = this.parts;
+    return ListenerGuard.open(env, config, endpoint, systemProperties, () => this.saslParts());
   }
 
   private saslParts(): SaslParts {

@@ -2,6 +2,7 @@ import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
 import { tlsContext } from '../../../env/tls.ts';
 import { kafkaTlsSettings } from '../../tls/kafka-settings.ts';
+import { withJvmTrustStore } from '../../tls/store-settings.ts';
 import type { ServerMechanism } from '../exchange.ts';
 import type { JaasEntry } from '../jaas/parse.ts';
 import type { SaslSettings } from '../settings.ts';
@@ -48,14 +49,16 @@ function endpointOf(
   retryPrefix: string,
 ): Endpoint {
   const url = urlOf(settings, urlKey);
-  const tls = async () =>
-    tlsContext(
+  const tls = async () => {
+    const configured = await kafkaTlsSettings(env, (name) => entry.options.get(name), {
+      side: 'client',
+      nameOf: (name) => `The JAAS option ${name}`,
+    });
+    return tlsContext(
       env,
-      await kafkaTlsSettings(env, (name) => entry.options.get(name), {
-        side: 'client',
-        nameOf: (name) => `The JAAS option ${name}`,
-      }),
+      await withJvmTrustStore(env.disk, configured, (name) => settings.systemProperty(name)),
     );
+  };
   const timeoutMs = (key: string) =>
     (urlKey === TOKEN_URL && settings.number(key, 0, 0, LONGEST_MS)) || TIMEOUT_MS;
   return {

@@ -67,12 +67,19 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
     env.log.warn('portUnification takes no TLS without a key: add ssl.quorum.keyStore.location');
   const forAdmin = config.adminEnabled && (adminForceHttps || config.adminPortUnification === true);
   const askedBy = forPeers ? (sslQuorum ? 'sslQuorum' : 'portUnification') : 'HTTPS of the AdminServer';
+  const asksAdmins = forAdmin && config.adminNeedClientAuth === true;
+  const systemProperties = forPeers || asksAdmins ? config.systemProperties : undefined;
   const quorumTls =
     forPeers || forAdmin
-      ? await PortTls.load(env, { prefix: 'ssl.quorum.', properties, given: config.quorumTls, askedBy })
+      ? await PortTls.load(env, {
+          prefix: 'ssl.quorum.',
+          properties,
+          given: config.quorumTls,
+          askedBy,
+          systemProperties,
+        })
       : undefined;
   const asksPeers = forPeers && quorumTls?.checks.clientAuth !== 'none';
-  const asksAdmins = forAdmin && config.adminNeedClientAuth === true;
   if ((asksPeers || asksAdmins) && quorumTls?.stores.trusted === undefined) {
     env.log.warn('a certificate of any public authority is believed: add ssl.quorum.trustStore.location');
   }

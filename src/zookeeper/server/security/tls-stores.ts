@@ -3,6 +3,7 @@ import type { Env } from '../../../env/env.ts';
 import { statAsync } from '../../../env/off-thread.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { type TlsContext, TlsError, type TlsSettings, tlsContext } from '../../../env/tls.ts';
+import { withJvmTrustStore } from '../../../security/tls/store-settings.ts';
 import { zooKeeperTlsSettings } from '../../../security/tls/zookeeper-settings.ts';
 import type { PortTlsConfig } from './security-config.ts';
 
@@ -12,6 +13,8 @@ export interface TlsStoresOptions {
   readonly given: PortTlsConfig | undefined;
   /** The key that asks for TLS; undefined where no more than the trust store is needed. */
   readonly askedBy: string | undefined;
+  /** JVM flags, for ports that verify peers and fall back on the JVM's trust store. */
+  readonly systemProperties?: ReadonlyMap<string, string> | undefined;
 }
 
 interface Loaded {
@@ -110,19 +113,20 @@ async function stampOf({ disk }: Env, { prefix, properties }: TlsStoresOptions):
 }
 
 async function read(env: Env, options: TlsStoresOptions): Promise<Loaded> {
-  const { prefix, properties, given, askedBy } = options;
+  const { prefix, properties, given, askedBy, systemProperties } = options;
   const stored = await zooKeeperTlsSettings(env, (name) => properties.get(name), { side: 'server', prefix });
   const isForClients = prefix === 'ssl.';
   // For clients ClientX509Util takes `protocol` for the only one, not for the highest.
   const isNewestAlone =
     isForClients && properties.get('ssl.protocol') === 'TLSv1.3' && !properties.get('ssl.enabledProtocols');
-  const settings: TlsSettings = {
+  const configured: TlsSettings = {
     identity: given?.identity ?? stored.identity,
     // X509AuthenticationProvider believes nobody without a trust store.
     trusted: given?.trusted ?? stored.trusted ?? (isForClients ? [] : undefined),
     versions: given?.versions ?? (isNewestAlone ? ['TLSv1.3'] : stored.versions),
     ciphers: given?.ciphers ?? stored.ciphers ?? DEFAULT_CIPHERS,
   };
+  const settings = await withJvmTrustStore(env.disk, configured, (name) => systemProperties?.get(name));
   if (settings.identity === undefined && askedBy !== undefined) {
     throw new ConfigError(`${askedBy} needs a key and its certificate: add ${prefix}keyStore.location`);
   }

@@ -1,0 +1,145 @@
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
+import { loadZooKeeperSecurity } from '../../../src/clients/zookeeper/security-properties.ts';
+import { type TlsIdentity, tlsContext } from '../../../src/env/tls.ts';
+import { startBroker } from '../../../src/kafka/server/broker.ts';
+import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
+// A simulation does not wait for a module that is loaded late.
+import '../../../src/kafka/server/security/secured-listeners.ts';
+import { OAUTH_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
+import { kafkaServerMechanism } from '../../../src/security/sasl/kafka-sasl.ts';
+import { completeConfig } from '../../../src/zookeeper/server/config.ts';
+import { loadSecurity } from '../../../src/zookeeper/server/security/load-security.ts';
+import { Metadata } from '../../support/kafka/pairs.ts';
+import { STORE_PASSWORD } from '../../support/security/pki.ts';
+import { withJwks } from '../../support/security/sasl.ts';
+import { type SecuredZooKeeper, securedStory as story } from '../../support/security/secured-zookeeper.ts';
+
+type Values = Record<string, string>;
+
+const MISSING = new Map([['javax.net.ssl.trustStore', '/missing.p12']]);
+
+function jvmFlags({ pki }: SecuredZooKeeper, trusted = pki.trusted): Map<string, string> {
+  return new Map([
+    ['javax.net.ssl.trustStore', pki.writeTrustStore('/jvm.p12', trusted)],
+    ['javax.net.ssl.trustStorePassword', STORE_PASSWORD],
+  ]);
+}
+
+function brokerOf(zk: SecuredZooKeeper, settings: Values, systemProperties: Map<string, string>) {
+  const all = {
+    'broker.id': '7',
+    listeners: 'PLAINTEXT://client:9092,SSL://client:9093',
+    'log.dirs': '/kafka',
+    'zookeeper.connect': 'zk:2181',
+    'ssl.keystore.type': 'PEM',
+    'ssl.keystore.location': zk.pki.writeKeyStore('/broker.pem', zk.pki.server(['client'])),
+    ...settings,
+  };
+  const { config } = loadBrokerConfig(
+    Object.entries(all).map(([key, value]) => ({ key, value, where: 'test' })),
+  );
+  return startBroker(zk.clientHost.env, config, { systemProperties });
+}
+
+async function requestMetadata(zk: SecuredZooKeeper, identity: TlsIdentity): Promise<void> {
+  const { env } = zk.sim.host('app');
+  const connection = await BrokerConnection.connect(env, {
+    host: 'client',
+    port: 9093,
+    clientId: 'test',
+    connectTimeoutMs: 10_000,
+    requestTimeoutMs: 10_000,
+    security: { tls: { context: tlsContext(env, { identity, trusted: zk.pki.trusted }), verifies: 'host' } },
+  });
+  await connection.request(Metadata, 1, { topics: [] });
+  connection.close();
+}
+
+async function connectToZooKeeper(zk: SecuredZooKeeper, properties: Values, connectString = 'zk:2281') {
+  const all = new Map(Object.entries({ 'zookeeper.client.secure': 'true', ...properties }));
+  const security = await loadZooKeeperSecurity(zk.clientHost.env, all);
+  await zk.connect({ connectString, security });
+  return security;
+}
+
+describe("the JVM's trust store", () => {
+  story('verifies clients and brokers at a listener without a trust store', async (zk) => {
+    const settings = { 'ssl.client.auth': 'required', 'inter.broker.listener.name': 'SSL' };
+    await using _ = await brokerOf(zk, settings, jvmFlags(zk));
+    await requestMetadata(zk, zk.pki.client());
+    await assert.rejects(requestMetadata(zk, zk.pki.foreign()), { code: 'SSL_AUTHENTICATION_FAILED' });
+    assert.doesNotMatch(zk.logged, /every authority/);
+  });
+
+  story('adds nothing to the trust store of a listener', async (zk) => {
+    const foreign = zk.pki.foreign();
+    const settings = { 'ssl.client.auth': 'required', ...zk.pki.kafkaProperties('/own') };
+    await using _ = await brokerOf(zk, settings, jvmFlags(zk, foreign.chain.slice(1)));
+    await assert.rejects(requestMetadata(zk, foreign), { code: 'SSL_AUTHENTICATION_FAILED' });
+  });
+
+  story('has to exist only where a peer is verified against it', async (zk) => {
+    await assert.rejects(
+      brokerOf(zk, { 'ssl.client.auth': 'required' }, MISSING),
+      /-Djavax.net.ssl.trustStore names \/missing.p12, which does not exist/,
+    );
+    await using _ = await brokerOf(zk, {}, MISSING);
+  });
+
+  story('verifies ZooKeeper for its clients', async (zk) => {
+    const key = { 'zookeeper.ssl.keyStore.location': zk.pki.writeKeyStore('/key.pem', zk.pki.client()) };
+    await connectToZooKeeper(zk, { ...key, ...Object.fromEntries(jvmFlags(zk)) });
+  });
+
+  story("verifies peers under ZooKeeper's ssl.quorum settings", async (zk) => {
+    const config = completeConfig({
+      dataDir: '/data',
+      adminEnabled: true,
+      adminForceHttps: true,
+      adminNeedClientAuth: true,
+      quorumTls: { identity: zk.pki.server() },
+      systemProperties: jvmFlags(zk),
+    });
+    const { env } = zk.clientHost;
+    const security = await loadSecurity(env, config);
+    const accepted = new Promise((resolve) => void security.adminListen({ port: 8443 }, resolve));
+    await zk.sim.advance(10);
+    const context = tlsContext(env, { identity: zk.pki.client(), trusted: zk.pki.trusted });
+    const socket = await env.net.connect({ host: 'client', port: 8443 });
+    await context.connect(socket, { host: 'localhost', verifies: 'host', timeoutMs: 1000 });
+    assert.doesNotMatch(zk.logged, /any public authority/);
+    await accepted;
+    security.close();
+  });
+
+  story('verifies an OAuth endpoint', async (zk) => {
+    const { env } = zk.sim.host('idp');
+    const context = tlsContext(env, { identity: zk.pki.server(['idp']) });
+    let handshakes = 0;
+    await env.net.listen({ port: 443 }, (socket) => {
+      context.accept(socket, { clientAuth: 'none', timeoutMs: 1000 }).then(
+        (connection) => {
+          handshakes++;
+          connection.destroy();
+        },
+        () => socket.destroy(),
+      );
+    });
+    const settings: Values = {
+      'oauthbearer.sasl.jaas.config': `${OAUTH_MODULE} required;`,
+      ...withJwks('https://idp/keys'),
+    };
+    const mechanism = kafkaServerMechanism(zk.clientHost.env, {
+      mechanism: 'OAUTHBEARER',
+      listener: 'OUTER',
+      setting: (key) => settings[key],
+      scramLookup: () => undefined,
+      systemProperties: jvmFlags(zk),
+    });
+    await assert.rejects(async () => mechanism.prepare?.(), /No keys from/);
+    mechanism.close?.();
+    assert.notEqual(handshakes, 0);
+  });
+});
