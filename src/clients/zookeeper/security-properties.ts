@@ -8,7 +8,13 @@ import { JAAS_FILE_PROPERTY, readJaasFile } from '../../security/sasl/jaas/jaas-
 import { userAndPasswordOf } from '../../security/sasl/jaas/login-modules.ts';
 import { jvmTrustStore, withJvmTrustStore } from '../../security/tls/store-settings.ts';
 import { zooKeeperTlsSettings } from '../../security/tls/zookeeper-settings.ts';
-import { type Handshake, handshakeOf, loginOf, type ZooKeeperSecurity } from './security.ts';
+import {
+  type Handshake,
+  handshakeOf,
+  hostOrAddressHandshake,
+  loginOf,
+  type ZooKeeperSecurity,
+} from './security.ts';
 
 type Properties = ReadonlyMap<string, string>;
 
@@ -104,7 +110,11 @@ async function readHandshake(env: Env, properties: Properties): Promise<Handshak
     algorithm === undefined
       ? flagOf(properties, `${PREFIX}hostnameVerification`) !== false
       : algorithm !== '';
+  // Public CAs certify addresses too, so with the system's CAs a forged DNS response would defeat the check.
+  const acceptsAddress =
+    settings.trusted !== undefined && properties.get('zookeeper.fips-mode')?.trim().toLowerCase() !== 'true';
   try {
+    if (checksHost && acceptsAddress) return hostOrAddressHandshake(env, settings);
     return handshakeOf(env, settings, checksHost ? 'host' : 'chain');
   } catch (error) {
     if (!(error instanceof TlsError)) throw error;

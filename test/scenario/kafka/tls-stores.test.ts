@@ -143,3 +143,22 @@ describe("the JVM's trust store", () => {
     assert.notEqual(handshakes, 0);
   });
 });
+
+describe('host name verification of a ZooKeeper client', () => {
+  story('accepts the address of the host, except in FIPS mode, and no other address', async (zk) => {
+    const stores = zk.pki.zooKeeperProperties('/c', zk.pki.client(), 'PEM', 'zookeeper.ssl.');
+    await zk.boot({ identity: zk.pki.server([zk.host.address]) });
+    await connectToZooKeeper(zk, stores);
+    await assert.rejects(connectToZooKeeper(zk, { ...stores, 'zookeeper.fips-mode': 'true' }), /but not zk/);
+    await zk.boot({ identity: zk.pki.server([zk.clientHost.address]) });
+    await assert.rejects(connectToZooKeeper(zk, stores), /but not zk/);
+  });
+
+  story('makes no reverse lookup', async (zk) => {
+    const stores = zk.pki.zooKeeperProperties('/c', zk.pki.client(), 'PEM', 'zookeeper.ssl.');
+    await assert.rejects(
+      connectToZooKeeper(zk, stores, `${zk.host.address}:2281`),
+      /connect by a name that it has/,
+    );
+  });
+});
