@@ -46,6 +46,11 @@ export interface LoadedSecurity extends ZooKeeperSecurity {
   readonly isIdentified: boolean;
 }
 
+interface LoadedTls {
+  readonly shakeHands: Handshake;
+  readonly hasKey: boolean;
+}
+
 /** Whether {@link loadZooKeeperSecurity} looks after a property. */
 export function isSecurityProperty(name: string): boolean {
   return /^zookeeper\.(ssl\.|sasl\.client|client\.secure$|clientCnxnSocket$|fips-mode$)/.test(name);
@@ -55,11 +60,11 @@ export function isSecurityProperty(name: string): boolean {
 export async function loadZooKeeperSecurity(env: Env, properties: Properties): Promise<LoadedSecurity> {
   const user = userOf(env, properties);
   const isTls = flagOf(properties, ENABLE) ?? flagOf(properties, 'zookeeper.client.secure') ?? false;
+  const tls = isTls ? await renewingHandshake(env, properties) : undefined;
   return {
-    shakeHands: isTls ? await renewingHandshake(env, properties) : undefined,
+    shakeHands: tls?.shakeHands,
     logIn: user && loginOf(env, user),
-    isIdentified:
-      user !== undefined || (isTls && Boolean(propertyOf(properties, `${PREFIX}keystore.location`))),
+    isIdentified: user !== undefined || tls?.hasKey === true,
   };
 }
 
@@ -89,7 +94,7 @@ function userOf(env: Env, properties: Properties): UserAndPassword | undefined {
   );
 }
 
-async function readHandshake(env: Env, properties: Properties): Promise<Handshake> {
+async function readHandshake(env: Env, properties: Properties): Promise<LoadedTls> {
   // Errors are to name a setting as it is written.
   const isOfKafka = Object.entries(KAFKA_TLS_KEYS).some(([key, own]) => key !== own && properties.has(key));
   const configured = await zooKeeperTlsSettings(env, (name) => propertyOf(properties, name), {
@@ -114,8 +119,11 @@ async function readHandshake(env: Env, properties: Properties): Promise<Handshak
   const acceptsAddress =
     settings.trusted !== undefined && properties.get('zookeeper.fips-mode')?.trim().toLowerCase() !== 'true';
   try {
-    if (checksHost && acceptsAddress) return hostOrAddressHandshake(env, settings);
-    return handshakeOf(env, settings, checksHost ? 'host' : 'chain');
+    const shakeHands =
+      checksHost && acceptsAddress
+        ? hostOrAddressHandshake(env, settings)
+        : handshakeOf(env, settings, checksHost ? 'host' : 'chain');
+    return { shakeHands, hasKey: settings.identity !== undefined };
   } catch (error) {
     if (!(error instanceof TlsError)) throw error;
     throw new ConfigError(`the settings ${PREFIX}* cannot be used: ${error.message}`);
@@ -123,7 +131,7 @@ async function readHandshake(env: Env, properties: Properties): Promise<Handshak
 }
 
 /** Java's client reads its stores for every connection, and so outlives its certificate. Here when they have changed. */
-async function renewingHandshake(env: Env, properties: Properties): Promise<Handshake> {
+async function renewingHandshake(env: Env, properties: Properties): Promise<LoadedTls> {
   const paths = [
     propertyOf(properties, `${PREFIX}keystore.location`),
     propertyOf(properties, `${PREFIX}truststore.location`) ||
@@ -134,7 +142,7 @@ async function renewingHandshake(env: Env, properties: Properties): Promise<Hand
     JSON.stringify(await Promise.allSettled(paths.map((path) => statAsync(env.disk, path))));
   let stamp = await stampOf();
   let current = await readHandshake(env, properties);
-  return async (connection, to) => {
+  const shakeHands: Handshake = async (connection, to) => {
     const now = await stampOf();
     if (now !== stamp) {
       stamp = now;
@@ -145,6 +153,7 @@ async function renewingHandshake(env: Env, properties: Properties): Promise<Hand
         env.log.warn(`TLS to ZooKeeper goes on with the stores as they were: ${error.message}`);
       }
     }
-    return current(connection, to);
+    return current.shakeHands(connection, to);
   };
+  return { shakeHands, hasKey: current.hasKey };
 }

@@ -48,7 +48,13 @@ export function alerted(peer: Role, alert: number, isFirst: boolean): TlsError {
     name === undefined
       ? 'its log says why'
       : 'it wants a certificate that is valid and signed by something that it trusts';
-  return new TlsError('refused', `the ${peer} has refused TLS with the alert ${name ?? alert}: ${remedy}`);
+  // Java's client withholds a certificate whose CA the server does not list. Node does not expose that list.
+  const isPresented = peer === 'server' && alert === ALERT.certificateUnknown;
+  const alternative = isPresented ? '; if client certificates are optional there, remove the key store' : '';
+  return new TlsError(
+    'refused',
+    `the ${peer} has refused TLS with the alert ${name ?? alert}: ${remedy}${alternative}`,
+  );
 }
 
 function hintAtSilence(peer: Role, isSilent: boolean): string {

@@ -55,7 +55,7 @@ export async function kafkaTlsSettings(
   const isPkix = (get('ssl.keymanager.algorithm').value ?? 'SunX509').toLowerCase() !== 'sunx509';
   const manager: KeyManager = isPkix ? { name: 'PKIX', nowMs: env.clock.nowMs(), side } : { name: 'SunX509' };
   const hasPassword = typeof source('ssl.keystore.password') === 'string';
-  const identity = await identityOf(env, get, manager, hasPassword);
+  const identity = await identityOf(env, get, manager, side, hasPassword);
   const trusted = await trustedOf(env, get);
   // A variable of a template that was not set. Taken for no store, it would let in whom the system believes.
   const empty = side === 'server' && trusted === undefined && TRUST_KEYS.find((name) => source(name) === '');
@@ -100,6 +100,7 @@ async function identityOf(
   { disk }: Pick<Env, 'disk'>,
   get: Settings,
   manager: KeyManager,
+  side: TlsSide,
   hasPassword: boolean,
 ): Promise<TlsIdentity | undefined> {
   const store = storeOf(get, 'keystore');
@@ -120,7 +121,7 @@ async function identityOf(
       `is set: set ${store.password.name} too, or ${store.type.name} to PEM`,
     );
   }
-  return loadIdentity(disk, store, manager);
+  return loadIdentity(disk, store, manager, side);
 }
 
 async function trustedOf({ disk }: Pick<Env, 'disk'>, get: Settings): Promise<string[] | undefined> {

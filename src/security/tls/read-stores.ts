@@ -3,7 +3,7 @@ import type { KeyObject } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
 import { textOfFile } from '../../storage/text-file.ts';
-import { chooseKey, type KeyManager } from './choose-key.ts';
+import { chooseKey, type KeyManager, type TlsSide } from './choose-key.ts';
 import { TAG } from './der.ts';
 import { readJks } from './jks.ts';
 import { pemCertificates, pemKey } from './pem.ts';
@@ -56,16 +56,20 @@ function identityOf(key: KeyObject, chain: KeyEntry['chain']): TlsIdentity {
   return { key: pemOfKey(key), chain: chain.map(String) };
 }
 
+/** Undefined for a client's store without keys: Java's client then connects without a certificate. */
 export function readKeyStore(
   bytes: Buffer,
   {
     password,
     keyPassword,
     manager,
-  }: { password: string; keyPassword?: string | undefined; manager: KeyManager },
-): TlsIdentity {
+    side,
+  }: { password: string; keyPassword?: string | undefined; manager: KeyManager; side?: TlsSide },
+): TlsIdentity | undefined {
   return guarded(() => {
-    const entry = chooseKey(readStore(bytes, password).keys, manager);
+    const { keys } = readStore(bytes, password);
+    if (keys.length === 0 && side === 'client') return undefined;
+    const entry = chooseKey(keys, manager);
     if (entry !== undefined) return identityOf(entry.open(keyPassword ?? password), entry.chain);
     throw new StoreError(
       'content',

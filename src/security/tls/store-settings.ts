@@ -3,7 +3,7 @@ import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Disk } from '../../env/disk.ts';
 import { openAsync, statAsync } from '../../env/off-thread.ts';
 import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
-import type { KeyManager } from './choose-key.ts';
+import type { KeyManager, TlsSide } from './choose-key.ts';
 import { StoreError } from './store.ts';
 
 /** Twenty times the roots that a system believes. */
@@ -93,7 +93,8 @@ export async function loadIdentity(
   disk: Disk,
   store: StoreSettings,
   manager: KeyManager,
-): Promise<TlsIdentity> {
+  side: TlsSide,
+): Promise<TlsIdentity | undefined> {
   const pem = isPem(store.type);
   const bytes = await readNamedFile(disk, store.location);
   const { readKeyStore, readPemIdentity, readPemKey } = await import('./read-stores.ts');
@@ -101,7 +102,7 @@ export async function loadIdentity(
   return blaming(store, store.location, () =>
     pem
       ? readPemIdentity(readPemKey(bytes, keyPassword), bytes)
-      : readKeyStore(bytes, { password, keyPassword, manager }),
+      : readKeyStore(bytes, { password, keyPassword, manager, side }),
   );
 }
 

@@ -52,7 +52,7 @@ export async function zooKeeperTlsSettings(
   const keys = await storeOf(disk, get, 'keyStore');
   const trust = await storeOf(disk, get, 'trustStore');
   return {
-    identity: keys && (await loadIdentity(disk, keys, { name: 'PKIX', nowMs: clock.nowMs(), side })),
+    identity: keys && (await loadIdentity(disk, keys, { name: 'PKIX', nowMs: clock.nowMs(), side }, side)),
     trusted: trust && (await loadTrusted(disk, trust, false)),
     versions,
     ciphers: listOf(get('ciphersuites')),

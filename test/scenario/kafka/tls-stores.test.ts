@@ -9,6 +9,7 @@ import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config
 import '../../../src/kafka/server/security/secured-listeners.ts';
 import { OAUTH_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { kafkaServerMechanism } from '../../../src/security/sasl/kafka-sasl.ts';
+import { kafkaTlsSettings } from '../../../src/security/tls/kafka-settings.ts';
 import { completeConfig } from '../../../src/zookeeper/server/config.ts';
 import { loadSecurity } from '../../../src/zookeeper/server/security/load-security.ts';
 import { Metadata } from '../../support/kafka/pairs.ts';
@@ -160,5 +161,26 @@ describe('host name verification of a ZooKeeper client', () => {
       connectToZooKeeper(zk, stores, `${zk.host.address}:2281`),
       /connect by a name that it has/,
     );
+  });
+});
+
+describe("a client's key store", () => {
+  story('without keys gives a connection without a certificate', async (zk) => {
+    await zk.boot({ settings: { 'ssl.clientAuth': 'want' } });
+    const store = zk.pki.writeTrustStore('/no-key.p12');
+    const security = await connectToZooKeeper(zk, {
+      ...zk.pki.zooKeeperProperties('/c', undefined, 'PEM', 'zookeeper.ssl.'),
+      'zookeeper.ssl.keyStore.location': store,
+      'zookeeper.ssl.keyStore.password': STORE_PASSWORD,
+    });
+    assert.equal(security.isIdentified, false);
+    const values: Values = { 'ssl.keystore.location': store, 'ssl.keystore.password': STORE_PASSWORD };
+    const kafka = await kafkaTlsSettings(zk.clientHost.env, (name) => values[name], { side: 'client' });
+    assert.equal(kafka.identity, undefined);
+  });
+
+  story('with a key from another CA is rejected with the remedy', async (zk) => {
+    await using _ = await brokerOf(zk, { 'ssl.client.auth': 'requested' }, jvmFlags(zk));
+    await assert.rejects(requestMetadata(zk, zk.pki.foreign()), /remove the key store/);
   });
 });
