@@ -10,6 +10,7 @@ import { type Carrier, carrierOf } from './tls-carrier.ts';
 import { TlsConnection } from './tls-connection.ts';
 import { isOfSignature, onTlsError, reasonOf, translate } from './tls-errors.ts';
 import { Refusal } from './tls-refusal.ts';
+import { remedyForChain, remedyForWeakness } from './tls-remedies.ts';
 
 /** What differs between the two sides of a handshake. */
 export interface Side {
@@ -74,7 +75,13 @@ function open(side: Side, carrier: Carrier, connection: Connection): TLSSocket {
 }
 
 export function unusable(cause: unknown): TlsError {
-  return new TlsError('settings', `the settings of TLS cannot be used: ${reasonOf(cause)}`, { cause });
+  const reason = reasonOf(cause);
+  const remedy = remedyForWeakness(reason);
+  const problem =
+    remedy === undefined
+      ? `the settings of TLS cannot be used: ${reason}`
+      : `the key store is rejected (${reason}): ${remedy}`;
+  return new TlsError('settings', problem, { cause });
 }
 
 function failureOf(socket: TLSSocket, peer: Role, bytesRead: number, cause: Error | undefined): TlsError {
@@ -146,12 +153,9 @@ export function faultOfTrust(
   const isAnchored =
     trusted.length === 0 && !/issuer|self.signed|first certificate/.test(verdict?.message ?? 'issuer');
   const anchors = isAnchored ? [signers.at(-1) ?? own] : trusted;
+  const reason = verdict?.message ?? 'it could not be checked';
   return (
     faultOfChain(peer, [own, ...signers], anchors, Date.now()) ??
-    badCertificate(
-      peer,
-      own,
-      `is not taken (${verdict?.message ?? 'it could not be checked'}): have it made anew`,
-    )
+    badCertificate(peer, own, `is rejected (${reason}): ${remedyForChain(reason, peer)}`)
   );
 }

@@ -15,6 +15,7 @@ import type { SecurityProtocol } from '../config/listeners.ts';
 import { connectionPair } from './connection-pair.ts';
 import type { ListenerSource } from './listener-source.ts';
 
+const STORE_LOCATIONS = ['ssl.keystore.location', 'ssl.truststore.location'];
 const CLIENT_AUTH = 'ssl.client.auth';
 const CLIENT_AUTHS: Readonly<Record<string, TlsAcceptOptions['clientAuth']>> = {
   required: 'need',
@@ -84,7 +85,7 @@ export async function loadListenerTls(
     };
   } catch (error) {
     if (!(error instanceof TlsError)) throw error;
-    throw new ConfigError(`listener ${source.listenerName}: ${error.message}`);
+    throw new ConfigError(`listener ${source.listenerName}: ${error.message}${storeFilesOf(source)}`);
   }
 }
 
@@ -104,7 +105,7 @@ export function tlsWarnings({ source, clientAuth, trustsSystem }: ListenerTls): 
 
 export async function digestOfFiles({ disk }: Env, { setting, nameOf }: ListenerSource): Promise<string> {
   const digest = createHash('sha256');
-  for (const key of ['ssl.keystore.location', 'ssl.truststore.location']) {
+  for (const key of STORE_LOCATIONS) {
     const location = settingOf(nameOf(key), setting(key));
     if (location.value !== undefined) digest.update(await readNamedFile(disk, location));
   }
@@ -149,7 +150,7 @@ export async function checkOwnHandshake(env: Env, tls: ListenerTls): Promise<voi
   const failure = await trial(env, tls, tls);
   if (failure === undefined) return;
   throw new ConfigError(
-    `listener ${tls.source.listenerName} links the brokers, and a client with its settings cannot connect to a server with them (${failure}): let its trust store have the authority of its key store`,
+    `listener ${tls.source.listenerName} links the brokers, and a client with its settings cannot connect to a server with them (${failure}): let its trust store have the authority of its key store${storeFilesOf(tls.source)}`,
   );
 }
 
@@ -170,6 +171,12 @@ async function trial(env: Env, { client }: ListenerTls, to: ListenerTls): Promis
   }
   // Of the side that has judged; the other has only been left.
   return (failures.find(({ kind }) => kind === 'certificate') ?? failures[0])?.message;
+}
+
+/** For the end of an error message; empty when both stores are inline. */
+function storeFilesOf({ setting, nameOf }: ListenerSource): string {
+  const files = STORE_LOCATIONS.filter((key) => setting(key)).map((key) => `${nameOf(key)}=${setting(key)}`);
+  return files.length === 0 ? '' : ` (${files.join(', ')})`;
 }
 
 function ownCertificate({ chain }: TlsIdentity): Buffer {

@@ -134,6 +134,9 @@ async function read(env: Env, options: TlsStoresOptions): Promise<Loaded> {
     return { context: tlsContext(env, settings), trusted: settings.trusted };
   } catch (error) {
     if (!(error instanceof TlsError)) throw error;
-    throw new ConfigError(`${prefix}*: ${error.message}`);
+    const file = given?.identity === undefined && properties.get(`${prefix}keyStore.location`);
+    throw new ConfigError(
+      `${prefix}*: ${error.message}${file ? ` (${prefix}keyStore.location=${file})` : ''}`,
+    );
   }
 }
