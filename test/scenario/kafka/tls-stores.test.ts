@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
+import { securityConfigOf } from '../../../src/clients/kafka/config/security-properties.ts';
 import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
 import { loadZooKeeperSecurity } from '../../../src/clients/zookeeper/security-properties.ts';
 import { type TlsIdentity, tlsContext } from '../../../src/env/tls.ts';
@@ -87,6 +88,19 @@ describe("the JVM's trust store", () => {
       /-Djavax.net.ssl.trustStore names \/missing.p12, which does not exist/,
     );
     await using _ = await brokerOf(zk, {}, MISSING);
+  });
+
+  story('verifies brokers for a Kafka client', async (zk) => {
+    await using _ = await brokerOf(zk, {}, new Map());
+    const { env } = zk.clientHost;
+    const tls = await securityConfigOf(new Map([['security.protocol', 'SSL']]), jvmFlags(zk))?.tls?.(env);
+    const socket = await env.net.connect({ host: 'client', port: 9093 });
+    const connection = await tls?.context.connect(socket, {
+      host: 'client',
+      verifies: 'host',
+      timeoutMs: 1000,
+    });
+    assert.equal(connection?.tls?.version, 'TLSv1.3');
   });
 
   story('verifies ZooKeeper for its clients', async (zk) => {
