@@ -37,6 +37,8 @@ export interface TlsConnectOptions {
   readonly host: string;
   /** What of the server's certificate has to hold: that it is believed and names `host`, that it is believed, or nothing. */
   readonly verifies: 'host' | 'chain' | 'nothing';
+  /** An IP address that the certificate may name instead of `host`. */
+  readonly address?: string | undefined;
   readonly timeoutMs: number;
 }
 

@@ -1,8 +1,5 @@
-import { X509Certificate } from 'node:crypto';
-import { assert } from '../../base/assert.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
-import { faultOfHost } from '../../env/handshake/host-check.ts';
 import type { Connection } from '../../env/net.ts';
 import { type TlsSettings, tlsContext } from '../../env/tls.ts';
 import { digestLogin, ZOOKEEPER_CLIENT_PORT } from '../../security/sasl/digest-md5.ts';
@@ -32,18 +29,9 @@ export function handshakeOf(env: Env, settings: TlsSettings, verifies: 'host' | 
  * Departs in making no reverse DNS lookup, whose result the owner of the address chooses.
  */
 export function hostOrAddressHandshake(env: Env, settings: TlsSettings): Handshake {
-  const verifyChain = handshakeOf(env, settings, 'chain');
-  return async (socket, to) => {
-    const connection = await verifyChain(socket, to);
-    const own = connection.tls?.certificates[0];
-    assert(own !== undefined, 'a verified server has a certificate');
-    const certificate = new X509Certificate(own);
-    const fault = faultOfHost(certificate, to.host);
-    if (fault === undefined || faultOfHost(certificate, connection.remoteHost) === undefined)
-      return connection;
-    connection.destroy();
-    throw fault;
-  };
+  const context = tlsContext(env, settings);
+  return (connection, to) =>
+    context.connect(connection, { verifies: 'host', address: connection.remoteHost, ...to });
 }
 
 export function loginOf(env: Env, { username, password }: UserAndPassword): ZooKeeperSecurity['logIn'] {

@@ -22,9 +22,14 @@ export function serverNameOf(host: string): string | undefined {
 
 /**
  * As HostnameChecker of JDK 17: an address has to be among the alternative names; a name too, and only where there is no
- * name among them the common name counts.
+ * name among them the common name counts. With `address`, a certificate that names that one is accepted too.
  */
-export function faultOfHost(certificate: X509Certificate, asked: string): TlsError | undefined {
+export function faultOfHost(
+  certificate: X509Certificate,
+  asked: string,
+  address?: string,
+): TlsError | undefined {
+  if (address !== undefined && faultOfHost(certificate, address) === undefined) return undefined;
   const host = bare(asked);
   // Node quotes a value that has a comma, and escapes the comma.
   const alternatives = certificate.subjectAltName?.split(', ') ?? [];

@@ -68,7 +68,7 @@ class NodeTlsContext implements TlsContext {
     };
   }
 
-  private asClient({ host, verifies }: TlsConnectOptions): Side {
+  private asClient({ host, address, verifies }: TlsConnectOptions): Side {
     const { secureContext, nodeOptions } = this;
     const servername = serverNameOf(host);
     const options = {
@@ -86,7 +86,7 @@ class NodeTlsContext implements TlsContext {
         const fault = faultOfTrust(socket, 'server', certificates, this.settings.trusted);
         const [own] = certificates;
         if (fault !== undefined || own === undefined || verifies === 'chain') return fault;
-        return faultOfHost(new X509Certificate(own), host);
+        return faultOfHost(new X509Certificate(own), host, address);
       },
     };
   }

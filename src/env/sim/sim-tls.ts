@@ -147,7 +147,7 @@ class SimTlsContext implements TlsContext {
     const fault = this.faultOfTrust('server', chain);
     const [own] = chain;
     if (fault !== undefined || own === undefined || verifies === 'chain') return fault;
-    return faultOfHost(own, nodeOptions?.servername ?? options.host);
+    return faultOfHost(own, nodeOptions?.servername ?? options.host, options.address);
   }
 
   private faultOfTrust(peer: Role, [own, ...signers]: readonly X509Certificate[]): TlsError | undefined {

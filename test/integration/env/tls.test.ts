@@ -159,6 +159,8 @@ for (const [name, inWorld] of Object.entries({ simulated, ...REAL_WORLDS })) {
       const foreign = { identity: identity('foreign') };
       await refusesServer(world, { connect: { host: 'elsewhere' } }, /names localhost, .* but not elsewhere/);
       await talk(await world.securePair({ connect: { host: 'elsewhere', verifies: 'chain' } }));
+      await talk(await world.securePair({ connect: { host: 'elsewhere', address: '127.0.0.1' } }));
+      await refusesServer(world, { connect: { host: 'elsewhere', address: '127.0.0.2' } }, /not elsewhere/);
       await refusesServer(world, { server: foreign, connect: { verifies: 'chain' } }, UNTRUSTED);
       await talk(await world.securePair({ server: foreign, connect: { verifies: 'nothing' } }));
       await refusesServer(world, { client: { trusted: undefined } }, UNTRUSTED);
