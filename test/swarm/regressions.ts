@@ -207,7 +207,7 @@ export const regressions: readonly Regression[] = [
     seed: 783,
     steps: 10_000,
     story:
-      'a power loss took a batch that was never acknowledged from a compacted log and kept the empty segment behind it; the simulation allows that hole now, as the broker and Apache do',
+      'a power loss took a batch that was never acknowledged from a compacted log and kept the empty segment behind it; recovery drops that segment now',
   },
   {
     system: 'kafka-cluster',

@@ -54,6 +54,7 @@ const SERVING: readonly Allowance[] = [
   ['kafka/log/transaction-index', 'stat', MAKES],
   ['kafka/log/log-directory', 'rename', NAMES],
   ['kafka/log/local-log', 'stat remove rename', NAMES],
+  ['kafka/log/roll-markers', 'open remove', NAMES],
   ['kafka/log/segment', 'stat remove rename setModified', NAMES],
   ['kafka/log/producer-snapshot-files', 'list stat open remove rename', NAMES],
   ['storage/replace-file', 'open remove rename', NAMES],

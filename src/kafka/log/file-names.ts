@@ -9,6 +9,8 @@ export const FileSuffix = {
   deleted: '.deleted',
   /** Being written by the cleaner or by a split. */
   cleaned: '.cleaned',
+  /** A new segment whose predecessor is not completely written. Loading removes it, as every `.cleaned` file. */
+  pending: '.pending.cleaned',
   /** Complete, about to take the place of the segments it was made from. */
   swap: '.swap',
 } as const;

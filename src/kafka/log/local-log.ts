@@ -11,6 +11,7 @@ import { damageAsLogError, isMissing, LogError } from './log-error.ts';
 import type { DroppedFiles } from './log-loader.ts';
 import type { LogOffsetMetadata } from './log-types.ts';
 import { LogWrites } from './log-writes.ts';
+import type { RollMarkers } from './roll-markers.ts';
 import { type AppendedBatch, LogSegment, type SegmentCut } from './segment.ts';
 import { SegmentGoneError } from './segment-errors.ts';
 import { markSwap, takePlaces } from './segment-swap.ts';
@@ -22,6 +23,7 @@ export interface LocalLogState {
   readonly recoveryPoint: number;
   readonly logEndOffset: number;
   readonly dropped: DroppedFiles;
+  readonly rollMarkers: RollMarkers;
 }
 
 export interface LogPlace {
@@ -63,6 +65,9 @@ export class LocalLog {
   private cleaned: LogSegment | undefined;
   /** The rest of an exchange of segments, which waits for the sync of the directory. */
   private restOfSwap: (() => void) | undefined;
+  /** Segments whose files still have the suffix {@link FileSuffix.pending}. */
+  private readonly pending = new Set<LogSegment>();
+  private readonly rollMarkers: RollMarkers;
   private users = 0;
   private whenUnused: (() => void)[] = [];
 
@@ -74,6 +79,7 @@ export class LocalLog {
     this.companions = place.companions;
     this.config = config;
     this.segments = state.segments;
+    this.rollMarkers = state.rollMarkers;
     this.recoveryOffset = state.recoveryPoint;
     this.end = this.endAt(state.logEndOffset);
     this.writes = new LogWrites(
@@ -161,22 +167,42 @@ export class LocalLog {
     });
   }
 
+  /**
+   * A file name claims that the log reaches its offset. So a new segment gets its final name and its first write only when the
+   * previous one is completely written: a killed broker may lose the end of a log, but leaves no gap in it.
+   */
   private create(baseOffset: number): LogSegment {
     const { segmentBytes, preallocate } = this.config;
+    const previous = this.segments.all.at(-1);
+    const isPending = previous?.isSettled === false;
+    this.rollMarkers.removeWhere((offset) => offset >= baseOffset);
+    if (previous !== undefined && this.recoveryOffset < baseOffset)
+      this.rollMarkers.add(baseOffset, previous.sizeBytes);
     const place = {
       directory: this.path,
       baseOffset,
+      suffix: isPending ? FileSuffix.pending : '',
       ...(preallocate ? { preallocatedBytes: segmentBytes } : {}),
     };
     const segment = new LogSegment(this.context.env, place, this.config);
     segment.indexBehind(this.writeIndex);
     this.segments.add(segment);
-    this.writes.rolled(segment);
+    this.writes.follow(segment);
+    if (isPending) {
+      this.pending.add(segment);
+      segment.holdWritesUntil(previous.settled().then(() => this.giveFinalName(segment)));
+    }
     return segment;
+  }
+
+  private giveFinalName(segment: LogSegment): void {
+    if (this.pending.delete(segment)) segment.changeSuffix('');
   }
 
   /** A segment that is no part of the log yet: {@link LocalLog.replaceSegments} makes it one. */
   createCleaned(baseOffset: number): LogSegment {
+    // Compaction changes the sizes of flushed segments.
+    this.removeFlushedMarkers();
     this.removeLeftovers(baseOffset, FileSuffix.cleaned);
     const place = { directory: this.path, baseOffset, suffix: FileSuffix.cleaned };
     const segment = new LogSegment(this.context.env, place, this.config);
@@ -250,12 +276,18 @@ export class LocalLog {
 
   /** Takes segments out of the log; their files go after `file.delete.delay.ms`. */
   discard(segments: readonly LogSegment[]): void {
-    if (segments.length === 0) return;
+    const last = segments.at(-1);
+    if (last === undefined) return;
+    // When retention removes all other segments, only the name of the next one records where the log ends.
+    const next = this.segments.higher(last.baseOffset);
+    if (next !== undefined) this.giveFinalName(next);
     for (const segment of segments) {
+      this.pending.delete(segment);
       this.segments.remove(segment);
       segment.retire();
       segment.changeSuffix(FileSuffix.deleted);
     }
+    if (next !== undefined) this.rollMarkers.removeWhere((baseOffset) => baseOffset <= next.baseOffset);
     this.writes.discarded(segments);
     this.removeLater(segments, []);
   }
@@ -353,6 +385,7 @@ export class LocalLog {
     this.truncationCount += 1;
     const dropped = this.segments.all.filter((segment) => segment.baseOffset > offset);
     this.discard(dropped);
+    this.rollMarkers.removeWhere((baseOffset) => baseOffset > offset);
     cut.segment.truncate(cut);
     this.setEnd(offset);
     this.writes.truncated(this.segments.active);
@@ -394,11 +427,21 @@ export class LocalLog {
     if (truncations === this.truncationCount) {
       this.raiseRecoveryPoint(upTo);
       this.lastFlush = this.context.env.clock.nowMs();
+      this.removeFlushedMarkers();
     }
+  }
+
+  private removeFlushedMarkers(): void {
+    this.context.failures.guard(this.logDir, `remove a roll marker of ${this.path}`, () =>
+      this.rollMarkers.removeWhere((baseOffset) => baseOffset <= this.recoveryOffset),
+    );
   }
 
   /** New files are durable only with their directory, and that with the log directory. */
   private async syncDirectories(segments: readonly LogSegment[]): Promise<void> {
+    // It is the final names that must be durable.
+    if (segments.some((segment) => this.pending.has(segment)))
+      await Promise.all(segments.map((segment) => segment.settled()));
     const { disk } = this.context.env;
     const { path } = this;
     const counts = segments.map((segment) => segment.fileCount);
@@ -426,6 +469,7 @@ export class LocalLog {
     this.context.env.disk.rename(this.path, path);
     this.directoryIsDurable = false;
     this.path = path;
+    this.rollMarkers.moved(path);
     for (const segment of this.segments.all) segment.moved(path);
   }
 
@@ -435,6 +479,8 @@ export class LocalLog {
 
   /** Lets all descriptors go, once nobody uses them, and writes nothing more. */
   abandon(): void {
+    this.pending.clear();
+    this.rollMarkers.abandon();
     this.cleaned?.retire();
     for (const segment of this.segments.all) segment.retire();
     this.onceUnused(() => {

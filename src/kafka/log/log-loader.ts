@@ -8,6 +8,7 @@ import type { LogContext } from './log-context.ts';
 import { replayProducers } from './producer-replay.ts';
 import { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
 import { ProducerStateManager } from './producer-state-manager.ts';
+import { RollMarkers } from './roll-markers.ts';
 import { LogSegment, type RecoveryCuts } from './segment.ts';
 import { SegmentOverflowError } from './segment-errors.ts';
 import { swapIn } from './segment-swap.ts';
@@ -23,8 +24,8 @@ export interface LoadOptions {
   readonly logStartOffset: number;
   /** From `recovery-point-offset-checkpoint`; 0 when it is not there. */
   readonly recoveryPoint: number;
-  /** The log cleaner has been here: offsets may be left out, whatever the topic's policy is now. */
-  readonly wasCleaned: boolean;
+  /** From `cleaner-offset-checkpoint`. A log that has one may have gaps, whatever the topic's policy is now. */
+  readonly cleanedOffset?: number | undefined;
   readonly epochs: LeaderEpochCache | undefined;
   readonly producers: ProducerStateManager;
   /** A segment has been recovered, or was found to need none any more. */
@@ -37,6 +38,7 @@ export interface LoadedLog {
   readonly recoveryPoint: number;
   readonly logEndOffset: number;
   readonly dropped: DroppedFiles;
+  readonly rollMarkers: RollMarkers;
 }
 
 /** What is not part of the log any more. Its files are marked as deleted, and go after the usual delay. */
@@ -50,13 +52,14 @@ export interface DroppedFiles {
  * 1. removes what a crash has left half done, and completes finished swaps of the cleaner or of a split;
  * 2. opens the segments, rebuilding the indexes that are missing or damaged;
  * 3. after an unclean shutdown checks every batch from the recovery point on, cuts at the first damaged one and
- *    drops the segments behind it;
+ *    drops the segments behind it, and empty last segments that do not begin where the records end;
  * 4. brings leader epochs and producer state to the end that was found.
  */
 export class LogLoader {
   private readonly context: LogContext;
   private readonly options: LoadOptions;
   private readonly segments = new Segments();
+  private readonly rollMarkers: RollMarkers;
   private readonly dropped = { segments: [] as LogSegment[], paths: [] as string[] };
   /** Offsets are left out inside a segment: the log, or that which it was copied from, was compacted once. */
   private hasGaps = false;
@@ -66,13 +69,15 @@ export class LogLoader {
   constructor(context: LogContext, options: LoadOptions) {
     this.context = context;
     this.options = options;
+    this.rollMarkers = new RollMarkers(context.env.disk, options.directory);
   }
 
   *load(): FileComputation<LoadedLog> {
     yield* this.finishSwaps(this.removeTemporaryFiles());
     yield* this.openSegments();
-    const { options, segments } = this;
+    const { options, segments, rollMarkers } = this;
     const end = yield* this.recoverLog();
+    rollMarkers.removeWhere((baseOffset) => baseOffset <= end.recoveryPoint || !segments.has(baseOffset));
     yield* readable(segments.active.readFirstBatchTimestamp());
     options.epochs?.truncateFromEnd(end.logEndOffset);
     const logStartOffset = Math.max(options.logStartOffset, segments.first?.baseOffset ?? 0);
@@ -84,7 +89,7 @@ export class LogLoader {
       messageFormatMagic: options.config.messageFormatMagic,
       cleanShutdown: options.cleanShutdown,
     });
-    return { segments, logStartOffset, ...end, dropped: this.dropped };
+    return { segments, logStartOffset, ...end, dropped: this.dropped, rollMarkers };
   }
 
   private get names(): string[] {
@@ -113,7 +118,7 @@ export class LogLoader {
     // A split renames its last segment first: swap files behind a cleaned one belong to a split cut short.
     const isComplete = (name: string) => baseOf(name) < firstCleaned;
     const swaps = names.filter((name) => name.endsWith(FileSuffix.swap));
-    const rest = names.filter((name) => name.endsWith(FileSuffix.deleted));
+    const rest = names.filter((name) => name.endsWith(FileSuffix.deleted) && !this.rollMarkers.load(name));
     for (const name of [...rest, ...cleaned, ...swaps.filter((swap) => !isComplete(swap))]) this.remove(name);
     return swaps.filter(isComplete);
   }
@@ -301,7 +306,10 @@ export class LogLoader {
 
   private *recoverLog(): FileComputation<{ recoveryPoint: number; logEndOffset: number }> {
     const { options, segments } = this;
-    if (!options.cleanShutdown) yield* this.recoverUnflushed();
+    if (!options.cleanShutdown) {
+      yield* this.recoverUnflushed();
+      yield* this.dropMisplacedEmptySegments();
+    }
     // What came back may begin before the recovery point, which was that of the records in its place.
     if (this.hasWrongEpochs) yield* this.readEpochs();
     const end = yield* this.dropAllIfBehindStart();
@@ -340,7 +348,7 @@ export class LogLoader {
       const end = yield* (last ?? segment).readNextOffset();
       // No flush comes back to a segment that ends at the recovery point, or is cut to it, and after a roll no recovery does.
       if (segment.baseOffset < options.recoveryPoint) (last ?? segment).syncIndexesNow();
-      if (cut === 0 && !this.isTailLost(end, rest[0])) continue;
+      if (cut === 0 && !this.isTailLost(last ?? segment, end, rest[0])) continue;
       options.log.warn(
         `Cut ${cut} bytes from segment ${segment.baseOffset} of ${options.directory}, which ends at offset ` +
           `${end} now, and dropped ${rest.length} segments behind it`,
@@ -352,14 +360,38 @@ export class LogLoader {
   }
 
   /**
-   * A power failure can take the end of a segment away between two batches and keep the next segment. Only
-   * compaction leaves offsets out, so elsewhere the rest has to go as well: a log is a prefix of what was
-   * appended. Departs from Apache's LogLoader 3.9, which keeps the hole.
+   * A power failure can take the end of a segment away between two batches and keep the next segment. The rest has
+   * to go as well: a log is a prefix of what was appended. A roll marker shows the loss in any log; without one, a gap
+   * shows it in a log that was never compacted. Departs from Apache's LogLoader 3.9, which keeps the gap.
    */
-  private isTailLost(end: number, next: LogSegment | undefined): boolean {
+  private isTailLost(segment: LogSegment, end: number, next: LogSegment | undefined): boolean {
+    if (next === undefined) return false;
+    if (segment.sizeBytes < this.rollMarkers.bytesBefore(next.baseOffset)) return true;
     const { compact, messageFormatMagic } = this.options.config;
-    const mayHaveGaps = compact || this.options.wasCleaned || this.hasGaps || messageFormatMagic < 2;
-    return next !== undefined && next.baseOffset > end && !mayHaveGaps;
+    const wasCleaned = this.options.cleanedOffset !== undefined;
+    const mayHaveGaps = compact || wasCleaned || this.hasGaps || messageFormatMagic < 2;
+    return next.baseOffset > end && !mayHaveGaps;
+  }
+
+  /**
+   * The name of an empty last segment becomes the log end offset. Without a roll marker, it may have been created before the
+   * previous segment was written or truncated. A gap in the flushed or cleaned part of the log is the result of compaction.
+   */
+  private *dropMisplacedEmptySegments(): FileComputation<void> {
+    const { segments } = this;
+    const { recoveryPoint, cleanedOffset = 0, directory, log } = this.options;
+    while (segments.count > 1) {
+      const { active } = segments;
+      const previous = segments.lower(active.baseOffset);
+      if (previous === undefined || active.sizeBytes > 0) return;
+      if (active.baseOffset <= Math.max(recoveryPoint, cleanedOffset)) return;
+      const end = yield* previous.readNextOffset();
+      if (end === active.baseOffset) return;
+      log.warn(
+        `Dropping the empty segment ${active.baseOffset} of ${directory}: the records end at offset ${end}`,
+      );
+      this.drop([active]);
+    }
   }
 
   private *recoverOrSplit(segment: LogSegment): FileComputation<number> {

@@ -56,17 +56,6 @@ export class LogWrites {
       throw storageError('records cannot be written: their log is closed');
   }
 
-  /**
-   * Appends go to a new segment from now on. Nothing of it is written before the one before it is complete: a log that
-   * has lost its end is a log, one with a hole is damaged.
-   */
-  rolled(segment: LogSegment): void {
-    const { active } = this;
-    this.follow(segment);
-    if (active?.isSettled !== false) return;
-    segment.holdWritesUntil(active.settled());
-  }
-
   /** What is appended until the callback under way has returned goes to the file in one call, at half the cost of five. */
   gather(): void {
     if (this.active?.isSettled === true) this.active.holdWritesUntil(Promise.resolve());

@@ -51,7 +51,6 @@ export function* openLog(context: LogContext, options: OpenLogOptions): FileComp
   });
   const loader = new LogLoader(context, {
     ...options,
-    wasCleaned: options.cleanedOffset !== undefined,
     log,
     epochs,
     producers,

@@ -103,11 +103,8 @@ function manage(env: Env): Promise<LogManager> {
   });
 }
 
-/**
- * All that is there was written so, and each key has its last record. Of what was never flushed a power failure may
- * have taken any part, a compacted log being allowed holes: then a key has its last durable record, or a later one.
- */
-function check(log: UnifiedLog, model: Model, what: string, durableOffset = log.logEndOffset): void {
+/** All that is there was written so, and each key has its last record below the log end offset. */
+function check(log: UnifiedLog, model: Model, what: string): void {
   const found = batchesOf(log)
     .filter((batch) => !batch.isControl)
     .flatMap((batch) => [...readBatch(batch)]);
@@ -119,7 +116,7 @@ function check(log: UnifiedLog, model: Model, what: string, durableOffset = log.
     last.set(String(record.key), record.offset);
   }
   for (const record of model.written) {
-    if (record.offset >= durableOffset || model.isAborted(record)) continue;
+    if (record.offset >= log.logEndOffset || model.isAborted(record)) continue;
     assert.ok((last.get(record.key) ?? -1) >= record.offset, `${what}: ${record.text} is lost`);
   }
 }
@@ -155,8 +152,7 @@ describe('compaction and crashes', () => {
               recovered.logEndOffset >= model.durableOffset,
               `seed ${seed}: flushed records are lost`,
             );
-            const promised = end === 'kill' ? recovered.logEndOffset : model.durableOffset;
-            check(recovered, model, `seed ${seed}, after a ${end}`, promised);
+            check(recovered, model, `seed ${seed}, after a ${end}`);
             if (end === 'crash') return;
             model.log = recovered;
           }

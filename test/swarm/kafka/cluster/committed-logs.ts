@@ -17,8 +17,6 @@ interface PartitionLog {
   verified: Set<string> | undefined;
   /** The followers of that leader are the first to show these records. */
   unseen?: UnseenCommit;
-  /** A compacted log keeps the hole that a power loss makes, at its end too. */
-  holeEnd?: number;
 }
 
 const lifeOf = ({ broker, life }: BrokerLife): string => `${broker}/${life}`;
@@ -57,8 +55,7 @@ export class CommittedLogs {
   }
 
   endOf(partition: string): number {
-    const { batches, holeEnd = 0 } = this.logOf(partition);
-    return Math.max(endOf(batches), holeEnd);
+    return endOf(this.logOf(partition).batches);
   }
 
   /** All committed records of a partition. */
@@ -123,7 +120,6 @@ export class CommittedLogs {
     const at = firstDifference(log.batches, own, role.isCompacted);
     if (at !== undefined) log.batches = log.batches.filter(({ lastOffset }) => lastOffset < at);
     log.awaitsLeader = false;
-    log.holeEnd = 0;
     log.verified = new Set([lifeOf(role)]);
   }
 
@@ -140,9 +136,8 @@ export class CommittedLogs {
       const fresh = batches.filter(({ baseOffset }) => baseOffset >= end);
       for (const batch of fresh) log.batches.push({ ...batch, committedEpoch: leaderEpoch });
     }
-    if (isLeader && isCompacted) log.holeEnd = Math.max(log.holeEnd ?? 0, to);
     const rule = 'log matching below the high watermark';
-    if (to > this.endOf(partition)) {
+    if (to > endOf(log.batches)) {
       const text = `the high watermark of ${partition} is ${to} on broker ${broker}, the committed log ends at ${end}`;
       return { rule, text };
     }
