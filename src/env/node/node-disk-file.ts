@@ -1,9 +1,9 @@
 import * as fs from 'node:fs';
 import { AssertionError, assert } from '../../base/assert.ts';
-import type { Lanes } from '../../base/lanes.ts';
 import type { DiskFile } from '../disk.ts';
 import { readCached } from './cached-read.ts';
 import type { DiskPace } from './disk-pace.ts';
+import type { ThreadShare } from './thread-shares.ts';
 
 /** A file descriptor; closing waits for the asynchronous calls under way, so that none meets a reused number. */
 export class NodeDiskFile implements DiskFile {
@@ -16,9 +16,9 @@ export class NodeDiskFile implements DiskFile {
   private closed = false;
 
   private readonly pace: DiskPace;
-  private readonly threads: Lanes;
+  private readonly threads: ThreadShare;
 
-  constructor(path: string, descriptor: number, paceOf: (device: number) => DiskPace, threads: Lanes) {
+  constructor(path: string, descriptor: number, paceOf: (device: number) => DiskPace, threads: ThreadShare) {
     this.threads = threads;
     this.path = path;
     this.descriptor = descriptor;
@@ -160,7 +160,10 @@ export class NodeDiskFile implements DiskFile {
   }
 
   sync(): Promise<void> {
-    return this.inThread<void>((descriptor, settle) => fs.fdatasync(descriptor, (error) => settle(error)));
+    return this.inThread<void>(
+      (descriptor, settle) => fs.fdatasync(descriptor, (error) => settle(error)),
+      'sync',
+    );
   }
 
   syncNow(): void {
@@ -194,6 +197,7 @@ export class NodeDiskFile implements DiskFile {
   /** Has `start` make a call on the descriptor in another thread, when its directory has one to spare. */
   inThread<T>(
     start: (descriptor: number, settle: (error: Error | null, value: T) => void) => void,
+    kind?: 'sync',
   ): Promise<T> {
     if (this.closed) return Promise.reject(new AssertionError(`${this.path} is closed`));
     this.underWay += 1;
@@ -206,14 +210,17 @@ export class NodeDiskFile implements DiskFile {
         else reject(nameFile(error, this.path));
         if (this.closed && this.underWay === 0) this.closeDescriptors();
         this.threads.leave();
+        if (kind === 'sync') this.threads.syncs.leave();
       };
-      this.threads.enter(() => {
+      const call = (): void => {
         try {
           start(this.descriptor, settle);
         } catch (error) {
           settle(error);
         }
-      });
+      };
+      if (kind === 'sync') this.threads.syncs.enter(() => this.threads.enter(call));
+      else this.threads.enter(call);
     });
   }
 }

@@ -154,10 +154,8 @@ export class NodeDisk implements Disk {
     const descriptor = await this.openAside(path, fs.constants.O_RDONLY);
     try {
       const end = this.paceOf(fs.fstatSync(descriptor).dev).begin();
-      await this.threads
-        .of(path)
-        .run(() => promisify(fs.fsync)(descriptor))
-        .finally(end);
+      const share = this.threads.of(path);
+      await share.syncs.run(() => share.run(() => promisify(fs.fsync)(descriptor))).finally(end);
     } finally {
       fs.closeSync(descriptor);
     }

@@ -56,6 +56,21 @@ describe('a directory whose disk has stalled', () => {
     for (const lock of locks) lock?.release();
   });
 
+  it('takes appends and reads while more fsyncs are in flight than it has threads', async () => {
+    const directory = workspace.dir('logs');
+    const lock = disk.lock(directory);
+    disk.distrust(directory);
+    const { end } = stallSyncs();
+    const file = disk.open(join(directory, 'log'), 'create');
+    const syncs = Array.from({ length: 5 }, () => [file.sync(), disk.syncDirectoryAsync(directory)]);
+    await writeAsync(file, [Buffer.from('data')], 0);
+    assert.equal(await file.readAsync(Buffer.alloc(4), 0), 4);
+    end();
+    await Promise.all(syncs.flat());
+    file.close();
+    lock?.release();
+  });
+
   it('gets no writes from the main thread once the sync of its names hangs, not of checkpoints either', async () => {
     let nowMs = 0;
     mock.method(performance, 'now', () => nowMs);
