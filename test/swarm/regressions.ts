@@ -211,6 +211,13 @@ export const regressions: readonly Regression[] = [
   },
   {
     system: 'kafka-cluster',
+    seed: 207,
+    steps: 500,
+    story:
+      'a leader of a compacted topic was killed after a roll behind pending writes, and later led without acknowledged records; a segment is named after those writes now',
+  },
+  {
+    system: 'kafka-cluster',
     seed: 459,
     steps: 10_000,
     story:

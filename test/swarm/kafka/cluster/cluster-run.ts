@@ -40,6 +40,7 @@ import {
 import { Stage } from './troubles/stage.ts';
 import {
   drawOvertaking,
+  drawRollBehindWrites,
   drawTrouble,
   drawTroubleOfStreams,
   shapeFor,
@@ -108,7 +109,8 @@ class ClusterRun implements SystemRun {
     const trouble =
       drawTrouble(troubles) ??
       (hasStreams ? drawTroubleOfStreams(ofStreams) : undefined) ??
-      drawOvertaking(sim.random.branch('overtaking'));
+      drawOvertaking(sim.random.branch('overtaking')) ??
+      drawRollBehindWrites(sim.random.branch('roll behind writes'));
     this.shape = { ...(trouble === undefined ? drawn : shapeFor(trouble, drawn)), ...fixed };
     this.history = new KafkaHistory<Observation>(this.makeRules(), (...args) => this.standing(...args));
     const names = new PartitionNames();
@@ -326,12 +328,14 @@ class ClusterRun implements SystemRun {
     );
   }
 
-  private async createTopic({ name, partitions, replicationFactor, minIsr, unclean, keys }: TopicShape) {
+  private async createTopic(shape: TopicShape) {
+    const { name, partitions, replicationFactor, minIsr, unclean, keys, alwaysRolls } = shape;
     const configs = [
       { name: 'min.insync.replicas', value: String(minIsr) },
       { name: 'unclean.leader.election.enable', value: String(unclean) },
       { name: 'cleanup.policy', value: keys === undefined ? 'delete' : 'compact' },
       ...(keys === undefined ? [] : [{ name: 'min.cleanable.dirty.ratio', value: '0.1' }]),
+      ...(alwaysRolls === true ? [{ name: 'segment.index.bytes', value: '12' }] : []),
     ];
     const topic = { name, numPartitions: partitions, replicationFactor, assignments: [], configs };
     for (;;) {

@@ -9,6 +9,8 @@ export interface TopicShape {
   readonly unclean: boolean;
   /** How many keys a compacted topic has; undefined for one that keeps everything. */
   readonly keys: number | undefined;
+  /** Its time index has room for one entry, which is the last: every append begins a segment. */
+  readonly alwaysRolls?: boolean;
 }
 
 /**

@@ -76,9 +76,14 @@ export class Stage {
     } catch (error) {
       if (!(error instanceof NotThisTime)) throw error;
     } finally {
-      for (const cure of [...this.cures]) cure();
+      this.cureAll();
       for (const server of this.servers) server.bringUp();
     }
+  }
+
+  /** Ends all faults of networks and disks. */
+  cureAll(): void {
+    for (const cure of [...this.cures]) cure();
   }
 
   private get servers(): readonly SupervisedServer<RunningBroker>[] {
@@ -101,11 +106,15 @@ export class Stage {
   }
 
   /** Has an operator place a partition of a topic that stays; the controller has the last replica, none, or any. */
-  async cast(count: number, controllerIs: 'last' | 'elsewhere' | 'anybody'): Promise<Cast> {
+  async cast(
+    count: number,
+    controllerIs: 'last' | 'elsewhere' | 'anybody',
+    topics = this.shape.topics,
+  ): Promise<Cast> {
     const { tap, shape } = this;
     await this.until(() => tap.controller !== undefined && tap.brokers.size === shape.brokers);
     const { controller = 0 } = tap;
-    const { name: topic, partitions } = this.pick(shape.topics);
+    const { name: topic, partitions } = this.pick(topics);
     const target = { topic, partition: this.random.below(partitions) };
     const left = [...tap.brokers].filter((id) => controllerIs === 'anybody' || id !== controller);
     const replicas: number[] = [];

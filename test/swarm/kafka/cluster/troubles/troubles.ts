@@ -11,6 +11,8 @@ export interface Trouble {
   readonly shape: Partial<ClusterShape>;
   /** The same of the topics that stay. */
   readonly topics: Partial<TopicShape>;
+  /** A topic that it needs besides. */
+  readonly extraTopic?: TopicShape;
   readonly play: (stage: Stage) => Promise<void>;
 }
 
@@ -316,6 +318,40 @@ const overtakenBatch: Trouble = {
   },
 };
 
+/** Its keys rarely repeat, so compaction cannot explain a missing record. */
+const ROLLING_TOPIC: TopicShape = {
+  name: 'rolling',
+  partitions: 1,
+  replicationFactor: 2,
+  minIsr: 1,
+  unclean: false,
+  keys: 1_000_000,
+  alwaysRolls: true,
+};
+
+/** A leader of a compacted topic rolls a segment while its appends wait for the disk, is killed, and later leads again. */
+const rollBehindWrites: Trouble = {
+  name: 'a roll behind pending writes',
+  shape: { durability: 'processes fall', sessionTimeoutMs: 1500, producers: 3 },
+  topics: { partitions: 1, replicationFactor: 1 },
+  extraTopic: ROLLING_TOPIC,
+  async play(stage) {
+    const { target, replicas } = await stage.cast(2, 'elsewhere', [ROLLING_TOPIC]);
+    const [leader = 0, follower = 0] = replicas;
+    // The leader's epoch has to be in its log, or it truncates the gap away as a follower.
+    const end = stage.committedEnd(target);
+    await stage.until(() => stage.committedEnd(target) > end);
+    stage.stallDisk(leader);
+    await stage.pause(500, 2500);
+    stage.kill(leader);
+    stage.cureAll();
+    await stage.until(() => stage.leads(follower, target));
+    await stage.start(leader);
+    await stage.until(() => stage.isInSync(leader, target));
+    await stage.lead(target, replicas);
+  },
+};
+
 const TROUBLES: readonly Trouble[] = [
   lonelyLeader,
   lateCommands,
@@ -343,8 +379,13 @@ export function drawOvertaking(random: SimRandom): Trouble | undefined {
   return random.chance(0.08) ? overtakenBatch : undefined;
 }
 
+/** As {@link drawOvertaking}. */
+export function drawRollBehindWrites(random: SimRandom): Trouble | undefined {
+  return random.chance(0.08) ? rollBehindWrites : undefined;
+}
+
 /** The cluster that was drawn, as the trouble needs it. */
-export function shapeFor({ shape, topics }: Trouble, drawn: ClusterShape): ClusterShape {
+export function shapeFor({ shape, topics, extraTopic }: Trouble, drawn: ClusterShape): ClusterShape {
   const common = { minIsr: 1, unclean: false, ...topics };
   const [first] = drawn.topics;
   return {
@@ -353,6 +394,7 @@ export function shapeFor({ shape, topics }: Trouble, drawn: ClusterShape): Clust
     members: 1,
     adminPauseMs: undefined,
     ...shape,
-    topics: first === undefined ? [] : [{ ...first, ...common }],
+    topics:
+      first === undefined ? [] : [{ ...first, ...common }, ...(extraTopic === undefined ? [] : [extraTopic])],
   };
 }
