@@ -1,9 +1,9 @@
 import { ConfigError } from '../base/config-keys/config-error.ts';
 import type { ClusterOptions } from '../clients/kafka/cluster/cluster-options.ts';
-import { parseAdminConfig } from '../clients/kafka/config/admin-config.ts';
 import type { ConfigNote, SystemProperties } from '../clients/kafka/config/client-config.ts';
-import { type ConsumerConfig, parseConsumerConfig } from '../clients/kafka/config/consumer-config.ts';
-import { type ProducerConfig, parseProducerConfig } from '../clients/kafka/config/producer-config.ts';
+import type { ConsumerConfig } from '../clients/kafka/config/consumer-config.ts';
+import type { ProducerConfig } from '../clients/kafka/config/producer-config.ts';
+import { parseAdminConfig, parseConsumerConfig, parseProducerConfig } from '../clients/kafka/node-config.ts';
 import type { Env } from '../env/env.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { isKnownHost } from '../env/node/host-names.ts';
@@ -99,11 +99,11 @@ export async function adminOptionsFor(
     if (!properties.has(key)) properties.set(key, value);
   }
   properties.set('bootstrap.servers', bootstrapServers);
-  const { options, notes } = creating('Failed to create new KafkaAdminClient', () =>
+  const { options, notes, given } = creating('Failed to create new KafkaAdminClient', () =>
     parseAdminConfig(properties, kafkaOpts()),
   );
   tellNotes(notes, ADMIN_CONFIG);
-  await checkHostNames(bootstrapServers, 'Failed to create new KafkaAdminClient');
+  await checkHostNames(given.get('bootstrap.servers') ?? '', 'Failed to create new KafkaAdminClient');
   return secured(
     options,
     'Failed to create new KafkaAdminClient',
@@ -148,9 +148,9 @@ export async function producerOptionsFor(
   properties: ReadonlyMap<string, string>,
 ): Promise<ProducerConfig['options']> {
   const what = 'Failed to construct kafka producer';
-  const { options, notes } = creating(what, () => parseProducerConfig(properties, kafkaOpts()));
+  const { options, notes, given } = creating(what, () => parseProducerConfig(properties, kafkaOpts()));
   tellNotes(notes, 'org.apache.kafka.clients.producer.ProducerConfig');
-  await checkHostNames(properties.get('bootstrap.servers') ?? '', what);
+  await checkHostNames(given.get('bootstrap.servers') ?? '', what);
   return secured(options, what, `Producer clientId=${options.clientId ?? 'producer-1'}`);
 }
 
@@ -159,8 +159,8 @@ export async function consumerOptionsFor(
   properties: ReadonlyMap<string, string>,
 ): Promise<ConsumerConfig['options']> {
   const what = 'Failed to construct kafka consumer';
-  const { options, notes } = creating(what, () => parseConsumerConfig(properties, kafkaOpts()));
+  const { options, notes, given } = creating(what, () => parseConsumerConfig(properties, kafkaOpts()));
   tellNotes(notes, 'org.apache.kafka.clients.consumer.ConsumerConfig');
-  await checkHostNames(properties.get('bootstrap.servers') ?? '', what);
+  await checkHostNames(given.get('bootstrap.servers') ?? '', what);
   return secured(options, what, `Consumer clientId=${options.clientId ?? 'consumer-1'}`);
 }

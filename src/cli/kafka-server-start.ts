@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
+import { nodeConfigSources } from '../env/node/node-config-sources.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
 import {
   announceReady,
@@ -58,7 +59,10 @@ await runCommand(async () => {
   for (const warning of encodingWarnings(content, resolve(path))) env.log.warn(warning);
   const file = readServerProperties(content, resolve(path));
   const given = Object.entries(overrides).map(([key, value]) => ({ key, value, where: '--override' }));
-  const { config, warnings } = loadBrokerConfig([...file.filter(({ key }) => !(key in overrides)), ...given]);
+  const { config, warnings } = loadBrokerConfig(
+    [...file.filter(({ key }) => !(key in overrides)), ...given],
+    nodeConfigSources,
+  );
   for (const warning of warnings) env.log.warn(warning);
   const onFatal = (reason: string) => {
     env.log.error(reason);

@@ -9,6 +9,7 @@ import type { Env } from '../env/env.ts';
 import { parsePropertiesFile } from '../storage/properties.ts';
 import { CliError } from './failure.ts';
 import { type Environment, javaProperties, type Script } from './java-flags.ts';
+import { providedSettings } from './provided-settings.ts';
 
 export interface PropertySources {
   /** The script whose `-D` flags apply. */
@@ -26,7 +27,7 @@ export function zooKeeperProperties(env: Env, sources: PropertySources): Map<str
   return new Map([
     ...(script === undefined ? [] : javaProperties(env.disk, script, environment)),
     ...propertiesIn(env, file),
-    ...propertiesIn(env, tlsFile).filter(([key]) => Object.hasOwn(KAFKA_TLS_KEYS, key)),
+    ...providedSettings(propertiesIn(env, tlsFile), (key) => Object.hasOwn(KAFKA_TLS_KEYS, key)),
   ]);
 }
 

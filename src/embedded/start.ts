@@ -3,6 +3,7 @@ import { addressOf } from '../base/address.ts';
 import type { Env } from '../env/env.ts';
 import { MemoryDisk } from '../env/memory/memory-disk.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
+import { nodeConfigSources } from '../env/node/node-config-sources.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
 import { type Broker, startBroker } from '../kafka/server/broker.ts';
 import { loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
@@ -282,7 +283,7 @@ async function startKafka(
   };
   const properties = securing?.brokerSettings(plain) ?? plain;
   const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the options' }));
-  const loaded = loadBrokerConfig(given);
+  const loaded = loadBrokerConfig(given, nodeConfigSources);
   for (const warning of loaded.warnings) env.log.warn(warning);
   const fatal = options.onFatal;
   securing?.claim();

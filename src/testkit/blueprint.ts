@@ -2,6 +2,7 @@ import { addressOf } from '../base/address.ts';
 import { getOrPut } from '../base/get-or-put.ts';
 import { localBroker, localKeeper, quickGroupsBeside } from '../embedded/settings.ts';
 import type { Env } from '../env/env.ts';
+import { nodeConfigSources } from '../env/node/node-config-sources.ts';
 import { syncDirectoryAsync } from '../env/off-thread.ts';
 import { type Broker, type BrokerOptions, startBroker } from '../kafka/server/broker.ts';
 import { type BrokerConfig, loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
@@ -74,6 +75,7 @@ export class Blueprint {
       const given = Object.entries(this.brokerSettings(id));
       const { config, warnings } = loadBrokerConfig(
         given.map(([key, value]) => ({ key, value, where: 'config' })),
+        nodeConfigSources,
       );
       tell(log, warnings, this.layout.config);
       return config;

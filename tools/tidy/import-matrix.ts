@@ -61,6 +61,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'clients/metrics/index.ts': ['clients/metrics', 'env/node'],
   'clients/index.ts': ['clients'],
   'clients/kafka/index.ts': ['clients/kafka', 'wire/kafka', 'security/tls/ssl-options.ts', 'env/node'],
+  'clients/kafka/node-config.ts': ['clients/kafka', 'security', 'env/node'],
   'clients/kafkajs/kafkajs.ts': ['clients/kafkajs', 'wire/kafka', 'env/node'],
   'clients/kafkajs/register.ts': ['env/node'],
   'clients/schema-registry/index.ts': ['clients/schema-registry', 'security/tls/ssl-options.ts', 'env/node'],
@@ -83,6 +84,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'kafka/api': ['wire/kafka', 'security', 'kafka', '!kafka/server'],
   'kafka/server': ['wire/kafka', 'storage', 'security', 'kafka', 'clients', 'metrics'],
   kafka: [],
+  'kafka/index.ts': ['kafka/server', 'env/node'],
   'console/api': ['wire/kafka/acl.ts'],
   'console/page': ['console/api'],
   'console/server': [

@@ -9,6 +9,7 @@ import type { Acl } from '../../wire/kafka/acl.ts';
 import { CliError } from '../failure.ts';
 import { keyValueArgs } from '../key-value-args.ts';
 import type { AclsOptions } from '../options/kafka-acls.ts';
+import { providedSettings } from '../provided-settings.ts';
 import { ToolExit } from '../tool.ts';
 import { zooKeeperProperties } from '../zookeeper-access.ts';
 import type { AclService } from './acl-arguments.ts';
@@ -50,10 +51,17 @@ function settingsOf(env: Env, options: AclsOptions): GivenProperty[] {
     where,
   }));
   const file = options.text('zk-tls-config-file');
-  if (file !== undefined)
-    given.push(
-      ...readServerProperties(env.disk.readFile(file), resolve(file)).filter(({ key }) => TLS_KEY.test(key)),
+  if (file !== undefined) {
+    const lines = readServerProperties(env.disk.readFile(file), resolve(file));
+    const tls = providedSettings(
+      lines.map(({ key, value }) => [key, value] as const),
+      (key) => TLS_KEY.test(key),
     );
+    for (const line of lines) {
+      const value = tls.get(line.key);
+      if (value !== undefined) given.push({ ...line, value });
+    }
+  }
   // What is said of the authorizer's own connection wins, and here there is no other.
   const own = given
     .filter(({ key }) => key.startsWith(`${PREFIX}zookeeper.`))

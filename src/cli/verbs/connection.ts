@@ -1,8 +1,8 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
-import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
 import type { ConfigNote } from '../../clients/kafka/config/client-config.ts';
+import { parseAdminConfig } from '../../clients/kafka/node-config.ts';
 import type { Env } from '../../env/env.ts';
 import { isSecretKey } from '../../security/secret-settings.ts';
 import { kafkaOpts, loadProperties } from '../client-settings.ts';

@@ -1,4 +1,5 @@
 import type { SchemaRegistryOptions } from '../../clients/schema-registry/options.ts';
+import { providedSettings } from '../provided-settings.ts';
 import { UsageError } from './verb.ts';
 
 const VARIABLE = 'SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO';
@@ -9,7 +10,8 @@ export function takeRegistry(
   properties = new Map<string, string>(),
 ): SchemaRegistryOptions | undefined {
   const take = (key: string): string | undefined => {
-    const value = properties.get(`schema.registry.${key}`) ?? properties.get(key);
+    const own = providedSettings(properties, (name) => name === key || name === `schema.registry.${key}`);
+    const value = own.get(`schema.registry.${key}`) ?? own.get(key);
     properties.delete(`schema.registry.${key}`);
     properties.delete(key);
     return value;

@@ -1,11 +1,12 @@
 import { isLoopback } from '../../base/loopback.ts';
-import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
+import { parseAdminConfig } from '../../clients/kafka/node-config.ts';
 import type { ClusterAddresses } from '../../console/server/clusters.ts';
 import { startConsole } from '../../console/server/console-server.ts';
 import { makeToken } from '../../console/server/guard.ts';
 import { closeOnSignal } from '../../env/node/processes.ts';
 import { kafkaOpts } from '../client-settings.ts';
 import { CliError } from '../failure.ts';
+import { providedSettings } from '../provided-settings.ts';
 import { securityOfVerb } from '../zookeeper-access.ts';
 import { type ConnectionFlags, clientProperties, tellNotes } from './connection.ts';
 import { takeRegistry } from './console-registry.ts';
@@ -58,7 +59,11 @@ async function clustersOf({
       : { connectString, security: await securityOfVerb(env, flags.zookeeperConfig) };
   const properties = clientProperties(env, flags, zookeeper && '');
   const schemaRegistry = takeRegistry(flags.schemaRegistry, properties);
-  const protocol = properties.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT';
+  const protocol =
+    providedSettings(properties, (key) => key === 'security.protocol')
+      .get('security.protocol')
+      ?.trim()
+      .toUpperCase() ?? 'PLAINTEXT';
   const { logIn, shakeHands } = zookeeper?.security ?? {};
   const isSecured = protocol !== 'PLAINTEXT' || logIn !== undefined || shakeHands !== undefined;
   if (zookeeper !== undefined && properties.get('bootstrap.servers') === '') {

@@ -1,9 +1,9 @@
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { parseConsumerConfig } from '../../clients/kafka/config/consumer-config.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
 import { recordJson } from '../../clients/kafka/consumer/record-json.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { parseConsumerConfig } from '../../clients/kafka/node-config.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
 import { kafkaOpts } from '../client-settings.ts';
 import { OutputBuffer } from '../console/output-buffer.ts';

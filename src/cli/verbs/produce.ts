@@ -1,4 +1,4 @@
-import { parseProducerConfig } from '../../clients/kafka/config/producer-config.ts';
+import { parseProducerConfig } from '../../clients/kafka/node-config.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import type { ProducerRecord } from '../../clients/kafka/producer/producer-record.ts';

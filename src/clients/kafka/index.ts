@@ -159,10 +159,10 @@ export type { ClassicRecord, ClassicReport, ZooKeeperProducerOptions } from './c
 export { ZooKeeperProducer } from './classic/zookeeper-producer.ts';
 export type { BrokerNode, PartitionInfo, TopicInfo, TopicPartition } from './cluster/cluster-metadata.ts';
 export type { ClusterOptions } from './cluster/cluster-options.ts';
-export { type AdminConfig, parseAdminConfig } from './config/admin-config.ts';
+export type { AdminConfig } from './config/admin-config.ts';
 export type { ClientConfig, ClientProperties, ConfigNote } from './config/client-config.ts';
-export { type ConsumerConfig, parseConsumerConfig } from './config/consumer-config.ts';
-export { type ProducerConfig, parseProducerConfig } from './config/producer-config.ts';
+export type { ConsumerConfig } from './config/consumer-config.ts';
+export type { ProducerConfig } from './config/producer-config.ts';
 export type { CloseOptions as ConsumerCloseOptions } from './consumer/close-options.ts';
 export type { PollOptions } from './consumer/consumer.ts';
 export { Consumer } from './consumer/consumer.ts';
@@ -231,6 +231,7 @@ export { BrokerError, isKafkaError, isRetriable, KafkaError } from './kafka-erro
 export { AuthenticationError, type AuthenticationErrorCode } from './network/authentication-error.ts';
 export type { NetworkErrorKind } from './network/network-error.ts';
 export { NetworkError } from './network/network-error.ts';
+export { parseAdminConfig, parseConsumerConfig, parseProducerConfig } from './node-config.ts';
 export type { ProducerInterceptor } from './producer/interceptors.ts';
 export type { PartitionChoice, Partitioner, PartitionerName } from './producer/partitioners.ts';
 export { partitionOfKey } from './producer/partitioners.ts';

@@ -466,9 +466,15 @@ describe('brokers', () => {
       [{ [`${OWN}.ssl.client.auth`]: 'yes' }, /yes for configuration listener.name.secured.ssl.client.auth/],
       [{ 'ssl.keystore.location': '' }, /speaks TLS and has no key/],
       [{ 'ssl.truststore.location': foreign }, /cannot connect to a server with them/],
-      [{ 'config.providers': 'env', 'ssl.key.password': `$\{env:KEY}` }, /refers to one of config.providers/],
-      [{ 'config.providers': 'env', 'delegation.token.secret.key': `$\{env:KEY}` }, /secret.key refers to/],
-      [{ 'config.providers': 'env', 'password.encoder.secret': `$\{env:KEY}` }, /encoder.secret refers to/],
+      [{ 'config.providers': 'env', 'ssl.key.password': `$\{env:KEY}` }, /key.password: cannot resolve/],
+      [
+        { 'config.providers': 'env', 'delegation.token.secret.key': `$\{env:KEY}` },
+        /secret.key: cannot resolve/,
+      ],
+      [
+        { 'config.providers': 'env', 'password.encoder.secret': `$\{env:KEY}` },
+        /encoder.secret: cannot resolve/,
+      ],
     ] as const) {
       await assert.rejects(cluster.startBroker(1, wrong), { name: 'ConfigError', message });
     }

@@ -11,6 +11,13 @@ import {
 import { ConfigError, invalidValue } from '../../../base/config-keys/config-error.ts';
 import { isQuoted } from '../../../base/is-quoted.ts';
 import { shortened } from '../../../base/shortened.ts';
+import type { ConfigSources } from '../../../env/config-sources.ts';
+import {
+  hasReference,
+  isProviderKey,
+  type ResolvedSettings,
+  resolveConfigProviders,
+} from '../../../security/config-providers.ts';
 import { strayKeys } from '../../../security/stray-settings.ts';
 import { parsePropertiesFile } from '../../../storage/properties.ts';
 import { authorizerKeys, authorizerSettings, authorizerWarning } from './authorizer-config.ts';
@@ -38,6 +45,8 @@ export interface ConfigLayers {
   readonly dynamicDefault: ReadonlyMap<string, string>;
   /** From server.properties or options. */
   readonly static: ReadonlyMap<string, string>;
+  /** The keys of `static` whose values come from config providers, and are not shown. */
+  readonly provided?: ReadonlySet<string>;
 }
 
 /** The configuration of one broker: every key of Kafka under its name in camel case, frozen. */
@@ -81,20 +90,57 @@ export function readServerProperties(content: Buffer, file: string): GivenProper
  * Makes the configuration of a broker; a later setting of a key replaces an earlier one. Throws ConfigError
  * that names where the value stands and what to do.
  */
-export function loadBrokerConfig(given: readonly GivenProperty[]): LoadedBrokerConfig {
+export function loadBrokerConfig(
+  given: readonly GivenProperty[],
+  sources?: ConfigSources,
+): LoadedBrokerConfig {
   const places = new Map(given.map(({ key, where }) => [key, where]));
-  const layer = new Map(given.map(({ key, value }) => [key, value]));
+  let resolved: ResolvedSettings | undefined;
   try {
+    resolved = resolveConfigProviders(new Map(given.map(({ key, value }) => [key, value])), {
+      sources,
+      isUsed,
+    });
+    const { values, written, redact } = resolved;
+    // Keys of listeners are otherwise checked later, by code that would show the resolved value.
+    for (const key of written.keys()) {
+      const definition = definitionOf(key);
+      if (definition !== undefined) checkValue(key, definition, values.get(key) ?? '');
+    }
     const config = buildBrokerConfig({
-      static: withIdSynonyms(layer),
+      static: withIdSynonyms(values),
       dynamicDefault: NO_LAYER,
       dynamicBroker: NO_LAYER,
+      ...(written.size > 0 && { provided: new Set(withIdSynonyms(written).keys()) }),
     });
-    authorizerSettings(layer);
-    return { config, warnings: [...warningsOf(config, places), ...groupWarnings(config, config.checked)] };
+    authorizerSettings(values);
+    return {
+      config,
+      warnings: [...warningsOf(config, places), ...groupWarnings(config, config.checked).map(redact)],
+    };
   } catch (error) {
-    if (error instanceof ConfigError) throw located(error, given);
+    if (error instanceof ConfigError) throw located(resolved?.redactError(error) ?? error, given);
     throw error;
+  }
+}
+
+function isUsed(key: string): boolean {
+  const definition = definitionOf(key);
+  if (definition !== undefined) return !definition.inert;
+  return authorizerKeys.includes(key) || /^listener\.name\..*\.(?:ssl|sasl)\./.test(key);
+}
+
+/**
+ * Apache's `DynamicBrokerConfig` (3.9) resolves references in dynamic settings, which lets a client with AlterConfigs
+ * read the broker's files and environment.
+ */
+function refuseDynamicReferences({ static: file, dynamicDefault, dynamicBroker }: ConfigLayers): void {
+  for (const [key, value] of [...dynamicDefault, ...dynamicBroker]) {
+    if (!hasReference(value, file, dynamicDefault, dynamicBroker) || !isUsed(key)) continue;
+    throw new ConfigError(
+      `${key} refers to a config provider, which works only in server.properties: set it there, or give the value itself`,
+      key,
+    );
   }
 }
 
@@ -123,7 +169,7 @@ export function withDynamicConfig(
     return layer;
   };
   const layers = {
-    static: config.layers.static,
+    ...config.layers,
     dynamicDefault: usable(dynamicDefault, true),
     dynamicBroker: usable(dynamicBroker, false),
   };
@@ -158,6 +204,7 @@ export function definitionOf(key: string): ConfigDef | undefined {
 
 /** Builds a configuration from its layers. Throws ConfigError. */
 export function buildBrokerConfig(layers: ConfigLayers): BrokerConfig {
+  refuseDynamicReferences(layers);
   const given = givenValues(layers);
   const checked = new Map<string, CheckedValue>();
   for (const [key, definition] of Object.entries<ConfigDef>(allBrokerDefs)) {
@@ -182,7 +229,8 @@ export function buildBrokerConfig(layers: ConfigLayers): BrokerConfig {
     topicDefaults: topics,
   };
   // Who prints a broker, or its configuration, gets no password.
-  const shown = () => [...checked].filter(([key]) => definitionOf(key)?.type !== 'PASSWORD');
+  const shown = () =>
+    [...checked].filter(([key]) => definitionOf(key)?.type !== 'PASSWORD' && !layers.provided?.has(key));
   const inspect = () => Object.fromEntries(shown().map(([key, { value }]) => [key, value]));
   return Object.freeze(
     Object.defineProperty(config, Symbol.for('nodejs.util.inspect.custom'), { value: inspect }),
@@ -282,7 +330,7 @@ function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string
   const strays = strayBrokerKeys(layers);
   for (const [key, value] of layers.static) {
     const where = places.get(key);
-    if (where === undefined) continue;
+    if (where === undefined || isProviderKey(key)) continue;
     const definition = definitionOf(key);
     if (strays.has(key)) {
       const owner = strays.get(key) ?? 'a value';

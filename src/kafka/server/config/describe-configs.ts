@@ -116,8 +116,16 @@ export function describeBroker(config: BrokerConfig, options: DescribeOptions): 
       layers.dynamicBroker.get(name) ?? layers.dynamicDefault.get(name) ?? layers.static.get(name);
     const text = checked.has(name) ? checked.get(name)?.text : given;
     const synonyms = synonymsOf(config, name, isSensitive(definition));
-    const value = isSensitive(definition) ? null : (text ?? null);
-    return entry({ name, value, definition, synonyms, readOnly: !isDynamic(name) }, options);
+    const isProvided =
+      layers.provided?.has(name) === true &&
+      !layers.dynamicBroker.has(name) &&
+      !layers.dynamicDefault.has(name);
+    const sensitive = isSensitive(definition) || isProvided;
+    const value = sensitive ? null : (text ?? null);
+    return {
+      ...entry({ name, value, definition, synonyms, readOnly: !isDynamic(name) }, options),
+      isSensitive: sensitive,
+    };
   });
 }
 
@@ -177,7 +185,8 @@ function synonymsOf(config: BrokerConfig, name: string, sensitive: boolean): Con
     for (const key of brokerSynonyms(name)) {
       const value = read(key);
       if (value !== undefined && value !== null) {
-        found.push({ name: key, value: sensitive ? null : value, source });
+        const isProvided = source === ConfigSource.staticBroker && config.layers.provided?.has(key);
+        found.push({ name: key, value: sensitive || isProvided ? null : value, source });
       }
     }
   };

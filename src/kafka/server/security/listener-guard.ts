@@ -53,7 +53,7 @@ export class ListenerGuard {
     saslParts: () => SaslParts,
   ): Promise<ListenerGuard> {
     const source = ListenerSource.of(config, listenerName);
-    source.check(config);
+    source.check();
     const { interBrokerListener, controlPlaneListener } = config.resolvedListeners;
     const linksBrokers = listenerName === interBrokerListener || listenerName === controlPlaneListener;
     const guard = new ListenerGuard(env, source, { securityProtocol, linksBrokers }, systemProperties);

@@ -1,25 +1,9 @@
 import { checkValue } from '../../../base/config-keys/config-def.ts';
-import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { type BrokerConfig, definitionOf } from '../config/broker-config.ts';
 import { needsListenerPrefix } from '../config/dynamic-keys.ts';
 import { listenerPrefix, listenerSettings } from '../config/listener-settings.ts';
 
 const SECURITY_KEY = /(?:^|\.)(?:ssl\.|sasl\.|connections\.max\.reauth\.ms$|principal\.builder\.class$)/;
-/** Logins depend on these too: by the first two anybody who knows the id of a token can reckon its secret. */
-const BROKER_SECRETS = [
-  'delegation.token.secret.key',
-  'delegation.token.master.key',
-  'password.encoder.secret',
-];
-
-/** Taken as it stands, the name of a secret would be the secret. */
-function refuseReference(name: string, value: string): void {
-  if (!/\$\{[^}:]*:[^}]*\}/.test(value)) return;
-  throw new ConfigError(
-    `${name} refers to one of config.providers, which are not supported: write the value itself`,
-    name,
-  );
-}
 
 /** What holds for one listener: what is set for it alone, else for the broker (`valuesWithPrefixOverride`, 3.9). */
 export class ListenerSource {
@@ -61,11 +45,7 @@ export class ListenerSource {
   }
 
   /** Throws ConfigError for a value that its key cannot have. */
-  check({ layers }: BrokerConfig): void {
-    if (layers.static.has('config.providers')) {
-      for (const [key, value] of this.values) refuseReference(this.nameOf(key), value);
-      for (const key of BROKER_SECRETS) refuseReference(key, layers.static.get(key) ?? '');
-    }
+  check(): void {
     for (const [key, value] of this.values) {
       const name = this.nameOf(key);
       const definition = definitionOf(name);

@@ -1,0 +1,58 @@
+/** Client configurations whose config providers read the files and the environment of this process. */
+import type { ConfigDefs } from '../../base/config-keys/config-def.ts';
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
+import { isProviderKey, resolveConfigProviders } from '../../security/config-providers.ts';
+import { type AdminConfig, parseAdminConfig as parseAdmin } from './config/admin-config.ts';
+import { adminDefs } from './config/admin-defs.ts';
+import type { ClientProperties, ConfigNote, SystemProperties } from './config/client-config.ts';
+import { type ConsumerConfig, parseConsumerConfig as parseConsumer } from './config/consumer-config.ts';
+import { consumerDefs } from './config/consumer-defs.ts';
+import { type ProducerConfig, parseProducerConfig as parseProducer } from './config/producer-config.ts';
+import { producerDefs } from './config/producer-defs.ts';
+import { LIBRDKAFKA_KEYS } from './config/security-properties.ts';
+
+/** The settings of an admin client, as Apache's `AdminClientConfig`. Throws ConfigError. */
+export function parseAdminConfig(
+  properties: ClientProperties,
+  system: SystemProperties = new Map(),
+): AdminConfig {
+  return parseResolved(parseAdmin, adminDefs, properties, system);
+}
+
+/** The settings of a consumer, with the rules of Apache's `ConsumerConfig`. Throws ConfigError. */
+export function parseConsumerConfig(
+  properties: ClientProperties,
+  system: SystemProperties = new Map(),
+): ConsumerConfig {
+  return parseResolved(parseConsumer, consumerDefs, properties, system);
+}
+
+/** The settings of a producer, with the rules of Apache's `ProducerConfig`. Throws ConfigError. */
+export function parseProducerConfig(
+  properties: ClientProperties,
+  system: SystemProperties = new Map(),
+): ProducerConfig {
+  return parseResolved(parseProducer, producerDefs, properties, system);
+}
+
+function parseResolved<Config extends { readonly notes: readonly ConfigNote[] }>(
+  parse: (properties: ClientProperties, system: SystemProperties) => Config,
+  defs: ConfigDefs,
+  properties: ClientProperties,
+  system: SystemProperties,
+): Config {
+  const given = new Map<string, string>(properties instanceof Map ? properties : Object.entries(properties));
+  const isUsed = (key: string): boolean =>
+    (Object.hasOwn(defs, key) && !defs[key]?.inert) || LIBRDKAFKA_KEYS.has(key);
+  const resolved = resolveConfigProviders(given, { sources: nodeConfigSources, isUsed, system });
+  try {
+    const config = parse(new Map([...resolved.values].filter(([key]) => !isProviderKey(key))), system);
+    return {
+      ...config,
+      notes: config.notes.map(({ level, text }) => ({ level, text: resolved.redact(text) })),
+    };
+  } catch (error) {
+    throw error instanceof ConfigError ? resolved.redactError(error) : error;
+  }
+}

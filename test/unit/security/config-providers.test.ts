@@ -1,0 +1,132 @@
+import { strict as assert } from 'node:assert';
+import { describe, test } from 'node:test';
+import { inspect } from 'node:util';
+import {
+  parseAdminConfig,
+  parseConsumerConfig,
+  parseProducerConfig,
+} from '../../../src/clients/kafka/node-config.ts';
+import { replaceBrokerConfigs } from '../../../src/kafka/server/config/alter-configs.ts';
+import { loadBrokerConfig, withDynamicConfig } from '../../../src/kafka/server/config/broker-config.ts';
+import { describeBroker } from '../../../src/kafka/server/config/describe-configs.ts';
+import { resolveConfigProviders } from '../../../src/security/config-providers.ts';
+
+const ref = (text: string) => `$\{${text}}`;
+const PROVIDERS = {
+  'config.providers': 'env,file,dir,vault',
+  'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+  'config.providers.file.class': 'org.apache.kafka.common.config.provider.FileConfigProvider',
+  'config.providers.dir.class': 'org.apache.kafka.common.config.provider.DirectoryConfigProvider',
+  'config.providers.vault.class': 'com.example.Vault',
+};
+const LIMITS = {
+  'config.providers.env.param.allowlist.pattern': 'K\\_.*',
+  'config.providers.file.param.allowed.paths': '/s',
+  'config.providers.dir.param.allowed.paths': '/other,/s/',
+};
+const FILES: Record<string, string> = { '/s/p': 'a=hüsh\n', '/s/d': 'hush $& \n', '/secret/p': 'a=hush' };
+const VARIABLES: Record<string, string> = { K_A: 'hush', K_ID: '7', K_REF: ref('env:K_A'), OTHER: 'hush' };
+const sources = {
+  readFile: (path: string) => Buffer.from(FILES[path] ?? assert.fail('ENOENT')),
+  variable: (name: string) => VARIABLES[name],
+};
+
+const resolved = (value: string, others: object = { ...PROVIDERS, ...LIMITS }) =>
+  resolveConfigProviders(new Map(Object.entries({ ...others, key: value })), { sources }).values.get('key');
+
+describe('config providers', () => {
+  test('replace each reference once', () => {
+    assert.equal(
+      resolved(`<${ref('env:K_A')}|${ref('file:/s/p:a')}|${ref('dir:/s:d')}>`),
+      '<hush|hüsh|hush $& \n>',
+    );
+    assert.equal(resolved(ref('env:K_REF')), ref('env:K_A'));
+    assert.equal(resolved(ref('env:OTHER') + ref('file:/secret/p:a'), PROVIDERS), 'hushhush');
+  });
+
+  test('refuse what they cannot or may not resolve', () => {
+    for (const [text, message] of [
+      ['env:K_NONE', /is not set/],
+      ['env:OTHER', /allowlist.pattern/],
+      ['file:/s/p:b', /no such key/],
+      ['file:/s/none:a', /cannot be read/],
+      ['file:/secret/p:a', /allowed.paths/],
+      ['file:/s/../secret/p:a', /allowed.paths/],
+      ['dir:/s:../secret/p', /directly in the directory/],
+      ['vault:a', /supported classes/],
+      ['typo:a', /resolve a reference: its provider is not in/],
+    ] as const) {
+      assert.throws(() => resolved(ref(text)), { name: 'ConfigError', message });
+    }
+  });
+
+  test('without config.providers, only the usual names are references', () => {
+    assert.equal(resolved(ref('a:b'), {}), ref('a:b'));
+    assert.throws(() => resolved(ref('env:K_A'), {}), /not in config.providers/);
+  });
+});
+
+describe('a broker with config providers', () => {
+  const load = (settings: object) => {
+    const all = Object.entries({ 'zookeeper.connect': 'z', ...PROVIDERS, ...settings });
+    return loadBrokerConfig(
+      all.map(([key, value]) => ({ key, value, where: 'f' })),
+      sources,
+    );
+  };
+
+  test('uses resolved values, and does not describe or print them', () => {
+    const { config, warnings } = load({ 'broker.id': ref('env:K_ID'), 'broker.rack': ref('env:K_A') });
+    assert.deepEqual([config.nodeId, config.brokerRack, warnings], [7, 'hush', []]);
+    const changed = withDynamicConfig(config, new Map([['log.retention.ms', '5']]), new Map()).config;
+    const entries = describeBroker(changed, {
+      keys: null,
+      includeSynonyms: true,
+      includeDocumentation: false,
+    });
+    assert.equal(entries.find(({ name }) => name === 'broker.rack')?.isSensitive, true);
+    assert.doesNotMatch(JSON.stringify(entries) + inspect(changed), /hush/);
+  });
+
+  test('names the reference in errors', () => {
+    for (const key of ['num.partitions', 'listeners', 'listener.name.a.ssl.client.auth']) {
+      assert.throws(
+        () => load({ [key]: ref('env:K_A') }),
+        (error) => inspect(error).includes(ref('env:K_A')) && !/hush/i.test(inspect(error)),
+      );
+    }
+  });
+
+  test('starts with an unresolved reference in a key that it does not use', () => {
+    assert.equal(load({ 'plugin.license': ref('vault:a') }).warnings.length, 1);
+  });
+
+  test('never resolves a dynamic setting', () => {
+    const { config } = load({});
+    const [name, value] = ['listener.name.a.ssl.keystore.location', ref('env:K_A')];
+    assert.match(
+      inspect(replaceBrokerConfigs(config, 'broker', [{ name, value }])),
+      /only in server.properties/,
+    );
+    assert.throws(
+      () => withDynamicConfig(config, new Map(), new Map([[name, value]])),
+      /only in server.properties/,
+    );
+  });
+});
+
+test('clients resolve references from the process, unless the system property forbids it', () => {
+  const properties = { ...PROVIDERS, 'bootstrap.servers': 'a:1', 'client.id': ref('env:PATH') };
+  for (const parse of [parseAdminConfig, parseConsumerConfig, parseProducerConfig]) {
+    const { options, notes } = parse(properties);
+    assert.deepEqual([options.clientId, notes], [process.env['PATH'], []]);
+    assert.throws(
+      () => parse({ ...properties, 'retry.backoff.ms': ref('env:PATH') }),
+      /Invalid value \$\{env:PATH\} for/,
+    );
+    assert.throws(
+      () => parse(properties, new Map([['org.apache.kafka.automatic.config.providers', 'none']])),
+      /is not allowed/,
+    );
+  }
+});
