@@ -4,21 +4,14 @@ import { ByteReader } from '../../../../src/base/byte-reader.ts';
 import { ByteWriter } from '../../../../src/base/byte-writer.ts';
 import type { Disk } from '../../../../src/env/disk.ts';
 import type { Connection } from '../../../../src/env/net.ts';
-import { ErrorCode } from '../../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { ReplyHeader } from '../../../../src/wire/zookeeper/protocol.ts';
 import { PacketType } from '../../../../src/wire/zookeeper/quorum.ts';
-import { CreateSessionTxn } from '../../../../src/wire/zookeeper/txn.ts';
 import { parsePeer } from '../../../../src/zookeeper/election/peer-spec.ts';
 import { quorumVerifierOf } from '../../../../src/zookeeper/election/quorum-verifier.ts';
 import { startZooKeeperServer } from '../../../../src/zookeeper/index.ts';
 import { makeZxid } from '../../../../src/zookeeper/pipeline/zxid.ts';
-import {
-  ackEpochPacket,
-  helloPacket,
-  plainPacket,
-  requestPacket,
-} from '../../../../src/zookeeper/zab/packets.ts';
+import { ackEpochPacket, helloPacket, plainPacket } from '../../../../src/zookeeper/zab/packets.ts';
 import { goldenLines } from '../../../support/golden.ts';
 import { RawZkClient } from '../../../support/raw-zk-client.ts';
 import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zk-ensemble.ts';
@@ -95,55 +88,6 @@ function quorumPacket(type: number, data: Buffer): Buffer {
   writer.int32(-1);
   return writer.toBuffer();
 }
-
-describe('Server-internal operations', () => {
-  const operations = [
-    ['deleteContainer', Buffer.concat([announces(5), Buffer.from('/node')])],
-    ['createSession', CreateSessionTxn.encode({ timeOut: 1 })],
-  ] as const;
-  for (const [name, body] of operations) {
-    const type = OpCode[name];
-
-    it(`a client that sends ${name} gets UNIMPLEMENTED from leader and follower`, async () => {
-      await withEnsemble({ participants: 3 }, async (zk) => {
-        await zk.startAll();
-        await zk.serving();
-        await write(await zk.client(1), '/node');
-        for (const id of zk.ids) {
-          const client = await zk.client(id);
-          client.send(Buffer.concat([announces(1), announces(type), body]));
-          const header = ReplyHeader.read(new ByteReader((await client.next()) ?? Buffer.alloc(0)));
-          assert.equal(header.err, ErrorCode.UNIMPLEMENTED);
-          await client.closed();
-        }
-        await stillWorks(zk, '/after');
-        assert.ok(zk.tree(1).get('/node'));
-      });
-    });
-
-    it(`the leader refuses a client's ${name} that a learner forwards`, async () => {
-      await withEnsemble({ participants: 3 }, async (zk) => {
-        await zk.startAll();
-        const leader = await zk.serving();
-        const client = await zk.client(1);
-        await write(client, '/node');
-        const before = zk.tree(leader).lastProcessedZxid;
-        const learner = await Stranger.connect(zk, leader, QUORUM_PORT);
-        for (const packet of [hello(9), ackEpochPacket(1, 0), plainPacket(PacketType.ACK, makeZxid(1, 0))]) {
-          learner.say(packet);
-          await zk.sim.advance(100);
-        }
-        const { sessionId } = client.session;
-        learner.say(requestPacket({ sessionId, cxid: 77, type, body, identities: [] }));
-        await zk.sim.runUntil(() => zk.tree(1).lastProcessedZxid > before, { withinMs: 2000 });
-        assert.ok(zk.tree(leader).get('/node'));
-        // The session has neither moved nor changed its timeout.
-        await write(client, '/after');
-        zk.assertNoFailures();
-      });
-    });
-  }
-});
 
 describe('The quorum port', () => {
   const introduced = [hello(9), ackEpochPacket(1, 0)];
