@@ -42,7 +42,7 @@ const CUTS = 'a truncation changes segments, indexes and producers in one turn';
 
 /** What a stalled disk can stop a serving broker with. */
 const SERVING: readonly Allowance[] = [
-  ['kafka/log/log-manager', 'runBlocking', MAKES],
+  ['kafka/log/log-directory', 'stat list runBlocking', MAKES],
   ['kafka/log/open-log', 'makeDirectory read', MAKES],
   ['kafka/log/log-loader', 'list', MAKES],
   ['kafka/log/partition-metadata', 'stat readFile', MAKES],

@@ -84,6 +84,17 @@ export class FileTree<F extends TreeFile> {
     return [...node.entries.keys()].sort();
   }
 
+  /** `path` with each name replaced by the existing name that equals it when case is ignored. */
+  matchCase(path: string): string {
+    const names: string[] = [];
+    for (const name of split(path)) {
+      const parent = this.walk(names);
+      const existing = isDirectory(parent) ? [...parent.entries.keys()] : [];
+      names.push(existing.find((each) => each.toLowerCase() === name.toLowerCase()) ?? name);
+    }
+    return `/${names.join('/')}`;
+  }
+
   /** Every file below `path`, with its path. */
   *files(path = '/'): Generator<[string, F]> {
     const node = this.node(path);

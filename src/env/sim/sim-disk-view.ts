@@ -32,7 +32,8 @@ export class SimDiskView implements Disk {
     this.trust.isLost = true;
   }
 
-  private openFile(path: string, mode: OpenMode): DiskFile {
+  private openFile(given: string, mode: OpenMode): DiskFile {
+    const path = this.resolve(given);
     this.needDescriptor(path);
     let file = this.tree.file(path);
     if (mode !== 'read' && this.disk.refusal(path) === 'EROFS') this.beginChange(path);
@@ -50,14 +51,14 @@ export class SimDiskView implements Disk {
   openAsync(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
     return this.aside(`open ${path}`, () => {
       if (mode !== 'update') return this.openFile(path, mode);
-      if (this.tree.file(path) === undefined) throw new FileSystemError('ENOENT', `no file ${path}`);
+      if (this.stat(path) === undefined) throw new FileSystemError('ENOENT', `no file ${path}`);
       return this.openFile(path, 'write');
     });
   }
 
   readFile(path: string): Buffer {
     this.needDescriptor(path);
-    const file = this.tree.file(path);
+    const file = this.tree.file(this.resolve(path));
     if (file === undefined) throw new FileSystemError('ENOENT', `no file ${path}`);
     const content = Buffer.allocUnsafe(file.size);
     file.read(content, 0);
@@ -65,7 +66,7 @@ export class SimDiskView implements Disk {
   }
 
   stat(path: string): DiskStat | undefined {
-    return this.tree.stat(path);
+    return this.tree.stat(this.resolve(path));
   }
 
   statAsync(path: string): Promise<DiskStat | undefined> {
@@ -74,7 +75,7 @@ export class SimDiskView implements Disk {
 
   list(path: string): string[] {
     this.needDescriptor(path);
-    return this.tree.list(path);
+    return this.tree.list(this.resolve(path));
   }
 
   listAsync(path: string): Promise<string[]> {
@@ -82,7 +83,7 @@ export class SimDiskView implements Disk {
   }
 
   makeDirectory(path: string): void {
-    const steps = canonical(path).split('/').slice(1);
+    const steps = canonical(this.resolve(path)).split('/').slice(1);
     steps.forEach((_, index) => {
       const step = `/${steps.slice(0, index + 1).join('/')}`;
       if (this.tree.stat(step)?.kind === 'directory') return;
@@ -96,7 +97,8 @@ export class SimDiskView implements Disk {
     this.disk.changesInTurn(this.process);
   }
 
-  private move(from: string, to: string): void {
+  private move(source: string, target: string): void {
+    const [from, to] = [this.resolve(source), this.resolve(target)];
     this.beginChange(from);
     this.beginChange(to);
     this.disk.change({ kind: 'rename', from: canonical(from), to: canonical(to) });
@@ -107,12 +109,13 @@ export class SimDiskView implements Disk {
   }
 
   setModified(path: string, modifiedMs: number): void {
-    const file = this.tree.file(path);
+    const file = this.tree.file(this.resolve(path));
     if (file === undefined) throw new FileSystemError('ENOENT', `no file ${path}`);
     file.modifiedMs = modifiedMs;
   }
 
-  remove(path: string): void {
+  remove(given: string): void {
+    const path = this.resolve(given);
     if (this.tree.stat(path) === undefined) return;
     this.beginChange(path);
     this.disk.change({ kind: 'remove', path: canonical(path) });
@@ -123,7 +126,8 @@ export class SimDiskView implements Disk {
     await this.disk.inTime(this.process, `remove ${path}`, 'sync', () => this.remove(path));
   }
 
-  removeDirectory(path: string): void {
+  removeDirectory(given: string): void {
+    const path = this.resolve(given);
     if (this.tree.stat(path) === undefined) return;
     this.beginChange(path);
     this.disk.change({ kind: 'removeDirectory', path: canonical(path) });
@@ -144,12 +148,13 @@ export class SimDiskView implements Disk {
     const finish = this.beginSync(path);
     await this.disk.inTime(this.process, `sync ${path}`, 'sync', () => {
       // A directory that was renamed meanwhile is not found.
-      this.tree.list(path);
+      this.tree.list(this.resolve(path));
       finish();
     });
   }
 
-  lock(path: string): DiskLock | undefined {
+  lock(given: string): DiskLock | undefined {
+    const path = this.resolve(given);
     this.needDescriptor(path);
     this.tree.list(path);
     const key = canonical(path);
@@ -175,12 +180,18 @@ export class SimDiskView implements Disk {
   }
 
   /** The function returned makes durable what is there now. */
-  private beginSync(path: string): () => void {
+  private beginSync(given: string): () => void {
+    const path = this.resolve(given);
     this.needDescriptor(path);
     this.tree.list(path);
     this.disk.count();
     this.process.check();
     return this.disk.beginDirectorySync(path);
+  }
+
+  /** The path as the disk stores it. Every call that takes a path starts here. */
+  private resolve(path: string): string {
+    return this.disk.isCaseInsensitive ? this.tree.matchCase(path) : path;
   }
 
   private get tree(): FileTree<SimFile> {

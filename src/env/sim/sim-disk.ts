@@ -84,6 +84,8 @@ export class SimDisk {
     outOfDescriptors: false,
     unwritable: new Map(),
   };
+  /** Names keep their case and are found in any case: the default on macOS and Windows. */
+  isCaseInsensitive = false;
   tree = new FileTree<SimFile>();
   readonly locks = new Map<string, LockHolder>();
   powerLosses = 0;

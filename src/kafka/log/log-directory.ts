@@ -10,11 +10,11 @@ import {
   writeCleanShutdownFile,
 } from './clean-shutdown-file.ts';
 import { type ParsedDirectoryName, parseDirectoryName } from './directory-names.ts';
-import { runAsync } from './file-io.ts';
+import { runAsync, runBlocking } from './file-io.ts';
 import { LoadProgress } from './load-progress.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogContext } from './log-context.ts';
-import { isDiskError, LogError } from './log-error.ts';
+import { isDiskError, LogError, storageError } from './log-error.ts';
 import { OffsetCheckpoint, type PartitionOffset } from './offset-checkpoint.ts';
 import { openLog } from './open-log.ts';
 import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
@@ -203,6 +203,39 @@ export class LogDirectory {
       else found.push({ name, key: topicPartitionKey(parsed.topicPartition), parsed });
     }
     return found;
+  }
+
+  /** Creates a log in the directory `name`. Throws KAFKA_STORAGE_ERROR or INCONSISTENT_TOPIC_ID. */
+  createLog(topicPartition: TopicPartition, name: string, config: LogConfig): UnifiedLog {
+    const { context, path: logDir } = this;
+    const key = topicPartitionKey(topicPartition);
+    const directory = `${logDir}/${name}`;
+    if (this.remembers(key))
+      throw storageError(`${directory} is not created: a checkpoint in ${logDir} names an earlier log`);
+    this.checkCase(key);
+    const state = { cleanShutdown: true, logStartOffset: 0, recoveryPoint: 0 };
+    return context.failures.guardRepeatable(logDir, `create ${directory}`, () =>
+      runBlocking(openLog(context, { topicPartition, logDir, directory, config, ...state })),
+    );
+  }
+
+  /**
+   * Throws INCONSISTENT_TOPIC_ID when a case-insensitive file system resolves the partition's name to the log of another
+   * topic. It compares names, because topics may have no ids, and opening a log already modifies its files.
+   */
+  checkCase(key: string): void {
+    const { disk } = this.env;
+    const other = this.context.failures.guardRepeatable(this.path, `look up ${key}`, () => {
+      if (disk.stat(`${this.path}/${key}`) === undefined) return undefined;
+      const names = disk.list(this.path);
+      return names.includes(key) ? undefined : names.find((name) => name.toLowerCase() === key.toLowerCase());
+    });
+    if (other === undefined) return;
+    throw new LogError(
+      'INCONSISTENT_TOPIC_ID',
+      `${key} cannot be stored beside ${other}, because the file system of ${this.path} is case-insensitive: ` +
+        'delete the new topic and choose a name that differs in more than case',
+    );
   }
 
   /** Removes a log's directory that has been renamed away. */

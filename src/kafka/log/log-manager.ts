@@ -7,7 +7,6 @@ import type { CleanerConfig } from './cleaner/cleaner-config.ts';
 import { type CleanerState, LogCleaner } from './cleaner/log-cleaner.ts';
 import { asideDirectoryName } from './directory-names.ts';
 import { type AskToday, DoubleLogs } from './double-logs.ts';
-import { runBlocking } from './file-io.ts';
 import { HotTailBudget } from './hot-tail.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogContext } from './log-context.ts';
@@ -15,7 +14,6 @@ import { LogDirFailures } from './log-dir-failures.ts';
 import { LogDirectory, LogDirectoryError } from './log-directory.ts';
 import { describeDiskError, isDiskError, LogError, storageError } from './log-error.ts';
 import { LogTasks, type LogTaskTimes, tellFailure } from './log-tasks.ts';
-import { openLog } from './open-log.ts';
 import { Patience } from './patience.ts';
 import { Removals } from './removals.ts';
 import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
@@ -287,7 +285,7 @@ export class LogManager {
       } catch (error) {
         if (!(error instanceof LogError)) throw error;
         failure = error;
-        if (this.context.failures.isOffline(logDir)) continue;
+        if (this.context.failures.isOffline(logDir) || error.error === 'INCONSISTENT_TOPIC_ID') continue;
         // Its directory may be there by now: a second one elsewhere would be its rival at the next start.
         this.preferredLogDirs.set(key, logDir);
         break;
@@ -297,14 +295,9 @@ export class LogManager {
   }
 
   private begin(topicPartition: TopicPartition, logDir: string, name: string): UnifiedLog {
-    const directory = `${logDir}/${name}`;
-    const config = this.options.configFor(topicPartition.topic);
-    const state = { cleanShutdown: true, logStartOffset: 0, recoveryPoint: 0 };
-    if (this.directories.get(logDir)?.remembers(topicPartitionKey(topicPartition)) === true)
-      throw storageError(`${directory} is not created: a checkpoint in ${logDir} names an earlier log`);
-    return this.context.failures.guardRepeatable(logDir, `create ${directory}`, () =>
-      runBlocking(openLog(this.context, { topicPartition, logDir, directory, config, ...state })),
-    );
+    const directory = this.directories.get(logDir);
+    if (directory === undefined) throw storageError(`log directory ${logDir} is offline`);
+    return directory.createLog(topicPartition, name, this.options.configFor(topicPartition.topic));
   }
 
   // --- moving a log to another directory (KIP-113)
@@ -318,7 +311,7 @@ export class LogManager {
     this.preferredLogDirs.set(topicPartitionKey(topicPartition), logDir);
   }
 
-  /** Begins an empty copy in another log directory, as {@link LogManager.getOrCreate} does. Throws KAFKA_STORAGE_ERROR. */
+  /** Begins an empty copy in another log directory, as {@link LogManager.getOrCreate} does, with the same errors. */
   createFuture(log: UnifiedLog, logDir: string): UnifiedLog {
     const { topicPartition, topicId } = log;
     const future = this.begin(
@@ -345,8 +338,10 @@ export class LogManager {
    */
   async nameFuture(future: UnifiedLog): Promise<void> {
     const name = topicPartitionKey(future.topicPartition);
+    const directory = this.directories.get(future.logDir);
+    directory?.checkCase(name);
     if (future.directory !== `${future.logDir}/${name}`) future.rename(name, 'use');
-    await this.directories.get(future.logDir)?.namesWritten();
+    await directory?.namesWritten();
   }
 
   /** The copy has everything and its name: it takes the place of the log, which is removed. Returns what is the log now. */
