@@ -34,6 +34,7 @@ export interface DiskFile {
   sync(): Promise<void>;
   /** fdatasync that blocks; for start-up and shutdown. */
   syncNow(): void;
+  /** Always frees the descriptor, but can throw: a failed device or NFS reports errors here. */
   close(): void;
 }
 
@@ -99,5 +100,6 @@ export interface DiskLock {
    * finds the same identity written down by an earlier holder knows that this one is gone. Without one nobody can know.
    */
   readonly identity?: string;
+  /** Always releases the lock, but throws when the disk has failed. */
   release(): void;
 }

@@ -178,8 +178,20 @@ export class NodeDiskFile implements DiskFile {
   }
 
   private closeDescriptors(): void {
-    if (typeof this.durable === 'number') fs.closeSync(this.durable);
-    fs.closeSync(this.descriptor);
+    try {
+      if (typeof this.durable === 'number') fs.closeSync(this.durable);
+    } finally {
+      this.named(() => fs.closeSync(this.descriptor));
+    }
+  }
+
+  /** Completes a `close` that had to wait for calls in flight. */
+  private closeDeferred(): void {
+    try {
+      this.closeDescriptors();
+    } catch {
+      // The descriptors are free. No caller is left, and one that needed its writes awaited `sync` before closing.
+    }
   }
 
   private checkOpen(): void {
@@ -208,7 +220,7 @@ export class NodeDiskFile implements DiskFile {
         this.underWay -= 1;
         if (error === null || error === undefined) resolve(value as T);
         else reject(nameFile(error, this.path));
-        if (this.closed && this.underWay === 0) this.closeDescriptors();
+        if (this.closed && this.underWay === 0) this.closeDeferred();
         this.threads.leave();
         if (kind === 'sync') this.threads.syncs.leave();
       };

@@ -214,8 +214,11 @@ class HeldLock implements DiskLock {
   private judge(text: string | undefined, descriptor: number): void {
     if (text !== undefined && !text.startsWith(this.file.signature)) {
       this.end();
-      fs.closeSync(this.file.descriptor);
-      this.file.onLost();
+      try {
+        fs.closeSync(this.file.descriptor);
+      } finally {
+        this.file.onLost();
+      }
       return;
     }
     this.renewals += 1;

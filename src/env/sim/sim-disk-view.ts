@@ -163,13 +163,16 @@ export class SimDiskView implements Disk {
     this.disk.locks.set(key, this.process);
     let held = true;
     const release = (): void => {
-      if (held && this.disk.locks.get(key) === this.process) this.disk.locks.delete(key);
+      if (!held) return;
       held = false;
+      if (this.disk.locks.get(key) === this.process) this.disk.locks.delete(key);
+      this.disk.checkDevice(path);
     };
     return { identity: `${this.process.host.name}/${this.disk.powerLosses}${key}`, release };
   }
 
-  volume(): { totalBytes: number; usableBytes: number } {
+  volume(path: string): { totalBytes: number; usableBytes: number } {
+    this.disk.checkDevice(path);
     const totalBytes = this.disk.faults.capacityBytes;
     return { totalBytes, usableBytes: Math.max(0, totalBytes - this.disk.usedBytes()) };
   }
@@ -191,6 +194,8 @@ export class SimDiskView implements Disk {
 
   /** The path as the disk stores it. Every call that takes a path starts here. */
   private resolve(path: string): string {
+    this.process.check();
+    this.disk.checkDevice(path);
     return this.disk.isCaseInsensitive ? this.tree.matchCase(path) : path;
   }
 
@@ -291,14 +296,20 @@ class SimDiskFile implements DiskFile {
 
   read(target: Uint8Array, position: number): number {
     this.checkOpen();
+    this.disk.checkDevice(this.path);
     return this.file.read(target, position);
   }
 
   readAsync(target: Uint8Array, position: number): Promise<number> {
     this.checkOpen();
-    return new Promise((resolve) => {
+    return new Promise((resolve, reject) => {
       this.process.after(this.disk.syncDelayMs(), `read ${this.path}`, () => {
-        resolve(this.file.read(target, position));
+        try {
+          this.disk.checkDevice(this.path);
+          resolve(this.file.read(target, position));
+        } catch (error) {
+          reject(error);
+        }
       });
     });
   }
@@ -333,7 +344,7 @@ class SimDiskFile implements DiskFile {
     this.countCall();
     const covered = this.file.changeCount;
     return this.disk.inTime(this.process, `sync ${this.path}`, 'sync', () => {
-      if (this.disk.isBroken(this.path)) throw this.brokenError();
+      this.checkWritable();
       this.file.sync(covered);
     });
   }
@@ -342,12 +353,14 @@ class SimDiskFile implements DiskFile {
     this.checkOpen();
     this.countCall();
     this.disk.standStill(this.process);
-    if (this.disk.isBroken(this.path)) throw this.brokenError();
+    this.checkWritable();
     this.file.sync(this.file.changeCount);
   }
 
   close(): void {
+    if (this.closed) return;
     this.closed = true;
+    this.disk.checkDevice(this.path);
   }
 
   private fittingBytes(position: number, length: number): number {
@@ -371,13 +384,15 @@ class SimDiskFile implements DiskFile {
   private beginChange(): void {
     if (this.mode === 'read') throw new FileSystemError('EBADF', `${this.path} is open for reading`);
     this.countCall();
-    if (this.disk.isBroken(this.path)) throw this.brokenError();
+    this.checkWritable();
     if (this.disk.refusal(this.path) === 'EROFS') {
       throw new FileSystemError('EROFS', `the file system of ${this.path} is read-only`);
     }
   }
 
-  private brokenError(): FileSystemError {
-    return new FileSystemError('EIO', `the disk under ${this.path} is broken`);
+  private checkWritable(): void {
+    this.disk.checkDevice(this.path);
+    if (this.disk.isBroken(this.path))
+      throw new FileSystemError('EIO', `the disk under ${this.path} is broken`);
   }
 }

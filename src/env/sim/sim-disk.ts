@@ -1,3 +1,4 @@
+import { FileSystemError } from '../memory/file-system-error.ts';
 import { canonical, FileTree, parentOf } from '../memory/file-tree.ts';
 import { SimFile } from './sim-file.ts';
 import type { SimRandom } from './sim-random.ts';
@@ -29,6 +30,8 @@ export interface DiskFaults {
   broken: boolean;
   /** Directories, as mounted disks: while one is in here, every write and sync below it fails with EIO. */
   readonly brokenDirectories: Set<string>;
+  /** Mount points of devices that are gone: every call at or below one fails with EIO, including close and unlock. */
+  readonly failedDevices: Set<string>;
   /** No file can be opened, for the process has too many open: EMFILE. */
   outOfDescriptors: boolean;
   /**
@@ -81,6 +84,7 @@ export class SimDisk {
     capacityBytes: 2 ** 40,
     broken: false,
     brokenDirectories: new Set(),
+    failedDevices: new Set(),
     outOfDescriptors: false,
     unwritable: new Map(),
   };
@@ -277,6 +281,14 @@ export class SimDisk {
       };
       begin();
     });
+  }
+
+  /** Throws EIO for a path on a failed device. */
+  checkDevice(path: string): void {
+    for (const mount of this.faults.failedDevices) {
+      if (`${canonical(path)}/`.startsWith(`${canonical(mount)}/`))
+        throw new FileSystemError('EIO', `the device of ${path} has failed`);
+    }
   }
 
   isBroken(path: string): boolean {

@@ -4,6 +4,7 @@ import { mapInLanes } from '../../base/lanes.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
+import { releaseLock } from '../../storage/release-lock.ts';
 import {
   hasCleanShutdownFile,
   removeCleanShutdownFile,
@@ -328,7 +329,7 @@ export class LogDirectory {
   }
 
   unlock(): void {
-    this.lock?.release();
+    if (this.lock !== undefined) releaseLock(this.lock, this.env.log);
     this.lock = undefined;
   }
 }

@@ -4,6 +4,7 @@ import type { FileSink } from '../../env/net.ts';
 import { truncateAsync, writeAsync } from '../../env/off-thread.ts';
 import type { ReadableFile } from './file-io.ts';
 import { FileSlices } from './file-slices.ts';
+import { isDiskError } from './log-error.ts';
 
 /** Most that one write takes: a cut, and whoever waits for less, must not wait for more than this. */
 const MAX_WRITE_BYTES = 4 * 1024 * 1024;
@@ -57,7 +58,7 @@ export class RecordFile implements ReadableFile {
 
   constructor(file: DiskFile) {
     this.file = file;
-    this.slices = new FileSlices(this, () => file.close());
+    this.slices = new FileSlices(this, () => this.closeDescriptor());
     this.end = file.size();
     this.writtenBytes = this.end;
     this.fileBytes = this.end;
@@ -220,6 +221,16 @@ export class RecordFile implements ReadableFile {
     if (this.isBusy) return;
     this.slices.closeFile();
     this.tellWaiting();
+  }
+
+  /** Runs during cleanup, also after the disk has failed. A file without a listener has no unsynced records to lose. */
+  private closeDescriptor(): void {
+    try {
+      this.file.close();
+    } catch (error) {
+      if (!isDiskError(error)) throw error;
+      this.listener?.failed(error);
+    }
   }
 
   private dropWaiting(): void {

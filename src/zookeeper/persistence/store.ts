@@ -5,6 +5,7 @@ import { Sequence } from '../../base/sequence.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { removeAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
+import { releaseLock } from '../../storage/release-lock.ts';
 import type { TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { counterOf } from '../../wire/zookeeper/zxid.ts';
 import type { DataTree } from '../tree/data-tree.ts';
@@ -506,6 +507,6 @@ export class Store {
   }
 
   private unlock(): void {
-    for (const lock of this.locks.splice(0)) lock.release();
+    for (const lock of this.locks.splice(0)) releaseLock(lock, this.env.log);
   }
 }

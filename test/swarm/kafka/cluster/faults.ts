@@ -94,7 +94,7 @@ export function restarts(sim: Simulation, servers: readonly BrokerServer[]): Fau
   };
 }
 
-/** One of the log directories fails, or the only one; a restart brings it back. */
+/** One of the log directories fails, or the only one: its writes, or all its calls. A restart brings it back. */
 export function logDirFailures(servers: readonly BrokerServer[], logDirs: readonly string[]): Fault {
   return {
     name: 'log dir failure',
@@ -102,10 +102,12 @@ export function logDirFailures(servers: readonly BrokerServer[], logDirs: readon
       const server = servers[random.below(servers.length)];
       const directory = logDirs[random.below(logDirs.length)];
       if (server === undefined || directory === undefined) return undefined;
-      const { brokenDirectories } = server.host.disk.faults;
-      brokenDirectories.add(directory);
+      const { brokenDirectories, failedDevices } = server.host.disk.faults;
+      const isGone = random.branch(`failed device ${server.name} ${server.life}`).chance(0.5);
+      const failed = isGone ? failedDevices : brokenDirectories;
+      failed.add(directory);
       return () => {
-        brokenDirectories.delete(directory);
+        failed.delete(directory);
         server.kill();
         server.bringUp();
       };
