@@ -52,6 +52,12 @@ const SERVING: readonly Allowance[] = [
   ['kafka/log/record-file', 'truncate', MAKES],
   ['kafka/log/index-file', 'stat open', MAKES],
   ['kafka/log/transaction-index', 'stat', MAKES],
+  ['kafka/log/file-renames', 'stat remove rename', NAMES],
+  [
+    'kafka/log/file-renames',
+    'replaceFile readFile makeDirectory list syncDirectory removeDirectory',
+    'on Windows, a log is renamed file by file in one turn',
+  ],
   ['kafka/log/log-directory', 'rename', NAMES],
   ['kafka/log/local-log', 'stat remove rename', NAMES],
   ['kafka/log/roll-markers', 'open remove', NAMES],

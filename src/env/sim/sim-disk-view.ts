@@ -16,6 +16,8 @@ export class SimDiskView implements Disk {
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
   private readonly trust: Trust = { isLost: false };
+  /** Tracked only for {@link SimDisk.protectsOpenFiles}. */
+  private readonly openFiles = new Map<DiskFile, SimFile>();
 
   constructor(disk: SimDisk, process: SimProcess) {
     this.disk = disk;
@@ -45,7 +47,18 @@ export class SimDiskView implements Disk {
     } else if (mode === 'create') {
       throw new FileSystemError('EEXIST', `${path} exists`);
     }
-    return new SimDiskFile({ path, mode, file, disk: this.disk, process: this.process, trust: this.trust });
+    const { disk, process, trust, openFiles } = this;
+    const opened = new SimDiskFile({ path, mode, file, disk, process, trust, openFiles });
+    if (disk.protectsOpenFiles) openFiles.set(opened, file);
+    return opened;
+  }
+
+  /** Whether `path` is an open file, or a directory that contains one. */
+  private isInUse(path: string, kind: 'file' | 'directory'): boolean {
+    if (this.openFiles.size === 0 || this.tree.stat(path)?.kind !== kind) return false;
+    const open = new Set<SimFile | undefined>(this.openFiles.values());
+    if (kind === 'file') return open.has(this.tree.file(path));
+    return [...this.tree.files(path)].some(([, file]) => open.has(file));
   }
 
   openAsync(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
@@ -99,6 +112,8 @@ export class SimDiskView implements Disk {
 
   private move(source: string, target: string): void {
     const [from, to] = [this.resolve(source), this.resolve(target)];
+    if (this.isInUse(from, 'directory') || this.isInUse(to, 'file'))
+      throw new FileSystemError('EPERM', `an open file prevents renaming ${from} to ${to}`);
     this.beginChange(from);
     this.beginChange(to);
     this.disk.change({ kind: 'rename', from: canonical(from), to: canonical(to) });
@@ -129,6 +144,7 @@ export class SimDiskView implements Disk {
   removeDirectory(given: string): void {
     const path = this.resolve(given);
     if (this.tree.stat(path) === undefined) return;
+    if (this.isInUse(path, 'directory')) throw new FileSystemError('ENOTEMPTY', `a file in ${path} is open`);
     this.beginChange(path);
     this.disk.change({ kind: 'removeDirectory', path: canonical(path) });
   }
@@ -227,6 +243,7 @@ class SimDiskFile implements DiskFile {
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
   private readonly trust: Trust;
+  private readonly openFiles: Map<DiskFile, SimFile>;
   private closed = false;
 
   constructor(parts: {
@@ -236,7 +253,9 @@ class SimDiskFile implements DiskFile {
     disk: SimDisk;
     process: SimProcess;
     trust: Trust;
+    openFiles: Map<DiskFile, SimFile>;
   }) {
+    this.openFiles = parts.openFiles;
     this.trust = parts.trust;
     this.path = parts.path;
     this.mode = parts.mode;
@@ -360,6 +379,7 @@ class SimDiskFile implements DiskFile {
   close(): void {
     if (this.closed) return;
     this.closed = true;
+    this.openFiles.delete(this);
     this.disk.checkDevice(this.path);
   }
 

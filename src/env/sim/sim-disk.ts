@@ -90,6 +90,11 @@ export class SimDisk {
   };
   /** Names keep their case and are found in any case: the default on macOS and Windows. */
   isCaseInsensitive = false;
+  /**
+   * As Node on Windows: an open file cannot be replaced, and a directory that contains one cannot be renamed or deleted. The
+   * file itself can be renamed and unlinked, because libuv opens files with FILE_SHARE_DELETE. Set it before files are opened.
+   */
+  protectsOpenFiles = false;
   tree = new FileTree<SimFile>();
   readonly locks = new Map<string, LockHolder>();
   powerLosses = 0;

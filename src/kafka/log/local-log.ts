@@ -4,6 +4,7 @@ import type { Log } from '../../env/log.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
 import { type FileComputation, runAsync } from './file-io.ts';
 import { FileSuffix, offsetFileName } from './file-names.ts';
+import { renameFileByFile } from './file-renames.ts';
 import type { InBackground } from './index-file.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogContext } from './log-context.ts';
@@ -466,7 +467,11 @@ export class LocalLog {
   rename(name: string): void {
     this.finishSwap();
     const path = `${this.logDir}/${name}`;
-    this.context.env.disk.rename(this.path, path);
+    try {
+      this.context.env.disk.rename(this.path, path);
+    } catch (error) {
+      renameFileByFile(this.context.env.disk, this.logDir, basename(this.path), name, error);
+    }
     this.directoryIsDurable = false;
     this.path = path;
     this.rollMarkers.moved(path);

@@ -12,6 +12,7 @@ import {
 } from './clean-shutdown-file.ts';
 import { type ParsedDirectoryName, parseDirectoryName } from './directory-names.ts';
 import { runAsync, runBlocking } from './file-io.ts';
+import { completeRename } from './file-renames.ts';
 import { LoadProgress } from './load-progress.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogContext } from './log-context.ts';
@@ -128,6 +129,7 @@ export class LogDirectory {
   /** Loads the logs in here, some at a time, recovering them after an unclean shutdown. */
   async load(options: LoadContext): Promise<void> {
     const { env } = this;
+    completeRename(env.disk, this.path);
     const found = this.findLogs();
     const cleanShutdown = hasCleanShutdownFile(env.disk, this.path);
     const recoveryPoints = this.recoveryPoints.read(env.log);

@@ -1,12 +1,15 @@
+import { basename, dirname } from 'node:path';
 import type { Env } from '../../env/env.ts';
 import { listAsync, removeAsync, removeDirectoryAsync, statAsync } from '../../env/off-thread.ts';
 import type { Timer } from '../../env/timers.ts';
 import type { LogDirFailures } from './log-dir-failures.ts';
-import { LogError } from './log-error.ts';
+import { isDiskError, LogError } from './log-error.ts';
 import type { Patience } from './patience.ts';
 
 /** A smaller file is gone at once. */
 const LARGE_BYTES = 1024 * 1024;
+/** How long to wait before retrying a directory that still contains an open file. */
+const RETRY_MS = 1000;
 
 export interface Removal {
   readonly logDir: string;
@@ -30,6 +33,7 @@ export class Removals {
   private readonly patience: Patience;
   private readonly waiting = new Map<() => void, Timer>();
   private readonly queues = new Map<string, Promise<void>>();
+  private isFinishing = false;
 
   constructor(env: Env, failures: LogDirFailures, patience: Patience) {
     this.env = env;
@@ -54,6 +58,7 @@ export class Removals {
 
   /** Does now what waits, at shutdown; resolves when all of it is gone. */
   async finish(): Promise<void> {
+    this.isFinishing = true;
     for (const [begin, timer] of [...this.waiting]) {
       timer.cancel();
       begin();
@@ -89,7 +94,16 @@ export class Removals {
       if (((await statAsync(disk, each))?.size ?? 0) >= LARGE_BYTES) await this.remove(logDir, each);
     }
     if (this.failures.isOffline(logDir)) return;
-    await removeDirectoryAsync(disk, path);
-    log.info(`Removed ${path}`);
+    try {
+      await removeDirectoryAsync(disk, path);
+      log.info(`Removed ${path}`);
+    } catch (error) {
+      // Windows and NFS keep a deleted file in its directory until it is closed.
+      if (!isDiskError(error) || (error.code !== 'ENOTEMPTY' && error.code !== 'EBUSY')) throw error;
+      log.debug(`${path} is removed later: a file in it is still open`);
+      // At shutdown it is left for the next start.
+      if (this.isFinishing) return;
+      this.schedule({ logDir, directory: () => dirname(path), names: [basename(path)], delayMs: RETRY_MS });
+    }
   }
 }

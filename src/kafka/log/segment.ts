@@ -8,6 +8,7 @@ import { CorruptBatchError } from '../../wire/kafka/records/errors.ts';
 import { scanBatches, scanHeaders } from './batch-scan.ts';
 import { type FileComputation, type ReadableFile, runBlocking } from './file-io.ts';
 import { FileSuffix, offsetFileName } from './file-names.ts';
+import { renameSegmentFile } from './file-renames.ts';
 import type { FileSlices } from './file-slices.ts';
 import type { InBackground, IndexFile } from './index-file.ts';
 import type { LogConfig } from './log-config.ts';
@@ -510,7 +511,7 @@ export class LogSegment {
     this.indexSuffix = suffix;
     for (const [index, path] of from.entries()) {
       if (this.context.disk.stat(path) === undefined) continue;
-      this.context.disk.rename(path, this.path(SUFFIXES[index] ?? ''));
+      renameSegmentFile(this.context.disk, this.context.random, path, this.path(SUFFIXES[index] ?? ''));
     }
     this.tellPaths();
   }

@@ -8,6 +8,7 @@ import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
 import { batchesOf, compactedConfig, describeRecord, keyedBatch } from '../../../support/compaction.ts';
+import { withFileSystem } from '../../../support/file-systems.ts';
 import { endMarker } from '../../../support/log-batches.ts';
 import { loadedManager } from '../../../support/log-env.ts';
 
@@ -127,7 +128,7 @@ describe('compaction and crashes', () => {
       let cleaned = 0;
       for (const seed of SEEDS) {
         const sim = new Simulation({ seed });
-        const host = sim.host('broker');
+        const host = withFileSystem(sim.host('broker'), seed);
         const random = sim.random.fork();
         await sim.run(async () => {
           let manager = await manage(host.env);

@@ -9,6 +9,7 @@ import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { batchesIn, type RecordBatch } from '../../../../src/wire/kafka/records/batch.ts';
 import { readEndTransactionMarker } from '../../../../src/wire/kafka/records/control.ts';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
+import { withFileSystem } from '../../../support/file-systems.ts';
 import { endMarker, testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logConfig } from '../../../support/log-env.ts';
 
@@ -147,7 +148,7 @@ describe('log after a crash', () => {
     it(`keeps a prefix of what was appended, and all that was flushed (${end})`, async () => {
       for (const seed of SEEDS) {
         const sim = new Simulation({ seed });
-        const host = sim.host('broker');
+        const host = withFileSystem(sim.host('broker'), seed);
         const random = sim.random.fork();
         await sim.run(async () => {
           const manager = await manage(host.env);

@@ -4,6 +4,7 @@ import type { Env } from '../../../../src/env/env.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
+import { withFileSystem } from '../../../support/file-systems.ts';
 import { replicaManagerOptions } from '../../../support/kafka/replicas.ts';
 import { testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logConfig } from '../../../support/log-env.ts';
@@ -55,13 +56,18 @@ describe('a topic that is made again while the old one of its name is removed', 
   });
   after(() => stopIgnoring());
 
-  for (const end of ['kill', 'crash'] as const) {
-    it(`has none of its offsets, whichever call to the disk a ${end} comes within`, async () => {
+  for (const [end, platform] of [
+    ['kill', 'Linux'],
+    ['crash', 'Linux'],
+    ['kill', 'Windows'],
+    ['crash', 'Windows'],
+  ] as const) {
+    it(`has none of its offsets, whichever call to the disk a ${end} comes within, on ${platform}`, async () => {
       const met = new Set<string>();
       let isOver = false;
       for (let calls = 0; !isOver; calls++) {
         const sim = new Simulation({ seed: calls });
-        const host = sim.host('broker');
+        const host = withFileSystem(sim.host('broker'), platform);
         await sim.run(async () => {
           const logs = await load(host.env);
           const replicas = new ReplicaManager(host.env, replicaManagerOptions(1, logs));
