@@ -45,6 +45,14 @@ const LOCAL_FILE_SYSTEMS = new Set([
   0x794c7630, // overlayfs
 ]);
 
+/** macOS and the BSDs have no fixed numbers for file system types, so only the type of the root counts as local there. */
+export function isOnLocalFileSystem(path: string, platform: NodeJS.Platform): boolean {
+  // Windows reports no type. It has no kernel lock here either, so a lock of another machine is always watched.
+  if (platform === 'win32') return true;
+  const { type } = fs.statfsSync(path);
+  return platform === 'linux' ? LOCAL_FILE_SYSTEMS.has(type) : type === fs.statfsSync('/').type;
+}
+
 /** What this process holds, by file. */
 const held = new Map<string, HeldLock>();
 
@@ -78,7 +86,7 @@ function take(path: string, descriptor: number, onLost: () => void, rules: LockR
   const kernel = rules.kernelLock(descriptor);
   if (kernel === 'busy' || held.has(identity)) return undefined;
   const isKept = kernel === 'taken';
-  const isLocal = process.platform !== 'linux' || LOCAL_FILE_SYSTEMS.has(fs.statfsSync(path).type);
+  const isLocal = isOnLocalFileSystem(path, process.platform);
   const found = readText(path) ?? '';
   const holder = parseHolder(found);
   if (holder !== undefined && !hasLetGo(holder, isKept, isLocal)) {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { tryKernelLock } from '../../../src/env/node/kernel-lock.ts';
 import { NodeDisk } from '../../../src/env/node/node-disk.ts';
-import { type LockRules, lockDirectory } from '../../../src/env/node/node-disk-lock.ts';
+import { isOnLocalFileSystem, type LockRules, lockDirectory } from '../../../src/env/node/node-disk-lock.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 
@@ -58,6 +58,11 @@ describe('the lock of a directory', () => {
     const [answer] = (await once(child.stdout, 'data')) as [Buffer];
     return { child, answer: answer.toString().trim() };
   }
+
+  it('counts only the file system type of the root as local on macOS', { skip: !isLinux }, () => {
+    assert.equal(isOnLocalFileSystem('/', 'darwin'), true);
+    assert.equal(isOnLocalFileSystem('/proc', 'darwin'), false);
+  });
 
   it('is refused while this process has it, and free after release; the file stays, as it does with Apache', () => {
     const lock = disk.lock(directory);
