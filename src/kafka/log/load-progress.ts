@@ -2,6 +2,7 @@ import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { FileSuffix, offsetOfFileName } from './file-names.ts';
 
+const FIRST_REPORT_MS = 1000;
 const INTERVAL_MS = 5000;
 const MEGABYTE = 1024 * 1024;
 
@@ -10,7 +11,7 @@ export class LoadProgress {
   private readonly env: Env;
   private readonly logDir: string;
   private readonly startedMs: number;
-  private readonly timer: Timer;
+  private timer: Timer;
   private logs = { done: 0, total: 0 };
   private segments = { done: 0, total: 0 };
   private bytes = { done: 0, total: 0 };
@@ -19,7 +20,10 @@ export class LoadProgress {
     this.env = env;
     this.logDir = logDir;
     this.startedMs = env.clock.monotonicMs();
-    this.timer = env.timers.every(INTERVAL_MS, () => this.tell());
+    this.timer = env.timers.after(FIRST_REPORT_MS, () => {
+      this.tell();
+      this.timer = env.timers.every(INTERVAL_MS, () => this.tell());
+    });
   }
 
   /** A log is to be loaded; what lies from its recovery point on is to be checked. */
@@ -51,7 +55,8 @@ export class LoadProgress {
 
   private tell(): void {
     const seconds = Math.round((this.env.clock.monotonicMs() - this.startedMs) / 1000);
-    this.env.log.info(
+    // Recovery after a crash is shown at the default level of `streamkeeper start`.
+    this.env.log[this.segments.total > 0 ? 'warn' : 'info'](
       `Loading ${this.logDir} for ${seconds} s: ${this.logs.done} of ${this.logs.total} logs, ` +
         `${this.segments.done} of ${this.segments.total} segments recovered, ` +
         `${inMegabytes(this.bytes.done)} of ${inMegabytes(this.bytes.total)} MB`,
