@@ -1,6 +1,7 @@
 import type { Int64 } from '../../../src/base/int64.ts';
 import { type TopicPartition, topicPartitionKey } from '../../../src/kafka/log/topic-partition.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import { batchesOf } from '../../../src/wire/kafka/records/batch.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';
 import { Fetch, ListOffsets, OffsetFetch } from '../../support/kafka/pairs.ts';
 import type { ClientHistory, SeenRecord } from './observation.ts';
@@ -42,7 +43,7 @@ export class SwarmReader {
     target: TopicPartition,
     fetchOffset: number,
     limits: FetchLimits,
-  ): Promise<Fetched | 'outOfRange' | undefined> {
+  ): Promise<(Fetched & { readonly batchesEnd: number }) | 'outOfRange' | undefined> {
     const { history, route, name: reader } = this;
     const { topic, partition: index } = target;
     const partition = topicPartitionKey(target);
@@ -74,14 +75,14 @@ export class SwarmReader {
     const records = recordsIn(answer.records).filter(({ offset }) => offset >= fetchOffset);
     const seen = { reader, broker, partition, fetchOffset, highWatermark, isCompacted, records, invokedAt };
     history.record({ kind: 'fetched', ...seen });
-    return { highWatermark, records };
+    const batchesEnd = batchesOf(answer.records ?? Buffer.alloc(0)).at(-1)?.nextOffset ?? fetchOffset;
+    return { highWatermark, records, batchesEnd };
   }
 
   /** Everything in a partition; tries until it is there, at least up to an offset that is known to be committed. */
   async readWhole(target: TopicPartition, atLeast = 0): Promise<Fetched> {
     const records: SeenRecord[] = [];
-    for (;;) {
-      const from = nextOffset(records, 0);
+    for (let from = 0; ; ) {
       const fetched = await this.fetch(target, from, { maxWaitMs: 10, maxBytes: 65_536 });
       // A new leader's high watermark may be behind for a moment.
       if (fetched === undefined || fetched === 'outOfRange' || fetched.highWatermark < atLeast) {
@@ -89,7 +90,10 @@ export class SwarmReader {
         continue;
       }
       records.push(...fetched.records);
-      if (nextOffset(records, 0) < fetched.highWatermark && fetched.records.length > 0) continue;
+      // As a consumer does, continue after the last batch: compaction may have removed its last records.
+      const hasAdvanced = fetched.batchesEnd > from;
+      from = fetched.batchesEnd;
+      if (hasAdvanced && from < fetched.highWatermark) continue;
       const { highWatermark } = fetched;
       const isCompacted = this.isCompacted(target.topic);
       const partition = topicPartitionKey(target);
