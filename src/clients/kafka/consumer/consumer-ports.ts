@@ -16,7 +16,7 @@ export interface ConsumerContext {
   drive(delayMs?: number): void;
   /** Something may be there for who waits for records. */
   wake(): void;
-  /** Who asks for records next is told of this. `topic` is given when the error concerns only that topic. */
+  /** The next read rejects with this error. `topic` is given when the error concerns only that topic. */
   fail(error: unknown, topic?: string): void;
   /** What is known of the cluster is outdated. */
   refreshMetadata(): void;
