@@ -9,9 +9,10 @@ const DEFAULT_SEEDS_OF_GUARDS = 2000;
 const DEFAULT_STEPS = 10_000;
 
 const names = makeSystems().map(({ name }) => name);
-export const usage = `usage: npm run sim -- [--system ${[...new Set(names.map((name) => name.split('-')[0]))].join('|')}|all] [--seed N] [--seeds K] [--steps M]
+export const usage = `usage: npm run sim -- [--system ${[...new Set(names.map((name) => name.split('-')[0]))].join('|')}|servers|all] [--seed N] [--seeds K] [--steps M]
                       [--without GUARD]... [--guards] [--calls N,...] [--bail] [--jobs J] [--verbose]
-  --system   whose servers are simulated (${names.join(', ')}; a first word takes all that begin with it); default all
+  --system   whose servers are simulated (${names.join(', ')}; a first word takes all that begin with it);
+             servers leaves out the systems that check a client library; default all
   --seed     the first seed; alone, the only one
   --seeds    how many seeds, from --seed (or 1) on; default ${DEFAULT_SEEDS}, with --guards ${DEFAULT_SEEDS_OF_GUARDS}
   --steps    events for which load and faults go on, before the faults stop and all has to settle; default ${DEFAULT_STEPS}
@@ -55,11 +56,14 @@ function integer(name: string, text: string | undefined, fallback: number, least
   return value;
 }
 
-/** The systems that `--system` means. */
+/** Systems that check a client library. `--system servers` selects all others. */
+const CLIENT_SYSTEM = /^(?:clients|recipes|kafka-handlers|kafka-transforms)/;
+
+/** The systems that `--system` selects. */
 export function choose(system: string, without: readonly string[]): readonly SimulatedSystem[] {
-  return makeSystems(without).filter(
-    ({ name }) => system === 'all' || name === system || name.startsWith(`${system}-`),
-  );
+  const all = makeSystems(without);
+  if (system === 'servers') return all.filter(({ name }) => !CLIENT_SYSTEM.test(name));
+  return all.filter(({ name }) => system === 'all' || name === system || name.startsWith(`${system}-`));
 }
 
 function readGuards(given: readonly string[]): string[] {
@@ -94,7 +98,7 @@ export function readOptions(args: readonly string[]): Options | undefined {
   const { system, verbose, guards } = values;
   const without = readGuards(values.without);
   if (choose(system, []).length === 0) {
-    throw new UsageError(`--system ${system}: there are ${names.join(', ')}, and all`);
+    throw new UsageError(`--system ${system}: there are ${names.join(', ')}, servers and all`);
   }
   const chosen = choose(system, without);
   if (chosen.length === 0) {

@@ -13,6 +13,14 @@ describe('the command line of the simulation', () => {
     );
   });
 
+  it('selects the server systems by one name', () => {
+    const names = readOptions(['--system', 'servers'])?.chosen.map(({ name }) => name) ?? [];
+
+    for (const name of ['kafka', 'kafka-cluster', 'zookeeper-ensemble'])
+      assert.ok(names.includes(name), name);
+    for (const name of ['recipes', 'kafka-handlers', 'clients-run']) assert.ok(!names.includes(name), name);
+  });
+
   it('refuses rules that there are not, and names those that there are', () => {
     assert.throws(
       () => readOptions(['--without', 'luck']),
