@@ -1,3 +1,4 @@
+import type { Env } from '../../../../src/env/env.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { SupervisedServer } from '../../../../src/env/sim/supervised-server.ts';
 import type { CoordinatorGuards } from '../../../../src/kafka/coordinator/guards.ts';
@@ -10,6 +11,7 @@ import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import type { LeaderAndIsrRequest } from '../../../../src/wire/kafka/messages/04-leader-and-isr.ts';
 import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../../src/zookeeper/index.ts';
+import type { SecurityConfig } from '../../../../src/zookeeper/server/security/security-config.ts';
 import { AppliedTxns } from '../../zookeeper/applied-txns.ts';
 import { ServerWatch } from '../../zookeeper/server-watch.ts';
 import { ensembleConfig, STANDALONE } from '../../zookeeper/topology.ts';
@@ -39,6 +41,14 @@ export interface BrokerChanges {
   readonly shareGuards?: Partial<ShareGuards>;
   /** Stands before every request to a life of a broker. */
   readonly listener?: (broker: number, life: number) => RequestInterceptor;
+  /** Runs before each start of a broker, and may write the files that its settings name. */
+  readonly prepare?: (env: Env, broker: number) => PreparedBroker;
+  readonly zooKeeperSecurity?: SecurityConfig;
+}
+
+export interface PreparedBroker {
+  readonly settings: Readonly<Record<string, string>>;
+  readonly systemProperties: ReadonlyMap<string, string>;
 }
 
 export interface ServerParts {
@@ -53,7 +63,7 @@ export class ZooKeeperServers {
   readonly servers: readonly SupervisedServer<RunningZooKeeperServer>[];
   private readonly watches = new Map<string, ServerWatch>();
 
-  constructor({ sim, shape }: ServerParts, tap: ZooKeeperTap) {
+  constructor({ sim, shape }: ServerParts, tap: ZooKeeperTap, security: SecurityConfig = {}) {
     const topology = { ...STANDALONE, participants: shape.zooKeepers };
     const applied = new AppliedTxns();
     this.servers = Array.from({ length: shape.zooKeepers }, (_, index) => {
@@ -76,6 +86,7 @@ export class ZooKeeperServers {
               snapCount: 500,
               preAllocSizeBytes: 65_536,
               ...ensembleConfig(topology, index + 1),
+              ...security,
             },
             { observer: watch.observer },
           );
@@ -147,7 +158,10 @@ export class Brokers {
         const failure = new Promise<unknown>((resolve) => {
           fail = resolve;
         });
-        const broker = await startBroker(env, loadBrokerConfig(this.configOf(id)).config, {
+        const prepared = this.changes.prepare?.(env, id);
+        const { config } = loadBrokerConfig(this.configOf(id, prepared?.settings));
+        const broker = await startBroker(env, config, {
+          ...(prepared && { systemProperties: prepared.systemProperties }),
           onFatal: (reason) => fail(reason),
           replicationGuards: guards,
           coordinatorGuards,
@@ -200,7 +214,7 @@ export class Brokers {
     }
   }
 
-  private configOf(id: number) {
+  private configOf(id: number, prepared: PreparedBroker['settings'] = {}) {
     const { shape } = this.parts;
     const zooKeepers = Array.from({ length: shape.zooKeepers }, (_, index) => `zk${index + 1}:${ZK_PORT}`);
     const properties: Record<string, string> = {
@@ -233,6 +247,7 @@ export class Brokers {
       ...(shape.durability === 'machines fall, each record flushed'
         ? { 'log.flush.interval.messages': '1' }
         : {}),
+      ...prepared,
       ...this.changes.settings,
     };
     return Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the simulation' }));

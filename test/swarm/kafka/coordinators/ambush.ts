@@ -23,13 +23,15 @@ const WITHIN_MS = 6;
 /** A broker falls, stands still or is cut off in the milliseconds behind such a request, which faults at any time seldom meet. */
 export class Ambush {
   struck = 0;
-  private readonly stage: Stage;
+  private readonly stage: Pick<Stage, 'sim' | 'isCalm'>;
+  private readonly apiKeys: ReadonlySet<number>;
   private readonly brokers: Brokers;
   private readonly random: SimRandom;
   private readonly chance: number;
   private isUnderWay = false;
 
-  constructor(stage: Stage, brokers: Brokers) {
+  constructor(stage: Pick<Stage, 'sim' | 'isCalm'>, brokers: Brokers, apiKeys = PREY) {
+    this.apiKeys = apiKeys;
     this.stage = stage;
     this.brokers = brokers;
     this.random = stage.sim.random.branch('ambush');
@@ -38,7 +40,7 @@ export class Ambush {
 
   sawRequest(broker: number, apiKey: number): void {
     const { random, stage } = this;
-    if (this.isUnderWay || !PREY.has(apiKey) || !random.chance(this.chance)) return;
+    if (this.isUnderWay || !this.apiKeys.has(apiKey) || !random.chance(this.chance)) return;
     this.isUnderWay = true;
     stage.sim.schedule(random.between(0, WITHIN_MS), `ambush of broker${broker}`, () => {
       if (stage.isCalm) return;

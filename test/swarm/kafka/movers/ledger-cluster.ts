@@ -76,7 +76,7 @@ export class LedgerCluster {
   isFeeding = false;
   private readonly shape: ClusterShape;
   private readonly random: SimRandom;
-  private readonly tap: ZooKeeperTap;
+  readonly tap: ZooKeeperTap;
   private readonly durability = new Durability((partition) => {
     throw new InvariantViolation('durability', `${partition} is led by a replica that may lack records`);
   });
@@ -100,7 +100,7 @@ export class LedgerCluster {
     const { names } = this;
     this.tap = new ZooKeeperTap(names, tell);
     const parts = { sim, shape, names, tell };
-    this.zooKeepers = new ZooKeeperServers(parts, this.tap);
+    this.zooKeepers = new ZooKeeperServers(parts, this.tap, changes.zooKeeperSecurity);
     this.brokers = new Brokers(parts, { ...changes, settings: { ...SETTINGS, ...changes.settings } });
   }
 
