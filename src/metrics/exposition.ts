@@ -1,8 +1,11 @@
 import type { Registry } from 'prom-client';
 import { getOrPut } from '../base/get-or-put.ts';
+import { lazyImport } from '../base/lazy-import.ts';
 import { Pace } from '../base/pace.ts';
 import type { Timers } from '../env/timers.ts';
 import type { MetricFamily, MetricSource, Sample } from './families.ts';
+
+const importRegistry = lazyImport(() => import('prom-client/lib/registry.js'));
 
 export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
@@ -19,7 +22,7 @@ export async function renderMetrics(
   timers: Pick<Timers, 'soon'>,
   sources: readonly MetricSource[],
 ): Promise<Buffer[]> {
-  const { default: Registry } = await import('prom-client/lib/registry.js');
+  const { default: Registry } = await importRegistry();
   await Promise.all(sources.map((source) => source.prepareMetrics?.()));
   const byName = new Map<string, MetricFamily[]>();
   for (const source of sources) {

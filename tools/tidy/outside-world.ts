@@ -76,6 +76,8 @@ const EXEMPTIONS: readonly Exemption[] = [
   { path: /^src\/embedded\//, code: /^process\./, modules: [] },
   // It runs in a browser, where there is no `env`.
   { path: /^src\/console\/page\//, code: /^(?!process\.|console\.)/, modules: [] },
+  // Modules are loaded from the real file system, whatever `env` is.
+  { path: /^src\/base\/lazy-import\.ts$/, code: /(?!)/, modules: ['fs'] },
   // The program of a codec lies as a file in its package.
   { path: /^src\/wire\/kafka\/records\/zstd-program\.ts$/, code: /(?!)/, modules: ['fs', 'module'] },
 ];

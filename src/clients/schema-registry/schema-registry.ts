@@ -1,3 +1,4 @@
+import { lazyImport } from '../../base/lazy-import.ts';
 import type { Env } from '../../env/env.ts';
 import { AnswerCache } from './answer-cache.ts';
 import {
@@ -28,9 +29,9 @@ const MOST_REFERENCES = 500;
 
 /** Each with its library, when the first schema of its kind comes. */
 const COMPILERS: Readonly<Record<SchemaType, () => Promise<Compile>>> = {
-  AVRO: async () => (await import('./avro/avro-format.ts')).compileAvro,
-  PROTOBUF: async () => (await import('./protobuf/protobuf-format.ts')).compileProtobuf,
-  JSON: async () => (await import('./json/json-format.ts')).compileJsonSchema,
+  AVRO: lazyImport(async () => (await import('./avro/avro-format.ts')).compileAvro),
+  PROTOBUF: lazyImport(async () => (await import('./protobuf/protobuf-format.ts')).compileProtobuf),
+  JSON: lazyImport(async () => (await import('./json/json-format.ts')).compileJsonSchema),
 };
 
 function subjectPath(subject: string): string {

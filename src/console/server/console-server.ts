@@ -1,4 +1,5 @@
 import { addressOf } from '../../base/address.ts';
+import { lazyImport } from '../../base/lazy-import.ts';
 import type { Env } from '../../env/env.ts';
 import { readBuilt } from '../../env/node/package-file.ts';
 import { type HttpRequest, type HttpResponse, HttpServer } from '../../http/http-server.ts';
@@ -7,6 +8,10 @@ import type { ConsoleOptions } from './console-options.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import { admit, checkToken, SAFE_HEADERS } from './guard.ts';
 import { json } from './json-answer.ts';
+
+/** It imports the clients and every area. */
+const DISPATCHER_FILES = 48;
+const importDispatcher = lazyImport(() => import('./dispatcher.ts'), DISPATCHER_FILES);
 
 const LONGEST_CALL_MS = 120_000;
 /** Connections are counted, and whoever has one need not have shown a token. */
@@ -33,7 +38,13 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
   checkToken(host, token);
   let loading: Promise<Dispatcher> | undefined;
   const dispatcher = () => {
-    loading ??= import('./dispatcher.ts').then((late) => new late.Dispatcher(env, options));
+    loading ??= importDispatcher().then(
+      (late) => new late.Dispatcher(env, options),
+      (error: unknown) => {
+        loading = undefined;
+        throw error;
+      },
+    );
     return loading;
   };
 

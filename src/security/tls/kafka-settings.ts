@@ -4,6 +4,7 @@ import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
 import type { KeyManager, TlsSide } from './choose-key.ts';
 import {
   blaming,
+  importStoreReaders,
   isPem,
   listOf,
   loadIdentity,
@@ -109,7 +110,7 @@ async function identityOf(
   needs(chain, key);
   checkStore(store, key);
   if (key.value !== undefined) {
-    const { readPemIdentity, readPemKey } = await import('./read-stores.ts');
+    const { readPemIdentity, readPemKey } = await importStoreReaders();
     const opened = blaming(store, key, () => readPemKey(key.value ?? '', store.keyPassword.value));
     return blaming(store, chain, () => readPemIdentity(opened, chain.value ?? ''));
   }
@@ -129,7 +130,7 @@ async function trustedOf({ disk }: Pick<Env, 'disk'>, get: Settings): Promise<st
   const inline = get('ssl.truststore.certificates');
   checkStore(store, inline);
   if (inline.value !== undefined) {
-    const { readPemCertificates } = await import('./read-stores.ts');
+    const { readPemCertificates } = await importStoreReaders();
     return blaming(store, inline, () => readPemCertificates(inline.value ?? ''));
   }
   return store.location.value === undefined ? undefined : loadTrusted(disk, store, true);

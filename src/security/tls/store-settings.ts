@@ -1,10 +1,13 @@
 /** What Kafka's and ZooKeeper's settings of stores have in common. The readers are loaded when a store is named. */
 import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { lazyImport } from '../../base/lazy-import.ts';
 import type { Disk } from '../../env/disk.ts';
 import { openAsync, statAsync } from '../../env/off-thread.ts';
 import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
 import type { KeyManager, TlsSide } from './choose-key.ts';
 import { StoreError } from './store.ts';
+
+export const importStoreReaders = lazyImport(() => import('./read-stores.ts'));
 
 /** Twenty times the roots that a system believes. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
@@ -97,7 +100,7 @@ export async function loadIdentity(
 ): Promise<TlsIdentity | undefined> {
   const pem = isPem(store.type);
   const bytes = await readNamedFile(disk, store.location);
-  const { readKeyStore, readPemIdentity, readPemKey } = await import('./read-stores.ts');
+  const { readKeyStore, readPemIdentity, readPemKey } = await importStoreReaders();
   const [password = '', keyPassword] = [store.password.value, store.keyPassword.value];
   return blaming(store, store.location, () =>
     pem
@@ -109,7 +112,7 @@ export async function loadIdentity(
 export async function loadTrusted(disk: Disk, store: StoreSettings, trustsOwn: boolean): Promise<string[]> {
   const pem = isPem(store.type);
   const bytes = await readNamedFile(disk, store.location);
-  const { readPemCertificates, readTrustStore } = await import('./read-stores.ts');
+  const { readPemCertificates, readTrustStore } = await importStoreReaders();
   return blaming(store, store.location, () =>
     pem ? readPemCertificates(bytes) : readTrustStore(bytes, { password: store.password.value, trustsOwn }),
   );

@@ -1,4 +1,5 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { lazyImport } from '../../../base/lazy-import.ts';
 import type { Env } from '../../../env/env.ts';
 import { withLogger } from '../../../env/log.ts';
 import type { ProcessFacts } from '../../../env/process-facts.ts';
@@ -8,6 +9,8 @@ import type { Observed } from '../../../metrics/routes.ts';
 import { METRICS_LISTENER, metricsAddress } from '../config/metrics-listener.ts';
 import { RequestCounts } from './request-counts.ts';
 import type { ServingMetrics, ServingParts } from './serving-metrics.ts';
+
+const importServingMetrics = lazyImport(() => import('./serving-metrics.ts'));
 
 /** With the numbers of Apache's `BrokerState`. */
 const PHASES = {
@@ -87,7 +90,7 @@ export class BrokerStatus implements Observed, MetricSource {
   }
 
   async prepareMetrics(): Promise<void> {
-    const { ServingMetrics } = await import('./serving-metrics.ts');
+    const { ServingMetrics } = await importServingMetrics();
     if (this.parts === undefined) return;
     this.serving ??= new ServingMetrics(this.env, this.parts, this.requests, this.process);
     await this.serving.prepareMetrics();

@@ -1,3 +1,4 @@
+import { lazyImport } from '../../../base/lazy-import.ts';
 import type { BrokerSecurity } from '../../../clients/kafka/network/broker-security.ts';
 import type { Env } from '../../../env/env.ts';
 import type { TlsSession } from '../../../env/net.ts';
@@ -17,6 +18,8 @@ import {
   loadListenerTls,
   tlsWarnings,
 } from './listener-tls.ts';
+
+const importPrincipalMapper = lazyImport(() => import('../../../security/tls/principal-mapper.ts'));
 
 const MAPPING_RULES = 'ssl.principal.mapping.rules';
 
@@ -128,7 +131,7 @@ export class ListenerGuard {
     await checkOwnHandshake(env, this.tls);
     const rules = source.setting(MAPPING_RULES);
     if (role.securityProtocol !== 'SSL' || rules === 'DEFAULT') return;
-    const { principalMapper } = await import('../../../security/tls/principal-mapper.ts');
+    const { principalMapper } = await importPrincipalMapper();
     this.userOfSubject = principalMapper(rules, source.nameOf(MAPPING_RULES));
   }
 }

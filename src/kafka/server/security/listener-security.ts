@@ -1,10 +1,13 @@
 import { assert } from '../../../base/assert.ts';
+import { lazyImport } from '../../../base/lazy-import.ts';
 import { BrokerConnection } from '../../../clients/kafka/network/broker-connection.ts';
 import type { VersionsAnswer } from '../../api/18-api-versions.ts';
 import type { Dial } from '../broker-link.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { Entrance } from '../socket-server.ts';
 import type { SecuredListeners, SecurityParts } from './secured-listeners.ts';
+
+const importSecuredListeners = lazyImport(() => import('./secured-listeners.ts'));
 
 /** TLS and SASL of one broker, coming and going. Their code is loaded with the first listener that has either. */
 export class ListenerSecurity {
@@ -73,7 +76,7 @@ export class ListenerSecurity {
     const isPlain = endpoints.every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
     if (isPlain && this.secured === undefined) return Promise.resolve();
     const done = this.tail.then(async () => {
-      this.secured ??= new (await import('./secured-listeners.ts')).SecuredListeners(this.parts, config);
+      this.secured ??= new (await importSecuredListeners()).SecuredListeners(this.parts, config);
       try {
         await action(this.secured);
       } finally {

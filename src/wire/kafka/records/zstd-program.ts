@@ -1,6 +1,7 @@
-import { closeSync, openSync, readFileSync, realpathSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, sep } from 'node:path';
+import { checkFreeDescriptors } from '../../../base/lazy-import.ts';
 
 const PACKAGE = '@bokuweb/zstd-wasm';
 /** What a program may keep. It takes several times what it packs or unpacks, and its memory never shrinks. */
@@ -42,7 +43,7 @@ export function useZstd<T>(action: (library: Library) => T): T {
 
 function start(): { library: Library; loader: Loader } {
   // Throws EMFILE if no descriptor is free. Node's resolver would report a missing package instead, and cache that.
-  closeSync(openSync(new URL(import.meta.url), 'r'));
+  checkFreeDescriptors(1);
   // All of the package anew, as each of its modules refers to the program that it was loaded for.
   const load = createRequire(import.meta.url);
   // Node 20 leaves links unresolved when the last file that it looked at was a pipe, and would load the modules twice.
