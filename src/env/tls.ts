@@ -37,9 +37,17 @@ export interface TlsConnectOptions {
   readonly host: string;
   /** What of the server's certificate has to hold: that it is believed and names `host`, that it is believed, or nothing. */
   readonly verifies: 'host' | 'chain' | 'nothing';
-  /** An IP address that the certificate may name instead of `host`. */
+  /** Another address of the server, an IP address or a name, that the certificate may name instead of `host`. */
   readonly address?: string | undefined;
+  /** Opens another connection to the same server, for contexts that need trial connections. */
+  readonly reconnect?: (() => Promise<Connection>) | undefined;
   readonly timeoutMs: number;
+}
+
+export interface TlsProbe {
+  readonly connection: Connection;
+  /** The names (DER) of the CAs whose certificates the server has requested. */
+  readonly authorities: readonly Buffer[];
 }
 
 /**
@@ -49,6 +57,8 @@ export interface TlsConnectOptions {
 export interface TlsContext {
   accept(connection: Connection, options: TlsAcceptOptions): Promise<Connection>;
   connect(connection: Connection, options: TlsConnectOptions): Promise<Connection>;
+  /** As `connect`, and reads the server's certificate request. The connection is slower than one of `connect`. */
+  probe?(connection: Connection, options: TlsConnectOptions): Promise<TlsProbe>;
 }
 
 export interface Tls {

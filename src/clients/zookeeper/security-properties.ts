@@ -121,7 +121,7 @@ async function readHandshake(env: Env, properties: Properties): Promise<LoadedTl
   try {
     const shakeHands =
       checksHost && acceptsAddress
-        ? hostOrAddressHandshake(env, settings)
+        ? hostOrAddressHandshake(env, settings, flagOf(properties, `${PREFIX}allowReverseDnsLookup`) === true)
         : handshakeOf(env, settings, checksHost ? 'host' : 'chain');
     return { shakeHands, hasKey: settings.identity !== undefined };
   } catch (error) {

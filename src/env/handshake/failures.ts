@@ -48,7 +48,6 @@ export function alerted(peer: Role, alert: number, isFirst: boolean): TlsError {
     name === undefined
       ? 'its log says why'
       : 'it wants a certificate that is valid and signed by something that it trusts';
-  // Java's client withholds a certificate whose CA the server does not list. Node does not expose that list.
   const isPresented = peer === 'server' && alert === ALERT.certificateUnknown;
   const alternative = isPresented ? '; if client certificates are optional there, remove the key store' : '';
   return new TlsError(

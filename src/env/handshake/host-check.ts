@@ -10,7 +10,7 @@ function bare(host: string): string {
   return host.replace(/^\[(.*)\]$/, '$1').replace(/%.*$|\.$/, '');
 }
 
-function isAddress(host: string): boolean {
+export function isAddress(host: string): boolean {
   return IPV4.test(host) || (/^[\da-f:.]+$/i.test(host) && URL.canParse(`tcp://[${host}]`));
 }
 

@@ -12,12 +12,12 @@ export interface Peekable extends Connection {
 }
 
 /** What `handshake` comes to, or a timeout, for which the connection is destroyed. */
-export function inTime(
+export function inTime<T>(
   timers: Timers,
   connection: Connection,
   { peer, timeoutMs }: { readonly peer: Role; readonly timeoutMs: number },
-  handshake: Promise<Connection>,
-): Promise<Connection> {
+  handshake: Promise<T>,
+): Promise<T> {
   return new Promise((resolve, reject) => {
     const giveUp = (): void => {
       reject(timedOut(peer, timeoutMs));

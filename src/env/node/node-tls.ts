@@ -7,9 +7,10 @@ import { faultOfHost, serverNameOf } from '../handshake/host-check.ts';
 import { acceptByFirstByte, inTime } from '../handshake/opening.ts';
 import { Relay } from '../handshake/relay.ts';
 import type { Connection } from '../net.ts';
-import type { Tls, TlsAcceptOptions, TlsConnectOptions, TlsContext, TlsSettings } from '../tls.ts';
+import type { Tls, TlsAcceptOptions, TlsConnectOptions, TlsContext, TlsProbe, TlsSettings } from '../tls.ts';
 import { NodeConnection } from './node-connection.ts';
 import { nodeTimers } from './node-timers.ts';
+import { probeHandshake } from './tls-certificate-request.ts';
 import { faultOfTrust, type Side, shakeHands, unusable } from './tls-handshake.ts';
 
 /** TLS by the OpenSSL that is in Node. */
@@ -48,6 +49,11 @@ class NodeTlsContext implements TlsContext {
 
   connect(connection: Connection, options: TlsConnectOptions): Promise<Connection> {
     const handshake = shakeHands(connection, this.asClient(options));
+    return inTime(nodeTimers, connection, { peer: 'server', timeoutMs: options.timeoutMs }, handshake);
+  }
+
+  probe(connection: Connection, options: TlsConnectOptions): Promise<TlsProbe> {
+    const handshake = probeHandshake(connection, this.asClient(options));
     return inTime(nodeTimers, connection, { peer: 'server', timeoutMs: options.timeoutMs }, handshake);
   }
 

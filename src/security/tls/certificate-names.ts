@@ -1,4 +1,5 @@
 /** The names in a certificate, as Java prints them, and its constraints. To be imported late, as it loads the library for ASN.1. */
+import { MalformedError } from '../../base/malformed-error.ts';
 import { Der, TAG } from './der.ts';
 
 /** The keywords of RFC 2253. Java prints all other types as numbers, and their values as bytes. */
@@ -31,6 +32,22 @@ export function subjectElement(certificate: Buffer): Der {
 /** `X500Principal.getName()` of a certificate in DER. Throws `MalformedError`. */
 export function subjectOf(certificate: Buffer): string {
   return nameText(subjectElement(certificate));
+}
+
+/** Whether the issuer or the subject of a certificate is among `names`, ignoring case and spaces. A malformed name matches. */
+export function isNamedIn(certificate: Buffer, names: readonly Buffer[]): boolean {
+  const canonical = (name: Der): string =>
+    nameText(name).normalize('NFKD').toLowerCase().replace(/\\?\s/g, '');
+  try {
+    const signed = Der.parse(certificate).at(0);
+    const own = [signed.at(signed.at(0).tag === TAG.explicit ? 3 : 2), subjectElement(certificate)].map(
+      canonical,
+    );
+    return names.some((name) => own.includes(canonical(Der.parse(name))));
+  } catch (error) {
+    if (error instanceof MalformedError) return true;
+    throw error;
+  }
 }
 
 function nameText(name: Der): string {

@@ -169,12 +169,19 @@ describe('host name verification of a ZooKeeper client', () => {
     await assert.rejects(connectToZooKeeper(zk, stores), /but not zk/);
   });
 
-  story('makes no reverse lookup', async (zk) => {
+  story('makes a reverse lookup only with allowReverseDnsLookup', async (zk) => {
+    zk.clientHost.env.net.reverse = async () => 'zk';
     const stores = zk.pki.zooKeeperProperties('/c', zk.pki.client(), 'PEM', 'zookeeper.ssl.');
     await assert.rejects(
       connectToZooKeeper(zk, stores, `${zk.host.address}:2281`),
       /connect by a name that it has/,
     );
+    const allowed = { ...stores, 'zookeeper.ssl.allowReverseDnsLookup': 'true' };
+    await connectToZooKeeper(zk, allowed, `${zk.host.address}:2281`);
+    // A PTR record with the name of another host.
+    zk.clientHost.env.net.reverse = async () => 'client';
+    await zk.boot({ identity: zk.pki.server(['client']) });
+    await assert.rejects(connectToZooKeeper(zk, allowed, `${zk.host.address}:2281`), /names client but not/);
   });
 });
 

@@ -1,13 +1,14 @@
 /** `security.protocol`, `ssl.*` and `sasl.*` under the names of Java's clients and of librdkafka. */
 import { ConfigError, invalidValue } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
-import { type TlsConnectOptions, tlsContext } from '../../../env/tls.ts';
+import type { TlsConnectOptions } from '../../../env/tls.ts';
 import type { ClientLogin } from '../../../security/sasl/exchange.ts';
 import { readJaasFile } from '../../../security/sasl/jaas/jaas-file.ts';
 import { kafkaClientLogin } from '../../../security/sasl/kafka-sasl.ts';
 import { plainLogin } from '../../../security/sasl/plain.ts';
 import { scramLogin } from '../../../security/sasl/scram.ts';
 import { scramMechanism } from '../../../security/sasl/scram-credential.ts';
+import { clientTlsContext } from '../../../security/tls/client-context.ts';
 import { kafkaTlsSettings } from '../../../security/tls/kafka-settings.ts';
 import { jvmTrustStore, readNamedFile } from '../../../security/tls/store-settings.ts';
 import { textOfFile } from '../../../storage/text-file.ts';
@@ -157,7 +158,7 @@ async function tlsOf(
   }
   const nameOf = (name: string) => written.get(name) ?? name;
   const tls = await kafkaTlsSettings(env, (name) => settings.get(name), { side: 'client', nameOf });
-  return { context: tlsContext(env, tls), verifies };
+  return { context: clientTlsContext(env, tls), verifies };
 }
 
 function loginOf(env: Env, settings: Properties, system: Properties, mechanism: string): ClientLogin {

@@ -25,7 +25,12 @@ export async function openSocket(
   signal?.addEventListener('abort', giveUp);
   if (signal?.aborted === true) giveUp();
   try {
-    return await tls.context.connect(connection, { host, timeoutMs, verifies: tls.verifies });
+    const reconnect = async (): Promise<Connection> => {
+      connection = await env.net.connect(to);
+      if (signal?.aborted === true) giveUp();
+      return connection;
+    };
+    return await tls.context.connect(connection, { host, timeoutMs, verifies: tls.verifies, reconnect });
   } catch (cause) {
     if (!(cause instanceof TlsError)) throw cause;
     const text = `cannot connect to ${host}:${port}: ${cause.message}; this port may speak no TLS (ssl, security.protocol)`;

@@ -6,6 +6,7 @@ import { nameOf } from '../../../env/handshake/certificates.ts';
 import { faultOfHost } from '../../../env/handshake/host-check.ts';
 import type { Connection } from '../../../env/net.ts';
 import { type TlsAcceptOptions, TlsError } from '../../../env/tls.ts';
+import { confirmedNameOf } from '../../../security/tls/reverse-lookup.ts';
 import { parseIpAddress } from '../../pipeline/ip-address.ts';
 import { TlsStores, type TlsStoresOptions } from './tls-stores.ts';
 
@@ -64,7 +65,8 @@ export class PortTls {
     const { subject = '', subjectAltName } = certificate;
     const isCommonName = subjectAltName === undefined && subject.split('\n').includes(`CN=${address}`);
     if (isCommonName || faultOfHost(certificate, address) === undefined) return;
-    const name = dialled ?? (this.checks.looksUpNames ? await this.nameOfAddress(address) : undefined);
+    const name =
+      dialled ?? (this.checks.looksUpNames ? await confirmedNameOf(this.env.net, address) : undefined);
     if (name !== undefined && faultOfHost(certificate, name) === undefined) return;
     connection.destroy();
     throw new TlsError(
@@ -72,15 +74,6 @@ export class PortTls {
       `the certificate of ${nameOf(certificate)} does not name ` +
         `${name === undefined ? address : `${address} or ${name}`}: have one made that does, or set ${this.prefix}${key}=false`,
     );
-  }
-
-  /** Who has an address chooses its name, which counts only where it leads back there, as in Java's `InetAddress`. */
-  private async nameOfAddress(address: string): Promise<string | undefined> {
-    const { net } = this.env;
-    const name = await net.reverse?.(address);
-    if (name === undefined) return undefined;
-    const addresses = await net.resolve(name).catch((): string[] => []);
-    return addresses.includes(address) ? name : undefined;
   }
 }
 
