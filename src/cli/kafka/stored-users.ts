@@ -70,7 +70,6 @@ export function alterStoredUser(
     checkDeleted(changes.deleted, [...before.keys()]);
     const after = new Map([...before, ...added].filter(([key]) => !changes.deleted.includes(key)));
     await configs.setOrRemove('users', entity, after, before);
-    await configs.notify({ type: 'users', entity });
     console.log(`Completed updating config for entity: ${shown(entity)}.`);
   });
 }

@@ -75,7 +75,6 @@ export async function setScramPassword(
   }
   if (scramMechanisms.every((each) => config.get(each.name) === before.get(each.name))) return;
   await configs.setOrRemove(change.type, change.entity, config);
-  await configs.notify(change);
 }
 
 function credentialFor(random: Random, mechanism: ScramMechanism, password: string, stored = ''): string {

@@ -12,7 +12,7 @@ export async function renewStoredPasswords(
   env: Env,
   config: BrokerConfig,
   brokerId: number,
-  configs: Pick<ConfigStore, 'get' | 'set' | 'notify'>,
+  configs: Pick<ConfigStore, 'get' | 'set'>,
 ): Promise<void> {
   if (config.passwordEncoderOldSecret === null) return;
   const change = { type: 'brokers', entity: String(brokerId) } as const;
@@ -30,7 +30,6 @@ export async function renewStoredPasswords(
     change.entity,
     new Map([...stored, ...asStored(env.random, config, opened)]),
   );
-  await configs.notify(change);
   env.log.info('encoded passwords with the new secret: password.encoder.old.secret can go', {
     keys: [...opened.keys()],
   });

@@ -74,7 +74,7 @@ export class ConfigStore {
    * Replaces the configuration of an entity, only while the controller that stood at the start still stands
    * (`KafkaZkClient.setOrCreateEntityConfigs`). With `before`, what the caller started from, it fails with
    * {@link ConfigChangedError} when that is not what stands any more; Apache's brokers lose one of two changes that are made
-   * by different brokers at the same time. Does not tell anyone: {@link ConfigStore.notify} does.
+   * by different brokers at the same time. The notification for all brokers is part of the same transaction.
    */
   async set(
     type: ConfigEntityType,
@@ -85,6 +85,7 @@ export class ConfigStore {
     const path = entityConfigPath(type, entity);
     const data = encodeEntityConfig(config);
     const check = this.#needsController ? await controllerCheck(this.#zk, path) : undefined;
+    const notification = await this.#notification({ type, entity });
     for (let tries = 1; ; tries++) {
       const found = await this.#node(path);
       // The answer to the last try may have been lost.
@@ -95,8 +96,8 @@ export class ConfigStore {
           found === null
             ? { op: 'create', path, data, mode: 'persistent' }
             : { op: 'setData', path, data, version: found.stat.version };
-        if (check === undefined) await this.#zk.run((session) => session.multi([write]));
-        else await checkedWrites(this.#zk, check, [write]);
+        if (check === undefined) await this.#zk.run((session) => session.multi([write, notification]));
+        else await checkedWrites(this.#zk, check, [write, notification]);
         return;
       } catch (error) {
         if (isZooKeeperError(error, 'NONODE'))
@@ -124,7 +125,10 @@ export class ConfigStore {
     const [user = '', , client] = entity.split('/');
     const found = await this.#node(path);
     if (before !== undefined) this.#assertUnchanged(path, found, before);
-    await this.#remove(path, found?.stat.version);
+    const notification = await this.#notification({ type, entity });
+    // A node that has got a child meanwhile stays, and is emptied.
+    if (!(await this.#remove(path, found?.stat.version, [notification])))
+      return this.set(type, entity, config, before);
     if (client === undefined || !(await this.#remove(clientsPath(user)))) return;
     if ((await this.get('users', user)).size === 0) await this.#remove(entityConfigPath('users', user));
   }
@@ -135,9 +139,9 @@ export class ConfigStore {
   }
 
   /** Whether the node is gone; it stays when something is below it. */
-  async #remove(path: string, version = -1): Promise<boolean> {
+  async #remove(path: string, version = -1, alongWith: readonly ZooKeeperOp[] = []): Promise<boolean> {
     try {
-      await this.#zk.run((session) => session.delete(path, version));
+      await this.#zk.run((session) => session.multi([{ op: 'delete', path, version }, ...alongWith]));
       return true;
     } catch (error) {
       if (isZooKeeperError(error, 'NOTEMPTY')) return false;
@@ -149,12 +153,14 @@ export class ConfigStore {
     }
   }
 
-  /** Tells all brokers that the configuration of an entity has changed. */
-  async notify(change: ConfigChange): Promise<void> {
+  /**
+   * `AdminZkClient` (3.9) writes it after the change. If the writer dies in between, the other brokers keep the old configuration,
+   * and so accept a removed SCRAM credential, until their ZooKeeper sessions end.
+   */
+  async #notification(change: ConfigChange): Promise<ZooKeeperOp> {
     await ensurePath(this.#zk, configChangesPath);
-    await this.#zk.run((session) =>
-      session.create(configChangePath(), encodeConfigChange(change), 'persistentSequential'),
-    );
+    const data = encodeConfigChange(change);
+    return { op: 'create', path: configChangePath(), data, mode: 'persistentSequential' };
   }
 
   /** Null when there is none. */

@@ -138,15 +138,12 @@ test('topics, configuration and producer ids leave the nodes that Kafka 3.9 leav
     await admin.grow('sierra-cfg', 4, null, false);
     await admin.delete('sierra-doomed');
     await broker.stores.configs.set('brokers', '1', new Map([['log.cleaner.threads', '2']]));
-    await broker.stores.configs.notify({ type: 'brokers', entity: '1' });
     const large = new Map([
       ['max.message.bytes', '2000000'],
       ['segment.bytes', '1048576'],
     ]);
     await broker.stores.configs.set('topics', 'sierra-orders', large);
-    await broker.stores.configs.notify({ type: 'topics', entity: 'sierra-orders' });
     await broker.stores.configs.set('brokers', '<default>', new Map([['log.retention.ms', '99999999']]));
-    await broker.stores.configs.notify({ type: 'brokers', entity: '<default>' });
     for (let i = 0; i < 3; i++) await broker.stores.producerIds.nextBlock(i + 1);
     await sim.advance(1000);
 

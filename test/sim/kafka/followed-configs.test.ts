@@ -34,8 +34,38 @@ it('users are followed also when the session has ended while they were first rea
     await new ChangeFollower(env, zk, followed).start();
     assert.deepEqual([...entities.entities('users')], ['alice']);
     await configs.setOrRemove(alice.type, alice.entity, new Map());
-    await configs.notify(alice);
     await sim.advance(100);
     assert.deepEqual([...entities.entities('users')], []);
   });
 });
+
+for (const [what, after] of [
+  ['changed', new Map([['SCRAM-SHA-256', 'another credential']])],
+  ['removed', new Map()],
+] as const) {
+  it(`a credential that is ${what} reaches other brokers although its writer stops after the write`, async () => {
+    const sim = new Simulation({ seed: 1 });
+    const { env } = sim.host('broker');
+    const keeper = new FakeZooKeeper(env.timers);
+    await sim.run(async () => {
+      const writer = new ConfigStore(await ZkConnection.open(env, keeper.open), { needsController: false });
+      await writer.set('users', 'alice', new Map([['SCRAM-SHA-256', 'a credential']]));
+      const zk = await ZkConnection.open(env, keeper.open);
+      const entities = new EntityConfigs();
+      const seen: ReadonlyMap<string, string>[] = [];
+      entities.follow('users', (_, config) => seen.push(config));
+      const followed = new FollowedConfigs(env.log, new ConfigStore(zk), 1, {
+        entities,
+        groups: undefined,
+        topicChanged: () => {},
+        topicUnreadable: () => {},
+        brokerChanged: async () => {},
+      });
+      await new ChangeFollower(env, zk, followed).start();
+      keeper.sessions[0]?.loseAnswer('/config/users/alice');
+      void writer.setOrRemove('users', 'alice', after);
+      await sim.advance(100);
+      assert.deepEqual(seen.at(-1), after);
+    });
+  });
+}

@@ -29,7 +29,7 @@ export interface Resource {
 export interface ConfigAdminParts {
   brokerId: number;
   metadata: MetadataCache;
-  configs: Pick<ZkStores['configs'], 'get' | 'set' | 'setOrRemove' | 'notify'>;
+  configs: Pick<ZkStores['configs'], 'get' | 'set' | 'setOrRemove'>;
   rules: ConfigRules;
   loggers: LoggerLevels;
   /** Told before the client is, which may start the group's members at once. */
@@ -168,7 +168,6 @@ export class ConfigAdmin {
       if (error instanceof ControllerMovedError) return apiError(ErrorCode.NOT_CONTROLLER, error.message);
       throw error;
     }
-    await configs.notify({ type, entity });
     log.info('changed configuration', { type, entity, keys: [...values.keys()] });
     return noError;
   }

@@ -28,7 +28,7 @@ export interface QuotaOp {
 }
 
 export interface ClientQuotaAdminParts {
-  readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'clientsOf' | 'setOrRemove' | 'notify'>;
+  readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'clientsOf' | 'setOrRemove'>;
   readonly net: Pick<Net, 'resolve'>;
   /** Shared by all who change the configuration of users. */
   readonly alterations: ConfigAlterations;
@@ -147,7 +147,6 @@ export class ClientQuotaAdmin {
       if (error instanceof ControllerMovedError) return apiError(ErrorCode.NOT_CONTROLLER, error.message);
       throw error;
     }
-    await configs.notify({ type, entity });
     log.info('changed quotas', { type, entity, keys: [...config.keys()] });
     return noError;
   }

@@ -32,7 +32,7 @@ export interface UserCredentials extends ApiError {
 }
 
 export interface ScramAdminParts {
-  readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'setOrRemove' | 'notify'>;
+  readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'setOrRemove'>;
   /** Shared by all who change the configuration of users. */
   readonly alterations: ConfigAlterations;
   readonly log: Log;
@@ -122,7 +122,6 @@ export class ScramAdmin {
       if (error instanceof ControllerMovedError) return apiError(ErrorCode.NOT_CONTROLLER, error.message);
       throw error;
     }
-    await configs.notify(change);
     if (before === undefined)
       log.warn('replaced the damaged configuration of a user: set its quotas anew', { user });
     log.info('changed SCRAM credentials', { user });

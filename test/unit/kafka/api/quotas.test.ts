@@ -45,7 +45,6 @@ function admin(stored: Readonly<Record<string, Record<string, string>>>) {
         ),
       clientsOf: async () => [],
       setOrRemove: async (type, entity) => void written.push(`${type}/${entity}`),
-      notify: async () => undefined,
     },
     net: env.net,
     alterations: new ConfigAlterations(),

@@ -52,7 +52,6 @@ function admin(stored: Readonly<Record<string, string>>) {
       get: async () => new Map(Object.entries(stored)),
       entities: async () => ['alice'],
       setOrRemove: () => assert.fail('nothing may be written'),
-      notify: async () => undefined,
     },
     alterations: new ConfigAlterations(),
     log,
