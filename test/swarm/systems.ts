@@ -9,6 +9,7 @@ import { coordinators } from './kafka/coordinators/coordinators-run.ts';
 import { handlers } from './kafka/handlers/handlers-run.ts';
 import { transforms } from './kafka/handlers/transforms-run.ts';
 import { movers } from './kafka/movers/movers-run.ts';
+import { security } from './kafka/security/security-run.ts';
 import { singleBroker } from './kafka/single-broker.ts';
 import { recipes, standaloneRecipes } from './recipes/recipes-run.ts';
 import type { SimulatedSystem } from './system.ts';
@@ -41,7 +42,7 @@ export function makeSystems(missingGuards: readonly string[] = []): readonly Sim
     ...(isWhole ? [recipes(), standaloneRecipes()] : []),
     ...(isWhole || Object.keys(replication).length > 0 ? [kafkaCluster({ guards: replication })] : []),
     ...(isWhole || lacksOfCoordinators ? [coordinators({ coordinatorGuards, shareGuards })] : []),
-    ...(isWhole ? [movers(), handlers(), transforms()] : []),
+    ...(isWhole ? [movers(), handlers(), transforms(), security()] : []),
     ...(isWhole ? clientPrograms.map(clientSystem) : []),
     ...(isWhole ? [singleBroker()] : []),
     ...(isWhole || Object.keys(zab).length > 0 ? ofZooKeeper : []),

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { kafkaCluster } from '../../swarm/kafka/cluster/cluster-run.ts';
 import { handlers } from '../../swarm/kafka/handlers/handlers-run.ts';
 import { movers } from '../../swarm/kafka/movers/movers-run.ts';
+import { security } from '../../swarm/kafka/security/security-run.ts';
 import { singleBroker } from '../../swarm/kafka/single-broker.ts';
 import { runSeed } from '../../swarm/run-seed.ts';
 import type { SimulatedSystem } from '../../swarm/system.ts';
@@ -105,6 +106,17 @@ describe('the simulation of programs that move records in transactions', () => {
     const rules = ['what is aborted is never seen', 'every entry is moved once and in order'];
     assert.ok(rules.includes(broken ?? ''), `broken: ${broken}`);
   });
+});
+
+describe('the simulation of security', () => {
+  for (const [setting, value, rule] of [
+    ['connections.max.reauth.ms', '0', 'sessions expire'],
+    ['super.users', 'User:broker;User:CN=broker;User:bob', 'no access without a grant'],
+  ] as const) {
+    it(`reports "${rule}" for brokers with ${setting}=${value}`, async () => {
+      assert.equal(await firstBroken(security({ settings: { [setting]: value } })), rule);
+    });
+  }
 });
 
 describe('the simulation of handlers', () => {
