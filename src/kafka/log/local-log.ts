@@ -56,6 +56,10 @@ export class LocalLog {
   private directoryIsDurable = false;
   /** Counts truncations, so that a flush or read that spans one knows. */
   private truncationCount = 0;
+  /** The sync of the last truncation, while it is in flight. */
+  private truncationSync: Promise<void> | undefined;
+  /** A truncation has removed whole segments since the last sync of the directory. */
+  private hasUnsyncedRemovals = false;
   private readonly companions: () => Promise<void> | undefined;
   /** On their way to the files. */
   readonly writes: LogWrites;
@@ -170,12 +174,13 @@ export class LocalLog {
 
   /**
    * A file name claims that the log reaches its offset. So a new segment gets its final name and its first write only when the
-   * previous one is completely written: a killed broker may lose the end of a log, but leaves no gap in it.
+   * previous one is completely written: a killed broker may lose the end of a log, but leaves no gap in it. A truncation must
+   * also be durable by then: no later flush or recovery looks at a segment that ends at the recovery point.
    */
   private create(baseOffset: number): LogSegment {
     const { segmentBytes, preallocate } = this.config;
     const previous = this.segments.all.at(-1);
-    const isPending = previous?.isSettled === false;
+    const isPending = previous !== undefined && (!previous.isSettled || this.truncationSync !== undefined);
     this.rollMarkers.removeWhere((offset) => offset >= baseOffset);
     if (previous !== undefined && this.recoveryOffset < baseOffset)
       this.rollMarkers.add(baseOffset, previous.sizeBytes);
@@ -191,7 +196,8 @@ export class LocalLog {
     this.writes.follow(segment);
     if (isPending) {
       this.pending.add(segment);
-      segment.holdWritesUntil(previous.settled().then(() => this.giveFinalName(segment)));
+      const isReady = Promise.all([previous.settled(), this.truncationSync]);
+      segment.holdWritesUntil(isReady.then(() => this.giveFinalName(segment)));
     }
     return segment;
   }
@@ -390,6 +396,13 @@ export class LocalLog {
     cut.segment.truncate(cut);
     this.setEnd(offset);
     this.writes.truncated(this.segments.active);
+    if (dropped.length > 0) this.hasUnsyncedRemovals = true;
+    this.inBackground('sync a truncation', async () => {
+      const sync = cut.segment.syncRecords();
+      this.truncationSync = sync;
+      await sync;
+      if (this.truncationSync === sync) this.truncationSync = undefined;
+    });
     return dropped;
   }
 
@@ -418,9 +431,10 @@ export class LocalLog {
     const segments = this.segments.range(from, end);
     const beganMs = this.context.env.clock.monotonicMs();
     await this.context.failures.guardRepeatableAsync(this.logDir, `flush ${this.path}`, async () => {
-      const names = segments.some((segment) => segment.hasNewFiles)
-        ? this.syncDirectories(segments)
-        : undefined;
+      const names =
+        this.hasUnsyncedRemovals || segments.some((segment) => segment.hasNewFiles)
+          ? this.syncDirectories(segments)
+          : undefined;
       // All in one turn, and each failure a rejection: several at once must not leave one that nobody hears.
       await Promise.all([this.companions(), ...segments.map(async (segment) => segment.sync()), names]);
     });
@@ -444,12 +458,13 @@ export class LocalLog {
     if (segments.some((segment) => this.pending.has(segment)))
       await Promise.all(segments.map((segment) => segment.settled()));
     const { disk } = this.context.env;
-    const { path } = this;
+    const { path, truncationCount } = this;
     const counts = segments.map((segment) => segment.fileCount);
     const ownName = this.directoryIsDurable ? undefined : syncDirectoryAsync(disk, this.logDir);
     await Promise.all([ownName, this.syncNames()]);
     for (const [index, segment] of segments.entries()) segment.namesSynced(counts[index]);
     if (this.path === path) this.directoryIsDurable = true;
+    if (this.truncationCount === truncationCount) this.hasUnsyncedRemovals = false;
   }
 
   /** Syncs the log's directory under whatever name it has by then; that of a deleted log may be gone. */

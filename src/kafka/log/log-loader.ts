@@ -347,7 +347,8 @@ export class LogLoader {
       const last = rest[0] === undefined ? segments.active : segments.lower(rest[0].baseOffset);
       const end = yield* (last ?? segment).readNextOffset();
       // No flush comes back to a segment that ends at the recovery point, or is cut to it, and after a roll no recovery does.
-      if (segment.baseOffset < options.recoveryPoint) (last ?? segment).syncIndexesNow();
+      if (cut > 0) (last ?? segment).syncNow();
+      else if (segment.baseOffset < options.recoveryPoint) (last ?? segment).syncIndexesNow();
       if (cut === 0 && !this.isTailLost(last ?? segment, end, rest[0])) continue;
       options.log.warn(
         `Cut ${cut} bytes from segment ${segment.baseOffset} of ${options.directory}, which ends at offset ` +

@@ -471,6 +471,11 @@ export class LogSegment {
     ]);
   }
 
+  /** As {@link LogSegment.sync} without the indexes, so it needs no further file descriptor. */
+  syncRecords(): Promise<void> {
+    return this.file.sync();
+  }
+
   /** As {@link LogSegment.sync}, waiting for it. */
   syncNow(): void {
     this.file.syncNow();
