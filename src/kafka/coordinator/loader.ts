@@ -11,6 +11,8 @@ export interface ReplayTarget<R> {
   readonly shard: Pick<CoordinatorShard<R, unknown>, 'replay' | 'replayEndTransaction'>;
   readonly codec: CoordinatorCodec<R>;
   readonly log: Log;
+  /** Called after each batch with the offset at which an interrupted replay resumes. */
+  readonly onReplayed?: (nextOffset: number) => void;
 }
 
 /** What a record takes; a batch counts as one more. */
@@ -33,6 +35,7 @@ export function* replayBatches<R>(
     if (batch.isControl) replayControl(batch, target);
     else yield* replayRecords(batch, target);
     nextOffset = batch.nextOffset;
+    target.onReplayed?.(nextOffset);
   }
   return nextOffset;
 }

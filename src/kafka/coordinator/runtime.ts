@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { Pace } from '../../base/pace.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
@@ -248,9 +249,12 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
   private async load(partition: Partition<R, T, S>, from: number | undefined): Promise<void> {
     const { partitionLog, codec, log, loadBufferBytes, clock } = this.options;
     const startedMs = clock.monotonicMs();
-    const target = { partition: partition.index, shard: partition.shard, codec, log };
     const isLoading = () => partition.status === 'loading';
     let offset = from;
+    const onReplayed = (nextOffset: number): void => {
+      offset = nextOffset;
+    };
+    const target = { partition: partition.index, shard: partition.shard, codec, log, onReplayed };
     try {
       while (isLoading()) {
         const chunk = await partitionLog.read(partition.index, offset, loadBufferBytes);
@@ -266,11 +270,12 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
         partition.highWatermark = Math.max(partition.highWatermark, chunk.highWatermark);
         offset ??= chunk.logStartOffset;
         const nextOffset = await this.pace.run(replayBatches(chunk.records, target), isLoading);
-        if (nextOffset !== undefined) offset = nextOffset;
         if (nextOffset === undefined || nextOffset >= chunk.logEndOffset) break;
       }
     } catch (error) {
-      this.fail(partition, error instanceof Error ? error.message : String(error));
+      // The zstd codec could not be loaded; no record of that batch has been replayed.
+      if (isOutOfDescriptors(error)) this.loadAgainFrom(partition, offset);
+      else this.fail(partition, error instanceof Error ? error.message : String(error));
       return;
     }
     if (!isLoading()) return;
@@ -381,6 +386,11 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     try {
       batches = result.end === undefined ? this.batches(partition, result) : [this.marker(result.end)];
     } catch (error) {
+      if (isOutOfDescriptors(error)) {
+        // The zstd codec could not be loaded.
+        this.conclude(partition, result, ErrorCode.KAFKA_STORAGE_ERROR);
+        return;
+      }
       // A name that has grown by being read: bytes that are no UTF-8 become longer.
       if (!(error instanceof UnencodableError)) throw error;
       this.conclude(partition, result, ErrorCode.MESSAGE_TOO_LARGE);

@@ -234,27 +234,34 @@ export class LocalLog {
    * the syncs off the main thread. `removeOld` takes the others out.
    */
   async replaceSegments(segments: readonly LogSegment[], removeOld: () => void): Promise<void> {
+    const { failures, patience } = this.context;
+    const what = `swap segments of ${this.path}`;
+    const retry = (sync: () => Promise<void>) =>
+      patience.insist(() => failures.guardRepeatableAsync(this.logDir, what, sync));
+    let isSwapped = false;
     try {
       markSwap(segments);
       this.restOfSwap = () => {
         this.restOfSwap = undefined;
         takePlaces(segments, removeOld);
         for (const segment of segments) this.segments.add(segment);
+        isSwapped = true;
       };
-      await this.syncNames();
-      this.context.failures.guard(this.logDir, `exchange segments of ${this.path}`, () =>
-        this.restOfSwap?.(),
-      );
+      await retry(() => this.syncNames());
+      failures.guard(this.logDir, what, () => this.restOfSwap?.());
+      if (isSwapped) await retry(() => this.syncDirectories(segments));
     } catch (error) {
-      // Their files stay for the next start: the old ones may be gone.
-      for (const segment of segments) if (!this.segments.all.includes(segment)) segment.release();
+      // Shutdown ended the retries. Nothing may change this log before the next start has completed the swap.
+      if (error instanceof LogError) failures.fail(this.logDir, what, error);
       throw error;
+    } finally {
+      // Their files stay for the next start: the old ones may be gone.
+      if (!isSwapped) for (const segment of segments) segment.release();
     }
-    await this.syncDirectories(segments);
   }
 
   /**
-   * Comes before all else that removes or renames segments. Loading would complete an exchange that is under way, and so bring
+   * Comes before all else that removes segments. Loading would complete an exchange that is under way, and so bring
    * back what has been dropped since.
    */
   finishSwap(): void {
@@ -479,8 +486,9 @@ export class LocalLog {
     }
   }
 
+  /** A log that is being cleaned is renamed only to be abandoned, so a swap in progress is left to the next load, if any. */
   rename(name: string): void {
-    this.finishSwap();
+    this.restOfSwap = undefined;
     const path = `${this.logDir}/${name}`;
     try {
       this.context.env.disk.rename(this.path, path);

@@ -163,7 +163,7 @@ export class CleanableLog {
       const gone = old.map(({ baseOffset }) => baseOffset).filter((baseOffset) => !bases.has(baseOffset));
       local.removeLater([], this.producers.snapshots.markAllDeleted(gone));
     };
-    // Every error takes the directory offline, want of descriptors too: the exchange is half done.
+    // The swap is half done, so any error that it does not retry takes the directory offline.
     const work = () =>
       this.failures.guardAsync(this.logDir, `${what} in ${this.directory}`, () =>
         local.replaceSegments(segments, removeOld),

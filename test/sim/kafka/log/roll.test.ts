@@ -4,6 +4,7 @@ import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { DEFAULT_CLEANER_CONFIG } from '../../../../src/kafka/log/cleaner/cleaner-config.ts';
 import { offsetFileName } from '../../../../src/kafka/log/file-names.ts';
 import type { LogConfig } from '../../../../src/kafka/log/log-config.ts';
+import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import { batchesOf, compactedConfig, keyedBatch } from '../../../support/compaction.ts';
 import { loadedManager, logConfig } from '../../../support/log-env.ts';
 
@@ -12,12 +13,16 @@ const PARTITION = { topic: 't', partition: 0 };
 async function openBed(sim: Simulation, config: LogConfig) {
   const host = sim.host('broker');
   const options = { configFor: () => config, cleaner: { ...DEFAULT_CLEANER_CONFIG, backoffMs: 100 } };
-  const load = async () =>
-    (await loadedManager(host.env, options)).getOrCreate(PARTITION, { isNew: true, topicId: undefined });
+  let manager: LogManager;
+  const load = async () => {
+    manager = await loadedManager(host.env, options);
+    return manager.getOrCreate(PARTITION, { isNew: true, topicId: undefined });
+  };
   const bed = {
     sim,
     host,
     log: await load(),
+    manager: () => manager,
     append(...keys: string[]) {
       for (const key of keys) bed.log.appendAsLeader(keyedBatch({ records: [[key, 'v']] }), 0);
     },
@@ -109,6 +114,103 @@ for (const [policy, config] of [
       }));
   });
 }
+
+describe('truncated records stay removed after a flush and a power loss', () => {
+  type Bed = Awaited<ReturnType<typeof openBed>>;
+  const truncations: Record<string, (bed: Bed) => Promise<void>> = {
+    async 'when a roll follows the truncation'(bed) {
+      bed.append('b', 'c');
+      await bed.log.flush();
+      bed.log.truncateTo(1);
+      bed.log.roll();
+    },
+    async 'when the truncation removed whole segments'(bed) {
+      bed.append('b');
+      bed.log.roll();
+      bed.append('c');
+      await bed.log.flush();
+      await bed.sim.advance(100);
+      bed.log.truncateTo(1);
+    },
+    async 'when a roll follows a truncation by recovery'(bed) {
+      await bed.log.flush();
+      await bed.manager().lowerRecoveryPoint(bed.log);
+      const file = bed.open(0);
+      file.write([Buffer.alloc(100, 0xff)], file.size());
+      file.syncNow();
+      await bed.restart();
+      bed.log.roll();
+    },
+  };
+  for (const [name, truncate] of Object.entries(truncations)) {
+    it(name, async () => {
+      const story = async (bed: Bed) => {
+        bed.append('a');
+        await truncate(bed);
+        bed.append('d');
+        await bed.log.flush();
+        const { sizeBytes } = bed.log;
+        assert.deepEqual(await bed.restart('crash'), [[0, 1], 2]);
+        assert.equal(bed.log.sizeBytes, sizeBytes);
+      };
+      for (let seed = 1; seed <= 10; seed++) await play(logConfig({}), story, seed);
+    });
+  }
+});
+
+describe('a swap of cleaned segments that runs out of file descriptors', () => {
+  /** Descriptors run out at the first directory sync that sees a `.swap` file, or at the one after it. */
+  async function exhaustDuringSwap(bed: Awaited<ReturnType<typeof openBed>>, syncs: number) {
+    const { disk } = bed.host.env;
+    const sync = disk.syncDirectoryAsync?.bind(disk);
+    assert.ok(sync !== undefined);
+    let count = 0;
+    disk.syncDirectoryAsync = (path) => {
+      const counts = path === '/data/t-0' && count < syncs && (count > 0 || bed.files(/swap$/).length > 0);
+      if (counts && ++count === syncs) bed.host.disk.faults.outOfDescriptors = true;
+      return sync(path);
+    };
+    bed.append('a', 'a');
+    bed.log.roll();
+    bed.log.updateHighWatermark(bed.log.logEnd);
+    await bed.sim.advance(1000);
+    assert.equal(count, syncs);
+    assert.deepEqual(bed.manager().offlineLogDirs, []);
+  }
+
+  for (const syncs of [1, 2]) {
+    it(`continues when sync ${syncs} succeeds`, () =>
+      play(compactedConfig(), async (bed) => {
+        await exhaustDuringSwap(bed, syncs);
+        bed.host.disk.faults.outOfDescriptors = false;
+        await bed.sim.advance(1000);
+        assert.deepEqual([bed.log.cleanable.cleanedOffset, bed.files(/swap$/)], [2, []]);
+        assert.deepEqual(await bed.restart('crash'), [[1], 2]);
+      }));
+  }
+
+  it('does not prevent the deletion of the log', () =>
+    play(compactedConfig(), async (bed) => {
+      await exhaustDuringSwap(bed, 1);
+      const deleted = bed.manager().delete(PARTITION);
+      bed.host.disk.faults.outOfDescriptors = false;
+      await deleted;
+      await bed.sim.advance(bed.log.config.fileDeleteDelayMs + 1000);
+      assert.deepEqual(bed.manager().offlineLogDirs, []);
+      assert.deepEqual(
+        bed.host.env.disk.list('/data').filter((name) => name.startsWith('t-0')),
+        [],
+      );
+    }));
+
+  it('is completed by the next start after a shutdown', () =>
+    play(compactedConfig(), async (bed) => {
+      await exhaustDuringSwap(bed, 1);
+      await bed.manager().shutdown();
+      bed.host.disk.faults.outOfDescriptors = false;
+      assert.deepEqual(await bed.restart(), [[1], 2]);
+    }));
+});
 
 describe('recovery', () => {
   it('keeps the gaps of compaction beyond the checkpointed recovery point', () =>
