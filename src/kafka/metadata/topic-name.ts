@@ -34,5 +34,10 @@ export function topicNameError(topic: string): string | null {
 
 /** Two names that differ only in `.` and `_` make the same metric names, so they must not both exist. */
 export function topicNamesCollide(left: string, right: string): boolean {
-  return left.replaceAll('.', '_') === right.replaceAll('.', '_');
+  return collisionKey(left) === collisionKey(right);
+}
+
+/** Equal for names that collide. */
+export function collisionKey(name: string): string {
+  return name.replaceAll('.', '_');
 }

@@ -447,3 +447,15 @@ scenario(
     assert.equal(created?.topics[0]?.errorCode, ErrorCode.TOPIC_ALREADY_EXISTS);
   },
 );
+
+scenario('of two colliding topics that are created concurrently, one is refused', async ({ admin }) => {
+  const create = async (name: string) => {
+    const request = { topics: [newTopic(name)], timeoutMs: 5000 };
+    return (await callHandler(createTopicsHandler(admin), createTopics, 7, request))?.topics[0]?.errorCode;
+  };
+  assert.deepEqual(await Promise.all(['a.b', 'a_b', 'a.b'].map(create)), [
+    ErrorCode.NONE,
+    ErrorCode.INVALID_TOPIC_EXCEPTION,
+    ErrorCode.TOPIC_ALREADY_EXISTS,
+  ]);
+});

@@ -3,7 +3,12 @@ import type { Random } from '../../../env/random.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import type { ReplicaAssignment } from '../../metadata/model.ts';
-import { isInternalTopic, topicNameError, topicNamesCollide } from '../../metadata/topic-name.ts';
+import {
+  collisionKey,
+  isInternalTopic,
+  topicNameError,
+  topicNamesCollide,
+} from '../../metadata/topic-name.ts';
 import { randomUuid } from '../../metadata/uuid.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import { isZooKeeperError } from '../../zk/port.ts';
@@ -56,13 +61,35 @@ export interface TopicAdminParts {
  */
 export class TopicAdmin {
   readonly #parts: TopicAdminParts;
+  /** Creations in flight, by {@link collisionKey}; only of names that can collide. */
+  readonly #creations = new Map<string, Promise<unknown>>();
 
   constructor(parts: TopicAdminParts) {
     this.#parts = parts;
   }
 
-  /** Creates a topic, or only says whether it could be. */
+  /**
+   * Creates a topic, or only says whether it could be. Colliding names are created one after the other, so that the second
+   * is refused; AdminZkClient (3.9) validates and writes without a lock.
+   */
   async create(
+    topic: NewTopic,
+    validateOnly: boolean,
+    permit?: MutationPermit,
+  ): Promise<CreatedTopic | ApiError> {
+    const create = () => this.#create(topic, validateOnly, permit);
+    const key = collisionKey(topic.name);
+    if (!key.includes('_')) return create();
+    const creation = this.#creations.get(key)?.then(create, create) ?? create();
+    this.#creations.set(key, creation);
+    try {
+      return await creation;
+    } finally {
+      if (this.#creations.get(key) === creation) this.#creations.delete(key);
+    }
+  }
+
+  async #create(
     topic: NewTopic,
     validateOnly: boolean,
     permit?: MutationPermit,
