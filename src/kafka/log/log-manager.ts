@@ -131,6 +131,10 @@ export class LogManager {
     }
   }
 
+  get failures(): LogDirFailures {
+    return this.context.failures;
+  }
+
   get liveLogDirs(): readonly string[] {
     return [...this.directories.keys()];
   }

@@ -1,5 +1,7 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
+import { LogError } from '../log/log-error.ts';
+import type { LogManager } from '../log/log-manager.ts';
 import { checkMetaProperties, readMetaProperties, writeMetaProperties } from '../log/meta-properties.ts';
 import { randomUuid } from '../metadata/uuid.ts';
 import type { ZkStores } from '../zk/stores.ts';
@@ -21,13 +23,15 @@ export interface BrokerIdentity {
 export async function establishIdentity(
   env: Env,
   config: BrokerConfig,
-  logDirs: readonly string[],
+  logs: LogManager,
   zk: ZkConnection,
   stores: ZkStores,
 ): Promise<BrokerIdentity> {
   const clusterId = await stores.cluster.createOrGetClusterId(randomUuid(env.random));
-  const configured = config.brokerId >= 0 ? config.brokerId : undefined;
-  const known = checkMetaProperties(env.disk, logDirs, { clusterId, brokerId: configured });
+  let known = config.brokerId >= 0 ? config.brokerId : undefined;
+  forEachLogDir(logs, 'read meta.properties', (logDir) => {
+    known = checkMetaProperties(env.disk, [logDir], { clusterId, brokerId: known });
+  });
   const brokerId = known ?? (await generateBrokerId(config, zk));
   return { clusterId, brokerId };
 }
@@ -36,12 +40,29 @@ export async function establishIdentity(
  * From now on the directories say whose they are. To be called once nobody else has the id: new directories must not
  * keep one that was mistyped, for they would be refused when it is put right.
  */
-export function claimDirectories(env: Env, logDirs: readonly string[], identity: BrokerIdentity): void {
-  for (const logDir of logDirs) {
+export function claimDirectories(env: Env, logs: LogManager, identity: BrokerIdentity): void {
+  forEachLogDir(logs, 'write meta.properties', (logDir) => {
     const meta = readMetaProperties(env.disk, logDir);
     // A file that is correct is not rewritten: a full disk must not prevent the start.
-    if (meta?.clusterId === identity.clusterId && meta.brokerId === identity.brokerId) continue;
+    if (meta?.clusterId === identity.clusterId && meta.brokerId === identity.brokerId) return;
     writeMetaProperties(env.disk, env.clock, logDir, identity);
+  });
+}
+
+/** A disk error takes its log directory offline; it is thrown only when no other directory is left. */
+function forEachLogDir(
+  { failures, liveLogDirs }: LogManager,
+  what: string,
+  action: (logDir: string) => void,
+): void {
+  const isOnline = (logDir: string): boolean => !failures.isOffline(logDir);
+  for (const logDir of liveLogDirs.filter(isOnline)) {
+    try {
+      failures.guard(logDir, what, () => action(logDir));
+    } catch (error) {
+      if (!(error instanceof LogError)) throw error;
+      if (!liveLogDirs.some(isOnline)) throw error.cause ?? error;
+    }
   }
 }
 

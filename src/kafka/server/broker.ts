@@ -242,7 +242,7 @@ class BrokerServer implements Broker {
     const stores = createZkStores(zk, env);
     this.stores = stores;
     await stores.cluster.ensurePersistentPaths();
-    const identity = await establishIdentity(env, this.config, logs.liveLogDirs, zk, stores);
+    const identity = await establishIdentity(env, this.config, logs, zk, stores);
     this.brokerId = identity.brokerId;
     this.clusterId = identity.clusterId;
     const { brokerId, metadata, topicConfigs, throttles } = this;
@@ -252,7 +252,7 @@ class BrokerServer implements Broker {
     this.presence = presence;
     // Log directories whose file system keeps no locks may be in the hands of a broker that serves.
     await presence.vacant();
-    claimDirectories(env, logs.liveLogDirs, identity);
+    claimDirectories(env, logs, identity);
     this.authorization = await startAuthorization(env, this.config, zk);
     // The first broker of a cluster has no controller yet.
     const configs = new ConfigStore(zk, { needsController: false });

@@ -23,3 +23,28 @@ it('a broker starts and serves when one of two log directories accepts no writes
     sim.host('zk').kill();
   });
 });
+
+for (const broken of [['/a'], ['/b'], ['/a', '/b']]) {
+  it(`meta.properties cannot be written in ${broken} of /a,/b`, async () => {
+    const cluster = new BrokerSimulation(1, { 'log.dirs': '/a,/b' });
+    const { sim, host } = cluster;
+    await sim.run(async () => {
+      await cluster.startZooKeeper();
+      for (const logDir of ['/a', '/b']) {
+        host.env.disk.makeDirectory(logDir);
+        host.env.disk.open(`${logDir}/.lock`, 'write').close();
+      }
+      for (const logDir of broken) host.disk.faults.brokenDirectories.add(logDir);
+      if (broken.length === 2) await assert.rejects(cluster.startBroker(), /meta\.properties/);
+      else {
+        await cluster.startBroker();
+        const client = await cluster.connect();
+        await createTopic(client);
+        await cluster.leaderEpoch(client);
+        assert.equal((await append(client, testBatch())).errorCode, ErrorCode.NONE);
+      }
+      host.kill();
+      sim.host('zk').kill();
+    });
+  });
+}
