@@ -12,6 +12,7 @@ import type { MetricSource } from '../metrics/families.ts';
 import type { Observed } from '../metrics/routes.ts';
 import { serverConfigOf } from '../zookeeper/server/config-file.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
+import { sessionPassword } from '../zookeeper/session/session-password.ts';
 import type { ConsoleStartOptions } from './console-types.ts';
 import { refuseSecured } from './secured-mark.ts';
 import type { Securing } from './security/securing.ts';
@@ -136,7 +137,7 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     }
     if (outside === undefined) zookeeper = await startKeeper(place, options);
     const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
-    broker = await startKafka(place, options, zookeeperConnect, zookeeper?.mode === 'standalone');
+    broker = await startKafka(place, options, zookeeperConnect, zookeeper);
     const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
     const token = metrics && securing?.metricsToken;
     const servers = running(broker, zookeeper, metrics, {
@@ -263,7 +264,7 @@ async function startKafka(
   { env, directory, host, securing, observed }: Place,
   options: StartOptions,
   zookeeperConnect: string,
-  isOwnStandalone: boolean,
+  zookeeper: RunningZooKeeperServer | undefined,
 ): Promise<Broker> {
   const port = options.kafka?.port ?? 9092;
   const config = texts(options.kafka?.config);
@@ -291,8 +292,13 @@ async function startKafka(
   const metrics = options.metrics ? { onObserved: (broker: Observed) => void observed.push(broker) } : {};
   const told = { process: nodeProcessFacts, ...(fatal && { onFatal: fatal }), ...metrics, ...secured };
   const own =
-    isOwnStandalone && loaded.config.zookeeperConnect === zookeeperConnect
-      ? { ownZooKeeper: { otherLogDirs: furtherLogDirs(env, directory) } }
+    zookeeper?.mode === 'standalone' && loaded.config.zookeeperConnect === zookeeperConnect
+      ? {
+          ownZooKeeper: {
+            otherLogDirs: loaded.config.logDirectories.flatMap((first) => furtherLogDirs(env, first)),
+            passwordOf: (id: bigint) => sessionPassword(id, zookeeper.config.sessionSecret),
+          },
+        }
       : {};
   return startBroker(env, loaded.config, { ...told, ...own }).catch((error: unknown) => {
     throw portTaken(error, port, host, '--kafka-port');
@@ -300,9 +306,9 @@ async function startKafka(
 }
 
 /** The log directories that `streamkeeper start --brokers N` has created for the brokers after the first. */
-function furtherLogDirs({ disk }: Env, directory: string): string[] {
+function furtherLogDirs({ disk }: Env, first: string): string[] {
   const found: string[] = [];
-  const next = () => `${directory}/kafka-${found.length + 1}`;
+  const next = () => `${first}-${found.length + 1}`;
   while (disk.stat(next())?.kind === 'directory') found.push(next());
   return found;
 }

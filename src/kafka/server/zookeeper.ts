@@ -6,7 +6,7 @@ import {
 } from '../../clients/zookeeper/security-properties.ts';
 import type { Env } from '../../env/env.ts';
 import { describeDiskError, isDiskError } from '../log/log-error.ts';
-import { clientSessions, endSession, ensureChroot, type ZooKeeperOptions } from '../zk/client-session.ts';
+import { clientSessions, endSession, ensureChroot } from '../zk/client-session.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { SessionFile } from '../zk/session-file.ts';
 import { ZkConnection } from '../zk/zk-connection.ts';
@@ -26,6 +26,8 @@ export interface ZooKeeperLink {
 export interface OwnZooKeeper {
   /** Of the other brokers that were started with it. One of their sessions may hold `/controller`. */
   readonly otherLogDirs: readonly string[];
+  /** The saved password is outdated when `--secure` has been switched, or its secrets have been replaced. */
+  passwordOf(sessionId: bigint): Buffer;
 }
 
 /** Opens sessions that someone else provides. */
@@ -56,8 +58,12 @@ export async function connectZooKeeper(
   const file = new SessionFile(env.disk, logDir);
   const left = file.read();
   const isSameLock = left?.connectString === connectString && left.lockIdentity === lockIdentity();
-  if (left !== null && (isSameLock || given.ownZooKeeper !== undefined)) await endSession(env, options, left);
-  for (const other of given.ownZooKeeper?.otherLogDirs ?? []) await endAbandonedSession(env, options, other);
+  const own = given.ownZooKeeper;
+  if (own !== undefined) {
+    const end = (id: bigint) => endSession(env, options, { id, password: own.passwordOf(id) });
+    if (left !== null) await end(left.id);
+    for (const other of own.otherLogDirs) await endAbandonedSession(env, other, end);
+  } else if (isSameLock) await endSession(env, options, left);
   const opened = (session: { id: bigint; password: Buffer }) => {
     const identity = lockIdentity();
     if (identity === undefined) return;
@@ -74,14 +80,18 @@ export async function connectZooKeeper(
 }
 
 /** Ends the session that is saved in another broker's log directory, unless that broker is running. */
-async function endAbandonedSession(env: Env, options: ZooKeeperOptions, logDir: string): Promise<void> {
+async function endAbandonedSession(
+  env: Env,
+  logDir: string,
+  end: (id: bigint) => Promise<void>,
+): Promise<void> {
   const file = new SessionFile(env.disk, logDir);
   try {
     const lock = file.read() === null ? undefined : env.disk.lock(logDir);
     if (lock === undefined) return;
     try {
       const left = file.read();
-      if (left !== null) await endSession(env, options, left);
+      if (left !== null) await end(left.id);
     } finally {
       lock.release();
     }

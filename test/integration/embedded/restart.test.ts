@@ -6,11 +6,15 @@ import { start } from '../../../src/embedded/index.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 
 // A copy of running servers' data has their sessions, but other locks and ports: as after a reboot.
-test('a start closes the old sessions of all its brokers in its own ZooKeeper', {
+test('a start closes the old sessions of all its brokers in its own ZooKeeper, also with other security', {
   timeout: 60_000,
 }, async (t) => {
   const workspace = new Workspace('restart');
-  const [directory, copy] = [workspace.dir('data'), workspace.dir('copy')];
+  const [directory, copy, securedCopy] = [
+    workspace.dir('data'),
+    workspace.dir('copy'),
+    workspace.dir('secured'),
+  ];
   t.after(() => workspace.remove());
   const common = { zookeeper: { port: 0 }, kafka: { port: 0 }, logLevel: 'silent' } as const;
   await using first = await start({ ...common, storage: { directory } });
@@ -20,11 +24,18 @@ test('a start closes the old sessions of all its brokers in its own ZooKeeper', 
     zookeeper: { connect: first.zookeeperConnect },
     kafka: { port: 0, config: { 'broker.id': '1', 'log.dirs': `${directory}/kafka-1` } },
   });
-  cpSync(directory, copy, { recursive: true });
+  for (const target of [copy, securedCopy]) cpSync(directory, target, { recursive: true });
 
   // With this timeout the broker gives up long before the old sessions expire.
   const kafka = { port: 0, config: { 'zookeeper.session.timeout.ms': '6000' } };
   await using restarted = await start({ ...common, kafka, storage: { directory: copy } });
+  // A secured ZooKeeper derives other passwords for the same sessions.
+  await using _secured = await start({
+    ...common,
+    kafka,
+    security: true,
+    storage: { directory: securedCopy },
+  });
   for (const [servers, ids] of [
     [restarted, ['0']],
     [first, ['0', '1']],
