@@ -1,3 +1,5 @@
+import { providedSettings } from '../provided-settings.ts';
+
 /** Keys with ports that have to differ between brokers on one machine. */
 const PORTS: ReadonlySet<string> = new Set(['listeners', 'advertised.listeners']);
 /** Keys with directories that have to. */
@@ -27,8 +29,13 @@ export function settingsOfFurther(
   index: number,
   first: Readonly<Record<string, string>>,
 ): Record<string, string> {
+  // Other references stay unresolved: the result goes on a command line, and they may be secrets.
+  const resolved = providedSettings(
+    Object.entries(first),
+    (key) => key === 'broker.id' || PORTS.has(key) || DIRECTORIES.has(key),
+  );
   return Object.fromEntries(
-    Object.entries(first).map(([key, value]) => {
+    Object.entries({ ...first, ...Object.fromEntries(resolved) }).map(([key, value]) => {
       if (key === 'broker.id' && /^\d+$/.test(value)) return [key, String(Number(value) + index)];
       if (PORTS.has(key))
         return [key, value.replace(EACH_PORT, (port) => String(portOfFurther(index, Number(port))))];

@@ -22,6 +22,24 @@ describe('the settings of several brokers on one machine', () => {
     });
   });
 
+  it('count on from the values of config providers, and leave other references unresolved', (t) => {
+    process.env['FIRST_BROKER'] = '7';
+    t.after(() => delete process.env['FIRST_BROKER']);
+    const reference = `$\{env:FIRST_BROKER}`;
+    const first = {
+      'config.providers': 'env',
+      'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+      'broker.id': reference,
+      listeners: `PLAINTEXT://:909${reference}`,
+      'ssl.key.password': reference,
+    };
+    assert.deepEqual(settingsOfFurther(1, first), {
+      ...first,
+      'broker.id': '8',
+      listeners: 'PLAINTEXT://:9098',
+    });
+  });
+
   it('leave the choice of ports and ids to the broker where the first one has it', () => {
     const first = { 'broker.id': '-1', listeners: 'PLAINTEXT://127.0.0.1:0' };
     assert.deepEqual(settingsOfFurther(1, first), first);
