@@ -17,6 +17,7 @@ import { checkBrokers, checkController, checkVersions } from './brokers.ts';
 import { type Finding, VERDICTS, type Verdict } from './finding.ts';
 import { checkGroups } from './groups.ts';
 import { checkInternalTopics } from './internal-topics.ts';
+import { checkLogDirectories } from './log-directories.ts';
 import { checkPartitions } from './partitions.ts';
 import { askServers, judgeQuorum } from './quorum.ts';
 import { checkSecurity } from './security.ts';
@@ -89,6 +90,7 @@ async function examineKafka(
       await using admin = new Admin(env, options);
       const brokerIds = [...metadata.brokers.keys()];
       return [
+        ...(areReachable ? await checkLogDirectories(admin, brokerIds) : []),
         ...(await checkPartitions(admin, brokerIds)),
         ...(await checkInternalTopics(admin, brokerIds)),
         ...(areReachable ? await checkGroups(admin) : []),

@@ -1,0 +1,19 @@
+import type { Admin } from '../../clients/kafka/admin/admin.ts';
+import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import type { Finding } from './finding.ts';
+
+/** Reports offline log directories. One that held no replica shows in no partition. */
+export async function checkLogDirectories(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
+  const described = await admin.describeLogDirs(brokerIds, { partitions: [] }).settled();
+  return [...described].flatMap(([id, directories]) =>
+    // A broker that does not respond, or that denies this user, has a finding of its own.
+    (directories instanceof KafkaError ? [] : directories)
+      .filter(({ error }) => error !== undefined)
+      .map(({ path }) => ({
+        check: 'brokers',
+        verdict: 'warning',
+        message: `broker ${id}: log directory ${path} is offline`,
+        remedy: "the broker's log has the cause: free or repair the disk, and restart the broker",
+      })),
+  );
+}
