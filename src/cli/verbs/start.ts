@@ -2,6 +2,7 @@ import { type Servers, type StartOptions, start } from '../../embedded/index.ts'
 import { closeAsCompanion } from '../../env/node/companions.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
+import { reportSlowWait } from '../../env/slow-wait.ts';
 import { reportStandstills } from '../standstills.ts';
 import { settingsForSeveral } from './broker-settings.ts';
 import { FurtherBrokers } from './further-brokers.ts';
@@ -46,13 +47,21 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
     },
   });
   const further = await startFurther(servers, config, { output, flags });
+  const serverEnv = createNodeEnv({ logLevel: flags.logLevel });
   const close = async (): Promise<void> => {
-    await further?.close();
-    await servers.close();
+    const progress = reportSlowWait(serverEnv.timers, () =>
+      serverEnv.log.warn('waiting for the servers to move leaders, flush their logs and stop'),
+    );
+    try {
+      await further?.close();
+      await servers.close();
+    } finally {
+      progress.cancel();
+    }
   };
   closeOnSignal(close, (error) => output.error('FATAL', String(error)));
   closeAsCompanion(close);
-  reportStandstills(createNodeEnv({ logLevel: flags.logLevel }));
+  reportStandstills(serverEnv);
   const { zookeeperConnect, directory, security } = servers;
   const bootstrapServers = [servers.bootstrapServers, ...(further?.bootstrapServers ?? [])].join(',');
   const told = consoleReport(env, servers, ofConsole);

@@ -17,16 +17,17 @@ export interface NodeEnvOptions {
 
 /** The real environment: this process on this machine. For composition roots alone. */
 export function createNodeEnv(options: NodeEnvOptions = {}): Env {
+  const log = createNodeLog({
+    ...(options.logLevel === undefined ? {} : { level: options.logLevel }),
+    ...(options.logDestination === undefined ? {} : { destination: options.logDestination }),
+  });
   return {
     clock: nodeClock,
     timers: nodeTimers,
     random: nodeRandom,
     net: new NodeNet(),
     tls: nodeTls,
-    disk: new NodeDisk(),
-    log: createNodeLog({
-      ...(options.logLevel === undefined ? {} : { level: options.logLevel }),
-      ...(options.logDestination === undefined ? {} : { destination: options.logDestination }),
-    }),
+    disk: new NodeDisk(log),
+    log,
   };
 }

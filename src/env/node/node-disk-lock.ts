@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { DiskLock } from '../disk.ts';
+import type { Log } from '../log.ts';
 import { tryKernelLock } from './kernel-lock.ts';
 import {
   formatHolder,
@@ -22,7 +23,7 @@ export interface LockRules {
 }
 
 /** All servers on a directory have to agree on them: a lock is taken over after 15 s without a renewal. */
-const LOCK_RULES: LockRules = { kernelLock: tryKernelLock, renewalMs: 1000, looks: 60, lookMs: 250 };
+export const LOCK_RULES: LockRules = { kernelLock: tryKernelLock, renewalMs: 1000, looks: 60, lookMs: 250 };
 
 /** A holder that was late by so many renewals looks who has the lock before it does anything else. */
 const LATE_RENEWALS = 5;
@@ -67,20 +68,27 @@ const held = new Map<string, HeldLock>();
 export function lockDirectory(
   directory: string,
   onLost: () => void,
-  rules: LockRules = LOCK_RULES,
+  rules: LockRules,
+  log?: Pick<Log, 'warn'>,
 ): DiskLock | undefined {
   const path = join(directory, '.lock');
   const descriptor = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT, 0o644);
   let lock: DiskLock | undefined;
   try {
-    lock = take(path, descriptor, onLost, rules);
+    lock = take(path, descriptor, onLost, rules, log);
   } finally {
     if (lock === undefined) fs.closeSync(descriptor);
   }
   return lock;
 }
 
-function take(path: string, descriptor: number, onLost: () => void, rules: LockRules): DiskLock | undefined {
+function take(
+  path: string,
+  descriptor: number,
+  onLost: () => void,
+  rules: LockRules,
+  log: Pick<Log, 'warn'> | undefined,
+): DiskLock | undefined {
   const { dev, ino } = fs.fstatSync(descriptor, { bigint: true });
   const identity = `${systemRun()}/${dev}/${ino}`;
   const kernel = rules.kernelLock(descriptor);
@@ -91,7 +99,13 @@ function take(path: string, descriptor: number, onLost: () => void, rules: LockR
   const holder = parseHolder(found);
   if (holder !== undefined && !hasLetGo(holder, isKept, isLocal)) {
     // Earlier releases do not renew theirs.
-    if (holder.scope === '' || !standsStill(path, found, rules)) return undefined;
+    if (holder.scope === '') return undefined;
+    log?.warn('waiting for a directory lock to expire: its owner may run on another machine', {
+      path,
+      pid: holder.pid,
+      waitMs: rules.looks * rules.lookMs,
+    });
+    if (!standsStill(path, found, rules)) return undefined;
   }
   const signature = formatHolder(thisProcess(isKept));
   const lock = new HeldLock({

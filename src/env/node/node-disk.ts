@@ -2,9 +2,10 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Disk, DiskFile, DiskLock, DiskStat, OpenMode } from '../disk.ts';
+import type { Log } from '../log.ts';
 import { DiskPace } from './disk-pace.ts';
 import { NodeDiskFile } from './node-disk-file.ts';
-import { lockDirectory } from './node-disk-lock.ts';
+import { LOCK_RULES, lockDirectory } from './node-disk-lock.ts';
 import { ThreadShares } from './thread-shares.ts';
 
 const OPEN_FLAGS: Readonly<Record<OpenMode | 'update', number>> = {
@@ -20,6 +21,11 @@ const FILE_PERMISSIONS = 0o644;
 export class NodeDisk implements Disk {
   private readonly paces = new Map<number, DiskPace>();
   private readonly threads = new ThreadShares();
+  private readonly log: Log | undefined;
+
+  constructor(log?: Log) {
+    this.log = log;
+  }
 
   open(path: string, mode: OpenMode, permissions = FILE_PERMISSIONS): DiskFile {
     return this.fileOf(path, fs.openSync(path, OPEN_FLAGS[mode], permissions));
@@ -164,7 +170,7 @@ export class NodeDisk implements Disk {
   lock(path: string, onLost: () => void = () => {}): DiskLock | undefined {
     // What a server locks is a data directory, which may have a disk of its own.
     this.threads.add(path);
-    return lockDirectory(path, onLost);
+    return lockDirectory(path, onLost, LOCK_RULES, this.log);
   }
 
   distrust(path: string): void {

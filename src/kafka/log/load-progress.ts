@@ -1,17 +1,16 @@
 import type { Env } from '../../env/env.ts';
+import { reportSlowWait } from '../../env/slow-wait.ts';
 import type { Timer } from '../../env/timers.ts';
 import { FileSuffix, offsetOfFileName } from './file-names.ts';
 
-const FIRST_REPORT_MS = 1000;
-const INTERVAL_MS = 5000;
 const MEGABYTE = 1024 * 1024;
 
-/** Says every few seconds how far the recovery of a log directory is. */
+/** Says every few seconds how far the loading of a log directory is. */
 export class LoadProgress {
   private readonly env: Env;
   private readonly logDir: string;
   private readonly startedMs: number;
-  private timer: Timer;
+  private readonly timer: Pick<Timer, 'cancel'>;
   private logs = { done: 0, total: 0 };
   private segments = { done: 0, total: 0 };
   private bytes = { done: 0, total: 0 };
@@ -20,10 +19,7 @@ export class LoadProgress {
     this.env = env;
     this.logDir = logDir;
     this.startedMs = env.clock.monotonicMs();
-    this.timer = env.timers.after(FIRST_REPORT_MS, () => {
-      this.tell();
-      this.timer = env.timers.every(INTERVAL_MS, () => this.tell());
-    });
+    this.timer = reportSlowWait(env.timers, () => this.report());
   }
 
   /** A log is to be loaded; what lies from its recovery point on is to be checked. */
@@ -53,10 +49,10 @@ export class LoadProgress {
     this.bytes.done = Math.min(this.bytes.total, this.bytes.done + bytes);
   }
 
-  private tell(): void {
+  private report(): void {
     const seconds = Math.round((this.env.clock.monotonicMs() - this.startedMs) / 1000);
-    // Recovery after a crash is shown at the default level of `streamkeeper start`.
-    this.env.log[this.segments.total > 0 ? 'warn' : 'info'](
+    // A warning, so that it is shown at the default level of `streamkeeper start`.
+    this.env.log.warn(
       `Loading ${this.logDir} for ${seconds} s: ${this.logs.done} of ${this.logs.total} logs, ` +
         `${this.segments.done} of ${this.segments.total} segments recovered, ` +
         `${inMegabytes(this.bytes.done)} of ${inMegabytes(this.bytes.total)} MB`,

@@ -2,7 +2,7 @@ import type { Env } from '../../env/env.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { ControllerStore } from '../zk/controller-store.ts';
 
-/** When a broker first logs that it waits for another node's metadata, and how often it does so after that. */
+/** When a broker first logs that it waits for metadata, and how often it does so after that. */
 const FIRST_WARNING_MS = 1000;
 const WARNING_INTERVAL_MS = 10_000;
 
@@ -30,7 +30,7 @@ export function firstMetadata(
         `no controller has reached this broker so far: is there one, and are the advertised listeners right?${rights}`,
         fields,
       );
-    } else if (controller !== null && controller.brokerId !== brokerId) {
+    } else {
       env.log.warn('waiting for metadata from the controller', fields);
     }
   };

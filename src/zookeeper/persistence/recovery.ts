@@ -2,6 +2,7 @@ import { hex } from '../../base/hex.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
+import { reportSlowWait } from '../../env/slow-wait.ts';
 import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import { decodeTxnEntry, type TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { applyTxn } from '../tree/apply-txn.ts';
@@ -42,8 +43,6 @@ export interface Recovered {
   readonly replayMs: number;
 }
 
-/** Transactions replayed between two progress lines. */
-const PROGRESS_TXNS = 100_000;
 /** Transactions replayed in one turn: some milliseconds. */
 const TURN_TXNS = 1000;
 
@@ -52,6 +51,25 @@ const TURN_TXNS = 1000;
  * for an older one; a damaged log does not: throws PersistenceError.
  */
 export async function recover(
+  env: Pick<Env, 'disk' | 'log' | 'clock' | 'timers'>,
+  options: RecoveryOptions,
+  tree: DataTree,
+): Promise<Recovered> {
+  const progress = reportSlowWait(env.timers, () =>
+    env.log.warn("loading ZooKeeper's snapshot and transaction logs", {
+      directory: options.snapDirectory,
+      nodes: tree.nodeCount,
+      zxid: hex(tree.lastProcessedZxid),
+    }),
+  );
+  try {
+    return await load(env, options, tree);
+  } finally {
+    progress.cancel();
+  }
+}
+
+async function load(
   env: Pick<Env, 'disk' | 'log' | 'clock' | 'timers'>,
   options: RecoveryOptions,
   tree: DataTree,
@@ -174,8 +192,6 @@ async function replay(
       digests.afterTxn(entry);
       options.onTxn?.(entry, logged.payload);
       txns++;
-      if (txns % PROGRESS_TXNS === 0)
-        env.log.info('replaying transactions', { txns, zxid: hex(logged.zxid) });
       if (txns % TURN_TXNS === 0) await new Promise<void>((resolve) => env.timers.soon(resolve));
     }
   }

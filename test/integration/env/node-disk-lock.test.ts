@@ -164,8 +164,10 @@ describe('the lock of a directory', () => {
       owner.kill('SIGKILL');
       await once(owner, 'exit');
       fs.writeFileSync(file, outOfSight(99));
-      const lock = lockDirectory(directory, assert.fail, WATCHED);
+      const warnings: string[] = [];
+      const lock = lockDirectory(directory, assert.fail, WATCHED, { warn: (text) => warnings.push(text) });
       assert.ok(lock);
+      assert.match(warnings.join(), /^waiting for a directory lock to expire/);
       lock.release();
     });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Env } from '../../../../src/env/env.ts';
+import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { encodeTxnEntry } from '../../../../src/wire/zookeeper/txn-entry.ts';
 import type { Recovered } from '../../../../src/zookeeper/persistence/recovery.ts';
@@ -39,6 +40,28 @@ describe('recovery', () => {
     again.store.log.append({ header, body: createTxn(6, 1), digest: { version: 2, treeDigest: 42n } });
     const third = await again.restart();
     assert.equal((await third.recover()).digestMismatches, 1);
+  });
+
+  it('is reported as a warning when it takes longer than a second, until it ends', () => {
+    const sim = new Simulation({ seed: 1 });
+    const { env } = sim.host('zookeeper');
+    return sim.run(async () => {
+      const server = new StoredServer(env);
+      await server.recover();
+      const again = await server.restart();
+      const { disk } = env;
+      const sync = disk.syncDirectoryAsync?.bind(disk);
+      disk.syncDirectoryAsync = async (path) => {
+        await new Promise<void>((resolve) => void env.timers.after(1500, resolve));
+        await sync?.(path);
+      };
+      await again.recover();
+      await sim.advance(10_000);
+      assert.deepEqual(
+        sim.logLines.filter(({ level }) => level === 'warn').map(({ text }) => text),
+        ["loading ZooKeeper's snapshot and transaction logs"],
+      );
+    });
   });
 
   it('falls back to an older snapshot when the newest is damaged', async () => {
