@@ -218,6 +218,20 @@ export const regressions: readonly Regression[] = [
   },
   {
     system: 'kafka-cluster',
+    seed: 6,
+    steps: 1500,
+    story:
+      'closing the segments and the lock of a log directory on a failed device threw from a timer and ended the broker',
+  },
+  {
+    system: 'kafka-cluster',
+    seed: 12,
+    steps: 1500,
+    story:
+      'a tombstone expired while a replica was offline, and that replica later served the deleted value as leader',
+  },
+  {
+    system: 'kafka-cluster',
     seed: 459,
     steps: 10_000,
     story:

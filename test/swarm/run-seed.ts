@@ -1,6 +1,7 @@
 import { drawSystems } from '../../src/env/sim/operating-systems.ts';
 import { Simulation } from '../../src/env/sim/simulation.ts';
 import { isDeath } from '../../src/env/sim/supervised-server.ts';
+import { drawFileSystem } from '../support/file-systems.ts';
 import { InvariantViolation } from './invariant.ts';
 import { Nemesis } from './nemesis.ts';
 import type { ScriptReport, SimulatedSystem } from './system.ts';
@@ -42,6 +43,7 @@ export async function runSeed(system: SimulatedSystem, options: SeedOptions): Pr
   const sim = new Simulation({ seed, keepTrace });
   const run = system.build(sim, options.calls);
   drawSystems(sim);
+  const fileSystem = drawFileSystem(sim);
   const nemesis = new Nemesis(sim, run.faults);
   let isOver = false;
   let unhandled: Error | undefined;
@@ -84,7 +86,7 @@ export async function runSeed(system: SimulatedSystem, options: SeedOptions): Pr
     system: system.name,
     seed,
     steps,
-    description: `${run.description}; faults: ${nemesis.kinds}`,
+    description: `${run.description}; ${fileSystem} file system; faults: ${nemesis.kinds}`,
     events: sim.events,
     virtualMs: Math.round(sim.nowMs),
     digest: sim.traceDigest.toString(16).padStart(DIGEST_DIGITS, '0'),

@@ -28,6 +28,13 @@ function copyEntries<F extends TreeFile>(from: Directory<F>, to: Directory<F>, c
   }
 }
 
+/** The first of `names` that equals `name` when case is ignored, or else `name`. */
+function findIgnoringCase(names: Iterable<string>, name: string): string {
+  const lowerCase = name.toLowerCase();
+  for (const each of names) if (each.toLowerCase() === lowerCase) return each;
+  return name;
+}
+
 /** Absolute, and without a name that is empty or begins with a dot: nothing to normalize. */
 const PLAIN_PATH = /^(?:\/[^/.][^/]*)+$/;
 
@@ -87,10 +94,13 @@ export class FileTree<F extends TreeFile> {
   /** `path` with each name replaced by the existing name that equals it when case is ignored. */
   matchCase(path: string): string {
     const names: string[] = [];
+    let node: Directory<F> | F | undefined = this.root;
     for (const name of split(path)) {
-      const parent = this.walk(names);
-      const existing = isDirectory(parent) ? [...parent.entries.keys()] : [];
-      names.push(existing.find((each) => each.toLowerCase() === name.toLowerCase()) ?? name);
+      const entries: Directory<F>['entries'] | undefined = isDirectory(node) ? node.entries : undefined;
+      const stored: string =
+        entries === undefined || entries.has(name) ? name : findIgnoringCase(entries.keys(), name);
+      names.push(stored);
+      node = entries?.get(stored);
     }
     return `/${names.join('/')}`;
   }

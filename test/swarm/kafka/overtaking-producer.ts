@@ -2,7 +2,7 @@ import { type TopicPartition, topicPartitionKey } from '../../../src/kafka/log/t
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { InitProducerId, Produce } from '../../support/kafka/pairs.ts';
-import type { ClientHistory, SentBatch } from './observation.ts';
+import type { ClientHistory, SentBatch, SentRecord } from './observation.ts';
 import type { Route } from './route.ts';
 
 /** Where it runs. */
@@ -54,13 +54,19 @@ export class OvertakingProducer {
   }
 
   next(target: TopicPartition, count: number): NumberedBatch {
+    const records = Array.from({ length: count }, (_, index) => ({
+      key: null,
+      value: `${this.options.number}-${this.sequence + index}`,
+    }));
+    return this.batchOf(target, records);
+  }
+
+  /** The next batch in its sequence, with the given records. */
+  batchOf(target: TopicPartition, records: readonly SentRecord[]): NumberedBatch {
     const { number, history, wallMs } = this.options;
     const baseSequence = this.sequence;
+    this.sequence += records.length;
     const timestamp = wallMs();
-    const records = Array.from({ length: count }, () => ({
-      key: null,
-      value: `${number}-${this.sequence++}`,
-    }));
     const batch = {
       producer: number,
       isIdempotent: true,
@@ -69,7 +75,11 @@ export class OvertakingProducer {
       timestamp,
     };
     history.record({ kind: 'sent', batch });
-    const drafts = records.map(({ value }) => ({ timestamp, key: null, value: Buffer.from(value) }));
+    const drafts = records.map(({ key, value }) => ({
+      timestamp,
+      key: key === null ? null : Buffer.from(key),
+      value: value === null ? null : Buffer.from(value),
+    }));
     return { target, batch, records: buildBatch(drafts, { baseSequence, ...this.id }) };
   }
 

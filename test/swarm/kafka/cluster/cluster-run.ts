@@ -38,6 +38,7 @@ import {
   type TopicShape,
 } from './shape.ts';
 import { Stage } from './troubles/stage.ts';
+import { drawStorageTrouble } from './troubles/storage-troubles.ts';
 import {
   drawOvertaking,
   drawRollBehindWrites,
@@ -110,7 +111,8 @@ class ClusterRun implements SystemRun {
       drawTrouble(troubles) ??
       (hasStreams ? drawTroubleOfStreams(ofStreams) : undefined) ??
       drawOvertaking(sim.random.branch('overtaking')) ??
-      drawRollBehindWrites(sim.random.branch('roll behind writes'));
+      drawRollBehindWrites(sim.random.branch('roll behind writes')) ??
+      drawStorageTrouble(sim.random.branch('storage troubles'));
     this.shape = { ...(trouble === undefined ? drawn : shapeFor(trouble, drawn)), ...fixed };
     this.history = new KafkaHistory<Observation>(this.makeRules(), (...args) => this.standing(...args));
     const names = new PartitionNames();
@@ -141,7 +143,8 @@ class ClusterRun implements SystemRun {
     this.trouble = trouble;
     this.troubles = troubles;
     // Most troubles come about only when little else goes wrong meanwhile.
-    this.faults = trouble === undefined || troubles.chance(0.3) ? faults : [];
+    const hasFaults = trouble === undefined || (trouble.excludesOtherFaults !== true && troubles.chance(0.3));
+    this.faults = hasFaults ? faults : [];
     this.description = `${describeShape(shape)}${trouble === undefined ? '' : `; ${trouble.name}`}`;
   }
 
@@ -329,13 +332,17 @@ class ClusterRun implements SystemRun {
   }
 
   private async createTopic(shape: TopicShape) {
-    const { name, partitions, replicationFactor, minIsr, unclean, keys, alwaysRolls } = shape;
+    const { name, partitions, replicationFactor, minIsr, unclean, keys, alwaysRolls, deleteRetentionMs } =
+      shape;
     const configs = [
       { name: 'min.insync.replicas', value: String(minIsr) },
       { name: 'unclean.leader.election.enable', value: String(unclean) },
       { name: 'cleanup.policy', value: keys === undefined ? 'delete' : 'compact' },
       ...(keys === undefined ? [] : [{ name: 'min.cleanable.dirty.ratio', value: '0.1' }]),
       ...(alwaysRolls === true ? [{ name: 'segment.index.bytes', value: '12' }] : []),
+      ...(deleteRetentionMs === undefined
+        ? []
+        : [{ name: 'delete.retention.ms', value: String(deleteRetentionMs) }]),
     ];
     const topic = { name, numPartitions: partitions, replicationFactor, assignments: [], configs };
     for (;;) {

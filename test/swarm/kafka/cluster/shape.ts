@@ -11,6 +11,8 @@ export interface TopicShape {
   readonly keys: number | undefined;
   /** Its time index has room for one entry, which is the last: every append begins a segment. */
   readonly alwaysRolls?: boolean;
+  /** `delete.retention.ms`; the default outlasts every run. */
+  readonly deleteRetentionMs?: number;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { type Simulation, SimulationError } from '../../../../../src/env/sim/simulation.ts';
 import { isDeath, type SupervisedServer } from '../../../../../src/env/sim/supervised-server.ts';
-import type { TopicPartition } from '../../../../../src/kafka/log/topic-partition.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../../../src/kafka/log/topic-partition.ts';
 import { settledEpochsPath } from '../../../../../src/kafka/zk/znodes/settled-epochs.ts';
 import type { OvertakingProducer } from '../../overtaking-producer.ts';
 import { STREAMING_HOST } from '../../streaming-producer.ts';
@@ -216,6 +216,22 @@ export class Stage {
     const cure = (): void => {
       if (this.cures.delete(cure)) goOn();
     };
+    this.cures.add(cure);
+  }
+
+  /** Every call fails in the log directory that holds a replica. The repair kills the broker, which needs a restart to use it. */
+  failDevice(broker: number, target: TopicPartition): void {
+    const server = this.server(broker);
+    const { tree, faults } = server.host.disk;
+    const directory = this.pick(
+      this.brokers.logDirs.filter((each) => tree.stat(`${each}/${topicPartitionKey(target)}`) !== undefined),
+    );
+    const cure = (): void => {
+      this.cures.delete(cure);
+      faults.failedDevices.delete(directory);
+      server.kill();
+    };
+    faults.failedDevices.add(directory);
     this.cures.add(cure);
   }
 

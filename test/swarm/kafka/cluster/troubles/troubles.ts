@@ -13,6 +13,8 @@ export interface Trouble {
   readonly topics: Partial<TopicShape>;
   /** A topic that it needs besides. */
   readonly extraTopic?: TopicShape;
+  /** Otherwise some of its runs have random faults too. */
+  readonly excludesOtherFaults?: boolean;
   readonly play: (stage: Stage) => Promise<void>;
 }
 
