@@ -37,8 +37,6 @@ const AFTER = '_JAVA_OPTIONS';
 const SECURITY_SETTING =
   /(?:^|-D|[\s"'])(?:zookeeper\.[\w.-]*(?:ssl|sasl|auth|acl|secur|super|https|portUnif|admin\.|4lw)|java\.security\.auth|javax\.net\.ssl)/i;
 
-/** An `@file` may name a VM options file, which may name no other. */
-const MAX_FILE_DEPTH = 2;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', f: '\f' };
 
 export function mentionsSecurity(text: string): boolean {
@@ -50,7 +48,7 @@ export function variablesOf(script: Script): string[] {
   return [...BEFORE, ...SCRIPT_VARIABLES[script], AFTER];
 }
 
-/** The system properties that Java would have under a script. Throws CliError for what may hide a security setting. */
+/** The system properties that Java would have under a script. Throws CliError where a security setting would be lost. */
 export function javaProperties(
   disk: Pick<Disk, 'readFile'>,
   script: Script,
@@ -59,48 +57,62 @@ export function javaProperties(
   const flags = variablesOf(script).flatMap((name) => {
     if (name === 'JAVA_DEBUG_OPTS' && !environment['KAFKA_DEBUG']) return [];
     const text = environment[name] ?? '';
-    const words = BEFORE.includes(name) || name === AFTER ? quotedWords(text, name) : splitFlags(text);
-    return withFiles(disk, words, name, 0);
+    const words = BEFORE.includes(name) || name === AFTER ? quotedWords(text) : splitFlags(text);
+    return withFiles(disk, words, name, new Set());
   });
   return systemProperties(flags);
 }
 
-/** Replaces `@file` and `-XX:VMOptionsFile=file` with the flags in the file. */
-function withFiles(disk: Pick<Disk, 'readFile'>, words: string[], where: string, depth: number): string[] {
+/**
+ * Whether an invalid value of a flag is only a warning, as in Java. It is an error for security settings, and for the flags
+ * in `direct`, which were written for this server.
+ */
+export function isOptionalFlag(direct: string): (name: string, value: string) => boolean {
+  const strict = systemProperties(splitFlags(direct));
+  return (name, value) => !mentionsSecurity(name) && strict.get(name) !== value;
+}
+
+/** Replaces `@file` and `-XX:VMOptionsFile=file` with the flags in the file. Each file is read once. */
+function withFiles(
+  disk: Pick<Disk, 'readFile'>,
+  words: string[],
+  where: string,
+  seen: Set<string>,
+): string[] {
   return words.flatMap((word) => {
     const path = /^(?:@(?!@)|-XX:VMOptionsFile=)(.+)$/.exec(word)?.[1];
     if (path === undefined) {
-      if (word.startsWith('-D') || !mentionsSecurity(word.split('=', 1)[0] ?? '')) return [word];
+      const name = /^([^=]*)=/.exec(word)?.[1] ?? '';
+      if (word.startsWith('-D') || !mentionsSecurity(name)) return [word];
       throw new CliError(
         `${where} has a security setting that is not a flag: write -Dname=value, without quotes`,
       );
     }
-    if (depth === MAX_FILE_DEPTH)
-      throw new CliError(`${where}: option files are nested too deeply: merge them`);
-    let text: string;
-    try {
-      text = textOfFile(disk.readFile(path));
-    } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      throw new CliError(
-        `${where} names the option file ${path}, which cannot be read (${reason}): correct or remove it`,
-      );
-    }
-    return withFiles(
-      disk,
-      word.startsWith('@') ? argumentFileWords(text) : quotedWords(text, path),
-      path,
-      depth + 1,
-    );
+    if (seen.has(path)) return [];
+    seen.add(path);
+    const text = optionFileText(disk, path, where);
+    return withFiles(disk, word.startsWith('@') ? argumentFileWords(text) : quotedWords(text), path, seen);
   });
 }
 
-function quotedWords(text: string, where: string): string[] {
-  return (text.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+|["']/g) ?? []).map((word) => {
-    if (word === '"' || word === "'")
-      throw new CliError(`${where} has an unmatched quote: close or remove it`);
-    return word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2');
-  });
+/** A missing file has no settings to lose, but one that cannot be read may have. */
+function optionFileText(disk: Pick<Disk, 'readFile'>, path: string, where: string): string {
+  try {
+    return textOfFile(disk.readFile(path));
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const problem = `${where} names the option file ${path}, which cannot be read (${reason}): correct or remove it`;
+    if (!/\bENOENT\b/.test(String(cause))) throw new CliError(problem);
+    console.error(problem);
+    return '';
+  }
+}
+
+/** A quote without a partner is dropped, so that the flags around it still apply. */
+function quotedWords(text: string): string[] {
+  return (text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
+    word.replace(/"([^"]*)"|'([^']*)'|["']/g, '$1$2'),
+  );
 }
 
 /** The syntax of `java @file`: comments, and escapes inside quotes, which also end with their line. */

@@ -11,7 +11,7 @@ import { completeConfig } from '../zookeeper/server/config.ts';
 import { loadServerConfig, type ServerConfigFile } from '../zookeeper/server/config-file.ts';
 import { SERVER_VERSION } from '../zookeeper/server/version.ts';
 import { CliError, runCommand } from './failure.ts';
-import { type Environment, javaProperties } from './java-flags.ts';
+import { type Environment, isOptionalFlag, javaProperties } from './java-flags.ts';
 import { readEnvironment } from './shell-files.ts';
 import { waitUntil } from './wait-until.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from './zookeeper-foreground.ts';
@@ -28,8 +28,11 @@ const SECRET_FLAGS = 'STREAMKEEPER_SECRET_FLAGS';
 interface Invocation {
   readonly verb: string;
   readonly configPath: string;
-  readonly configDir: string;
+  /** Undefined for a default directory that the user did not choose. */
+  readonly configDir: string | undefined;
   readonly environment: Environment;
+  /** Without what only a shell computes. */
+  readonly plain: Environment;
   /** `-D` of the command line. */
   readonly flags: readonly string[];
   /** Whether `status` answers in JSON. */
@@ -38,16 +41,25 @@ interface Invocation {
 
 function parse(args: readonly string[], env: Env): Invocation {
   const rest = args.filter((arg) => !arg.startsWith('-D') && arg !== '--json');
-  let configDir = process.env['ZOOCFGDIR'] ?? 'conf';
+  let chosenDir = process.env['ZOOCFGDIR'];
   if (rest[0] === '--config') {
     if (rest[1] === undefined) throw new CliError(usage);
-    configDir = rest[1];
+    chosenDir = rest[1];
     rest.splice(0, 2);
   }
   const [verb, named] = rest;
   if (verb === undefined || rest.length > 2) throw new CliError(usage);
-  const environment = readEnvironment(env.disk, configDir, process.env, {
+  const configDir = chosenDir ?? 'conf';
+  const pathOf = (given: string): string => {
+    // A bare name lies in the configuration directory, as in Apache's script, unless it is here.
+    const inPlace = dirname(given) !== '.' || (named !== undefined && env.disk.stat(given) !== undefined);
+    return resolve(inPlace ? given : join(configDir, given));
+  };
+  const usesDir = dirname(pathOf(named ?? process.env['ZOOCFG'] ?? 'zoo.cfg')) === resolve(configDir);
+  const isChosen = chosenDir !== undefined || (usesDir && verb !== 'version');
+  const { environment, plain } = readEnvironment(env.disk, configDir, process.env, {
     script: 'zkServer',
+    isChosen,
     warn: (text) => console.error(text),
     refuse: (text) => {
       // A running server can still be stopped and queried.
@@ -55,18 +67,16 @@ function parse(args: readonly string[], env: Env): Invocation {
       console.error(text);
     },
   });
-  const given = named ?? environment['ZOOCFG'] ?? 'zoo.cfg';
-  // A bare name lies in the configuration directory, as in Apache's script, unless it is here.
-  const inPlace = dirname(given) !== '.' || (named !== undefined && env.disk.stat(given) !== undefined);
-  const configPath = resolve(inPlace ? given : join(configDir, given));
+  const configPath = pathOf(named ?? environment['ZOOCFG'] ?? 'zoo.cfg');
   const flags = [...(process.env[SECRET_FLAGS]?.split('\n') ?? []), ...args].filter((arg) =>
     arg.startsWith('-D'),
   );
   return {
     verb,
     configPath,
-    configDir: resolve(configDir),
+    configDir: isChosen ? resolve(configDir) : undefined,
     environment,
+    plain,
     flags,
     json: args.includes('--json'),
   };
@@ -105,7 +115,9 @@ function dataDirOf(env: Env, invocation: Invocation): string {
 function load(env: Env, invocation: Invocation): ServerConfigFile {
   const path = invocation.configPath;
   requireFile(env, path);
-  return loadServerConfig(env.disk, path, propertiesOf(env, invocation));
+  const { plain, flags } = invocation;
+  const direct = [plain['SERVER_JVMFLAGS'], plain['JVMFLAGS'], ...flags].join(' ');
+  return loadServerConfig(env.disk, path, propertiesOf(env, invocation), isOptionalFlag(direct));
 }
 
 function pidFile(dataDir: string, environment: Environment): string {
@@ -130,7 +142,12 @@ function outputFile(env: Env, environment: Environment): string {
 
 /** Verb and all, as given but for the verb: the new process reads the same files and flags. */
 function foregroundArguments({ configPath, configDir, flags }: Invocation): string[] {
-  return ['--config', configDir, ...flags, 'start-foreground', configPath];
+  return [
+    ...(configDir === undefined ? [] : ['--config', configDir]),
+    ...flags,
+    'start-foreground',
+    configPath,
+  ];
 }
 
 async function start(env: Env, invocation: Invocation): Promise<number> {

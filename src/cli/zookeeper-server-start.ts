@@ -3,7 +3,7 @@ import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { loadServerConfig } from '../zookeeper/server/config-file.ts';
 import { startDaemon } from './daemon.ts';
 import { CliError, runCommand } from './failure.ts';
-import { javaProperties } from './java-flags.ts';
+import { isOptionalFlag, javaProperties } from './java-flags.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from './zookeeper-foreground.ts';
 
 const usage = 'USAGE: zookeeper-server-start.sh [-daemon] zookeeper.properties';
@@ -20,5 +20,6 @@ await runCommand(async () => {
   }
   if (isDaemon) return startDaemon(args.slice(1), 'zookeeper.out');
   const flags = javaProperties(env.disk, 'zookeeper-server-start');
-  return serveZooKeeper(env, loadServerConfig(env.disk, resolve(path), flags));
+  const isOptional = isOptionalFlag(process.env['KAFKA_OPTS'] ?? '');
+  return serveZooKeeper(env, loadServerConfig(env.disk, resolve(path), flags, isOptional));
 }, ZOOKEEPER_EXIT_CODES);

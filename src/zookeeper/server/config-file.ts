@@ -49,14 +49,15 @@ export type SystemProperties = ReadonlyMap<string, string>;
 /**
  * Reads a zoo.cfg. As in Apache, a key of the file wins over the system property of the same meaning. Throws
  * ZooKeeperConfigError that names the file, the line and the remedy. A member of an ensemble has its id in the file
- * `myid` of the data directory.
+ * `myid` of the data directory. An invalid value of a property that `isOptional` is ignored with a warning.
  */
 export function loadServerConfig(
   disk: Pick<Disk, 'readFile'>,
   path: string,
   properties: SystemProperties = new Map(),
+  isOptional?: (name: string, value: string) => boolean,
 ): ServerConfigFile {
-  return new ConfigReader(disk, path, properties).read();
+  return new ConfigReader(disk, path, properties).read(isOptional);
 }
 
 /** The same for keys and values of zoo.cfg that are in no file; errors call them by `name`. */
@@ -111,11 +112,20 @@ class ConfigReader {
     this.settings = settings;
   }
 
-  read(): ServerConfigFile {
+  read(isOptional?: (name: string, value: string) => boolean): ServerConfigFile {
     const lines = this.settings === undefined ? this.readLines(this.path) : this.linesOf(this.settings);
     const dynamicPath = lines.findLast(({ key }) => key === 'dynamicConfigFile')?.value;
     const keys = new Set(lines.map(({ key }) => key));
-    for (const [name, value] of this.properties) this.readProperty(name, value, keys);
+    for (const [name, value] of this.properties) {
+      try {
+        this.readProperty(name, value, keys);
+      } catch (error) {
+        const isGuard =
+          BY_PROPERTY.get(name)?.isGuard || LOCKS_OF_THE_FILE.has(name.replace(/^zookeeper\./, ''));
+        if (!(error instanceof ZooKeeperConfigError) || isGuard || !isOptional?.(name, value)) throw error;
+        this.warnings.push(`${error.message}; the flag is ignored`);
+      }
+    }
     for (const line of lines) this.readLine(line, keys);
     if (dynamicPath !== undefined) this.readDynamicFile(dynamicPath);
     this.refuseMissingGuards();

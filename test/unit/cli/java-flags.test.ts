@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { splitFlags, systemProperties } from '../../../src/base/system-properties.ts';
 import { describeFailure } from '../../../src/cli/failure.ts';
-import { javaProperties } from '../../../src/cli/java-flags.ts';
-import { readEnvironment } from '../../../src/cli/shell-files.ts';
+import { isOptionalFlag, javaProperties } from '../../../src/cli/java-flags.ts';
 import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
 
 const clock = { nowMs: () => 0, monotonicMs: () => 0 };
 
@@ -22,23 +22,12 @@ function diskWith(files: Record<string, string>) {
 const AUTH = 'zookeeper.sessionRequireClientSASLAuth';
 const FLAG = `-D${AUTH}=true`;
 
-function environmentOf(lines: string, own: Record<string, string> = {}) {
-  const disk = diskWith({ 'java.env': lines, 'more.sh': `JVMFLAGS="$JVMFLAGS ${FLAG}"` });
-  const warnings: string[] = [];
-  const refusals: string[] = [];
-  const environment = readEnvironment(disk, '/conf', own, {
-    script: 'zkServer',
-    warn: (text) => warnings.push(text),
-    refuse: (text) => refusals.push(text),
-  });
-  return { environment, warnings, refusals, properties: javaProperties(disk, 'zkServer', environment) };
-}
-
 describe('JVM flags', () => {
   const disk = diskWith({
     args: `# it's a comment\n-Xmx1g "-Da=b \\\n  c\\\\d" ${FLAG} # -Dx=y\n-XX:VMOptionsFile=/conf/options`,
     options: "-De='f g'",
     loop: '@/conf/loop',
+    'zoo.cfg': 'dataDir=/data',
   });
   const ofJava = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS'];
   const ofKafka = ['HEAP_', 'JVM_PERFORMANCE_', 'GC_LOG_', 'JMX_', 'LOG4J_', ''].map(
@@ -92,87 +81,28 @@ describe('JVM flags', () => {
   for (const [name, value, message] of [
     ['KAFKA_OPTS', `"${FLAG}"`, /KAFKA_OPTS has a security setting that is not a flag/],
     ['KAFKA_OPTS', `-D ${AUTH}=true`, /KAFKA_OPTS has a security setting that is not a flag/],
-    ['KAFKA_OPTS', '@/conf/none', /KAFKA_OPTS names the option file \/conf\/none/],
-    ['KAFKA_OPTS', '@/conf/loop', /nested too deeply/],
-    ['JAVA_TOOL_OPTIONS', `"${FLAG}`, /JAVA_TOOL_OPTIONS has an unmatched quote/],
+    ['KAFKA_OPTS', '@/conf', /KAFKA_OPTS names the option file \/conf, which cannot be read/],
   ] as const) {
     it(`refuse ${name}=${value}`, () => {
       assert.throws(() => javaProperties(disk, 'zookeeper-server-start', { [name]: value }), message);
     });
   }
-});
 
-describe('a security setting in java.env', () => {
-  for (const lines of [
-    `# don't\nJVMFLAGS="-Xmx1g\n  ${FLAG}"`,
-    `JVMFLAGS="-Xmx1g \\\n  ${FLAG}"`,
-    `JVMFLAGS=-Xmx1g\nJVMFLAGS+=" ${FLAG}"`,
-    `JVMFLAGS="-Xloggc:gc-$(date "+%F").log ${FLAG}"`,
-    `GC="-Xloggc:\`date\`"\nJVMFLAGS="$GC ${FLAG}"`,
-    '. "$ZOOCFGDIR/more.sh"',
-    '[ -f /conf/more.sh ] && source /conf/more.sh',
-    `if [ -f x ]; then\n  JVMFLAGS="$JVMFLAGS ${FLAG}"\nfi`,
-    `if [ -f x ]; then\n  JVMFLAGS=-Xmx1g\nfi\nJVMFLAGS="${FLAG} -Dzookeeper.skipACL=no"`,
-    `JVMFLAGS=${FLAG}\n[ -f x ] && JVMFLAGS="$JVMFLAGS -Xmx1g"\necho $JVMFLAGS`,
-  ]) {
-    it(`holds: ${JSON.stringify(lines)}`, () => {
-      const { properties, refusals } = environmentOf(lines);
-      assert.deepEqual(refusals, []);
-      assert.equal(properties.get(AUTH), 'true');
-    });
-  }
+  it('apply beside a missing or recursive option file and an unmatched quote', (t) => {
+    const warn = t.mock.method(console, 'error', () => {});
+    for (const value of [`@/conf/none ${FLAG}`, `@/conf/loop ${FLAG}`, `-Da=O'Brien ${FLAG}`, `${FLAG}"`])
+      assert.equal(javaProperties(disk, 'zkServer', { JDK_JAVA_OPTIONS: value }).get(AUTH), 'true', value);
+    assert.match(warn.mock.calls[0]?.arguments[0], /option file \/conf\/none/);
+  });
 
-  for (const lines of [
-    'JVMFLAGS="$(cat flags)"',
-    'MORE=`cat flags`\nSERVER_JVMFLAGS="-Xmx1g $MORE"',
-    'JVMFLAGS="-Dzookeeper.ssl.keyStore.password=$(cat file)"',
-    `[ -f x ] && JVMFLAGS=${FLAG}`,
-    `export A=1 JVMFLAGS=${FLAG}`,
-    `A=${FLAG}\n[ -f x ] && JVMFLAGS="$JVMFLAGS $A"`,
-    `if [ -f x ]; then\n  JVMFLAGS=${FLAG}\nelse\n  JVMFLAGS=-Xmx1g\nfi`,
-    'if [ -n "$DEBUG" ]; then\n  JVMFLAGS=-Dzookeeper.skipACL=yes\nfi',
-    'JVMFLAGS=-Dzookeeper.skipACL=yes\nunset JVMFLAGS',
-    'for f in /conf/*.sh; do . $f; done',
-    'eval "$(flags)"',
-    '. /conf/java.env',
-  ]) {
-    it(`is refused: ${JSON.stringify(lines)}`, () => {
-      assert.match(
-        environmentOf(lines).refusals[0] ?? '',
-        /^\/conf\/java.env, line \d may hold a security setting/,
-      );
-    });
-  }
-});
-
-describe('java.env', () => {
-  const table: [line: string, value: string][] = [
-    ['FLAGS=-Xmx1g', '-Xmx1g'],
-    ['export FLAGS="-Xmx1g -Da=b"', '-Xmx1g -Da=b'],
-    ["FLAGS='-Da=$HOME'", '-Da=$HOME'],
-    ['FLAGS="$BEFORE -Da=b"', '-Dbefore -Da=b'],
-    [`FLAGS="$${'{BEFORE}'} $${'{NONE:-x}'}"`, '-Dbefore x'],
-    ['  FLAGS="a b"\' c\'d   # a comment', 'a b cd'],
-    ['FLAGS="say \\"no\\""', 'say "no"'],
-    ['FLAGS=', ''],
-  ];
-  for (const [line, value] of table) {
-    it(line, () => {
-      const { environment, warnings } = environmentOf(`# flags\n\n${line}\nexport FLAGS\n`, {
-        BEFORE: '-Dbefore',
-      });
-      assert.equal(environment['FLAGS'], value);
-      assert.deepEqual(warnings, []);
-    });
-  }
-
-  for (const line of ['FLAGS=$(date)', 'if [ -f x ]; then', 'FLAGS=`date`', '. other.sh']) {
-    it(`warns of ${line}`, () => {
-      const { environment, warnings } = environmentOf(line);
-      assert.equal(environment['FLAGS'], undefined);
-      assert.deepEqual(warnings, [`/conf/java.env, line 1 is no plain NAME=value and is ignored: ${line}`]);
-    });
-  }
+  it('with an invalid value are ignored, unless they are direct or about security', () => {
+    const load = (flag: string, direct: string) =>
+      loadServerConfig(disk, '/conf/zoo.cfg', systemProperties([flag]), isOptionalFlag(direct));
+    const flag = '-Dzookeeper.snapCount=many';
+    assert.match(load(flag, '').warnings.join(), /snapCount=many .* ignored/);
+    assert.throws(() => load(flag, flag), /snapCount=many/);
+    assert.throws(() => load('-Dzookeeper.DigestAuthenticationProvider.superDigest=x', ''), /superDigest/);
+  });
 
   it('gives the last of the -D flags of a name, without those of the virtual machine', () => {
     const flags = splitFlags(' -Xmx1g -Dzookeeper.a=1  -Db -Dzookeeper.a=2=3 ');
