@@ -15,6 +15,10 @@ const REFERENCE = /\$\{([^{}:]*):(?:([^{}:]*):)?([^{}]*)\}/g;
 /** Without `config.providers`, only these names mark a reference: other text of that form may be a password. */
 const USUAL_NAMES = ['env', 'file', 'dir'];
 
+/** Taken literally, a reference in these keys would be a credential that anyone can guess. */
+const CREDENTIAL = /(?:jaas\.config|sasl\.password|secret(?:\.key)?|master\.key)$/;
+const TLS_OR_SASL = /^(?:listener\.name\..*\.)?(?:ssl|sasl)\./;
+
 /** One reference, and the provider that it names. */
 interface Lookup {
   readonly path: string;
@@ -35,6 +39,8 @@ export interface ResolveOptions {
   readonly sources: ConfigSources | undefined;
   /** A key that is not used keeps a reference that cannot be resolved. Default: every key is used. */
   readonly isUsed?: (key: string) => boolean;
+  /** Keeps a reference that cannot be resolved, with a warning, unless the key {@link needsResolving}. */
+  readonly keepsUnresolved?: boolean;
   /** Java's system properties, which may restrict the provider classes. */
   readonly system?: Settings;
 }
@@ -43,6 +49,8 @@ export interface ResolvedSettings {
   readonly values: Map<string, string>;
   /** The keys that had references, with their values as written. */
   readonly written: Settings;
+  /** One for each reference that is kept as text. */
+  readonly warnings: readonly string[];
   /** A message about the settings, with references in place of resolved values. */
   redact(text: string): string;
   redactError(error: ConfigError): ConfigError;
@@ -58,6 +66,11 @@ export function hasReference(value: string, ...declaring: readonly Settings[]): 
   return [...String(value).matchAll(REFERENCE)].some(([, name = '']) => isProviderName(name, declaring));
 }
 
+/** Whether a reference that is taken literally would defeat a security setting. */
+export function needsResolving(key: string, settings: Settings): boolean {
+  return CREDENTIAL.test(key) || (settings.has(PROVIDERS) && TLS_OR_SASL.test(key));
+}
+
 function isProviderName(name: string, declaring: readonly Settings[]): boolean {
   return USUAL_NAMES.includes(name) || declaring.some((settings) => settings.get(PROVIDERS)?.trim());
 }
@@ -70,6 +83,8 @@ export function resolveConfigProviders(settings: Settings, options: ResolveOptio
   const values = new Map(settings);
   const written = new Map<string, string>();
   const references = new Map<string, string>();
+  const unresolved = new Map<string, ConfigError>();
+  const mayKeep = options.keepsUnresolved === true && !options.system?.has(ALLOWED_CLASSES);
   for (const [key, value] of settings) {
     if (isProviderKey(key) || !hasReference(value, settings)) continue;
     const replace = (text: string, name: string, path: string | undefined, variable: string): string => {
@@ -84,11 +99,16 @@ export function resolveConfigProviders(settings: Settings, options: ResolveOptio
       values.set(key, value.replace(REFERENCE, replace));
       written.set(key, value);
     } catch (error) {
-      if (!(error instanceof ConfigError) || options.isUsed?.(key) !== false) throw error;
+      if (!(error instanceof ConfigError)) throw error;
+      if (options.isUsed?.(key) === false) continue;
+      if (!mayKeep || needsResolving(key, settings)) throw error;
+      unresolved.set(key, error);
     }
   }
   const redact = (text: string): string => withReferences(text, references);
   const redactError = (error: ConfigError): ConfigError => {
+    for (const [key, cause] of unresolved)
+      if (key === error.key || error.message.includes(settings.get(key) ?? key)) return cause;
     if (written.size === 0) return error;
     const { key, reason } = error;
     const value = written.get(key ?? '');
@@ -96,7 +116,11 @@ export function resolveConfigProviders(settings: Settings, options: ResolveOptio
       return new ConfigError(redact(error.message), key, reason && redact(reason));
     return invalidValue(key, shownValue(key, value), redact(reason));
   };
-  return { values, written, redact, redactError };
+  const warnings = Array.from(
+    unresolved.values(),
+    ({ message }) => `${message}. The text is used as written`,
+  );
+  return { values, written, warnings, redact, redactError };
 }
 
 function withReferences(text: string, references: Settings): string {

@@ -45,12 +45,20 @@ function parseResolved<Config extends { readonly notes: readonly ConfigNote[] }>
   const given = new Map<string, string>(properties instanceof Map ? properties : Object.entries(properties));
   const isUsed = (key: string): boolean =>
     (Object.hasOwn(defs, key) && !defs[key]?.inert) || LIBRDKAFKA_KEYS.has(key);
-  const resolved = resolveConfigProviders(given, { sources: nodeConfigSources, isUsed, system });
+  const resolved = resolveConfigProviders(given, {
+    sources: nodeConfigSources,
+    isUsed,
+    system,
+    keepsUnresolved: true,
+  });
   try {
     const config = parse(new Map([...resolved.values].filter(([key]) => !isProviderKey(key))), system);
     return {
       ...config,
-      notes: config.notes.map(({ level, text }) => ({ level, text: resolved.redact(text) })),
+      notes: [
+        ...resolved.warnings.map((text) => ({ level: 'warn', text })),
+        ...config.notes.map(({ level, text }) => ({ level, text: resolved.redact(text) })),
+      ],
     };
   } catch (error) {
     throw error instanceof ConfigError ? resolved.redactError(error) : error;

@@ -101,6 +101,19 @@ describe('a broker with config providers', () => {
     assert.equal(load({ 'plugin.license': ref('vault:a') }).warnings.length, 1);
   });
 
+  test('keeps an unresolved reference with a warning, unless it would defeat a security setting', () => {
+    const { config, warnings } = load({ 'broker.rack': ref('env:NONE') });
+    assert.equal(config.brokerRack, ref('env:NONE'));
+    assert.match(warnings.join(), /broker.rack: cannot resolve .* used as written/);
+    const plain = loadBrokerConfig([{ key: 'zookeeper.connect', value: 'z', where: 'f' }]).config;
+    const stored = new Map([['listener.name.a.ssl.keystore.location', ref('env:K_A')]]);
+    assert.match(withDynamicConfig(plain, new Map(), stored).warnings.join(), /provider.* used as written/);
+    for (const key of ['num.partitions', 'delegation.token.secret.key', 'ssl.key.password'])
+      assert.throws(() => load({ [key]: ref('env:NONE') }), /cannot resolve/);
+    const jaas = { 'config.providers': '', 'listener.name.a.plain.sasl.jaas.config': ref('env:K_A') };
+    assert.throws(() => load(jaas), /cannot resolve/);
+  });
+
   test('never resolves a dynamic setting', () => {
     const { config } = load({});
     const [name, value] = ['listener.name.a.ssl.keystore.location', ref('env:K_A')];

@@ -15,6 +15,7 @@ import type { ConfigSources } from '../../../env/config-sources.ts';
 import {
   hasReference,
   isProviderKey,
+  needsResolving,
   type ResolvedSettings,
   resolveConfigProviders,
 } from '../../../security/config-providers.ts';
@@ -100,6 +101,7 @@ export function loadBrokerConfig(
     resolved = resolveConfigProviders(new Map(given.map(({ key, value }) => [key, value])), {
       sources,
       isUsed,
+      keepsUnresolved: true,
     });
     const { values, written, redact } = resolved;
     // Keys of listeners are otherwise checked later, by code that would show the resolved value.
@@ -116,7 +118,11 @@ export function loadBrokerConfig(
     authorizerSettings(values);
     return {
       config,
-      warnings: [...warningsOf(config, places), ...groupWarnings(config, config.checked).map(redact)],
+      warnings: [
+        ...resolved.warnings,
+        ...warningsOf(config, places),
+        ...groupWarnings(config, config.checked).map(redact),
+      ],
     };
   } catch (error) {
     if (error instanceof ConfigError) throw located(resolved?.redactError(error) ?? error, given);
@@ -134,14 +140,16 @@ function isUsed(key: string): boolean {
  * Apache's `DynamicBrokerConfig` (3.9) resolves references in dynamic settings, which lets a client with AlterConfigs
  * read the broker's files and environment.
  */
-function refuseDynamicReferences({ static: file, dynamicDefault, dynamicBroker }: ConfigLayers): void {
-  for (const [key, value] of [...dynamicDefault, ...dynamicBroker]) {
-    if (!hasReference(value, file, dynamicDefault, dynamicBroker) || !isUsed(key)) continue;
-    throw new ConfigError(
-      `${key} refers to a config provider, which works only in server.properties: set it there, or give the value itself`,
-      key,
+function dynamicReferences({ static: file, dynamicDefault, dynamicBroker }: ConfigLayers): ConfigError[] {
+  return [...dynamicDefault, ...dynamicBroker]
+    .filter(([key, value]) => hasReference(value, file, dynamicDefault, dynamicBroker) && isUsed(key))
+    .map(
+      ([key]) =>
+        new ConfigError(
+          `${key} refers to a config provider, which works only in server.properties: set it there, or give the value itself`,
+          key,
+        ),
     );
-  }
 }
 
 /**
@@ -173,6 +181,8 @@ export function withDynamicConfig(
     dynamicDefault: usable(dynamicDefault, true),
     dynamicBroker: usable(dynamicBroker, false),
   };
+  for (const { message } of dynamicReferences(layers))
+    warnings.push(`${message}. The text is used as written`);
   return { config: buildBrokerConfig(layers), warnings };
 }
 
@@ -204,7 +214,8 @@ export function definitionOf(key: string): ConfigDef | undefined {
 
 /** Builds a configuration from its layers. Throws ConfigError. */
 export function buildBrokerConfig(layers: ConfigLayers): BrokerConfig {
-  refuseDynamicReferences(layers);
+  const reference = dynamicReferences(layers).find(({ key = '' }) => needsResolving(key, layers.static));
+  if (reference !== undefined) throw reference;
   const given = givenValues(layers);
   const checked = new Map<string, CheckedValue>();
   for (const [key, definition] of Object.entries<ConfigDef>(allBrokerDefs)) {
