@@ -1,9 +1,13 @@
 import { resolve } from 'node:path';
+import { ConfigError } from '../base/config-keys/config-error.ts';
+import type { ConfigSources } from '../env/config-sources.ts';
 import type { Disk } from '../env/disk.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
-import { listProcesses, type RunningProcess, terminate } from '../env/node/processes.ts';
+import { nodeConfigSources } from '../env/node/node-config-sources.ts';
+import { environmentOf, listProcesses, type RunningProcess, terminate } from '../env/node/processes.ts';
 import { parsePropertiesFile } from '../storage/properties.ts';
 import { CliError, runCommand } from './failure.ts';
+import { providedSettings } from './provided-settings.ts';
 import { scriptOf } from './script-of.ts';
 
 const usage = 'usage: kafka-server-stop.sh [--node-id=ID] [--process-role=ROLE]';
@@ -46,11 +50,26 @@ function propertiesOf(disk: Disk, { command, directory }: RunningProcess): Map<s
   return new Map([...lines, ...overrides.map(([, key = '', value = '']): [string, string] => [key, value])]);
 }
 
+/** What the broker's config providers read: its own variables, never those of this command. */
+function sourcesOf({ pid, directory }: RunningProcess): ConfigSources {
+  return {
+    readFile: (path) => nodeConfigSources.readFile(resolve(directory ?? '.', path)),
+    variable: (name) => {
+      const environment = environmentOf(pid);
+      if (environment === undefined) throw new ConfigError('its environment cannot be read');
+      return environment.get(name);
+    },
+  };
+}
+
+/** Throws ConfigError if the setting comes from a config provider that cannot be read. */
 function matches(disk: Disk, broker: RunningProcess, { nodeId, role }: Filter): boolean {
   if (nodeId === undefined && role === undefined) return true;
   const properties = propertiesOf(disk, broker);
-  if (nodeId !== undefined) return (properties.get('node.id') ?? properties.get('broker.id')) === nodeId;
-  return properties.get('process.roles') === role;
+  const idKey = properties.has('node.id') ? 'node.id' : 'broker.id';
+  const wanted = nodeId === undefined ? 'process.roles' : idKey;
+  const value = providedSettings(properties, (key) => key === wanted, sourcesOf(broker)).get(wanted);
+  return value?.trim() === (nodeId ?? role);
 }
 
 /** Ends the brokers that `kafka-server-start.sh` runs on this machine, as Apache's script does. */
@@ -65,9 +84,19 @@ await runCommand(async () => {
     return 1;
   }
   const signal = process.env['SIGNAL'] ?? 'TERM';
+  let [hasMatch, hasUnknown] = [false, false];
   for (const broker of brokers) {
-    if (matches(disk, broker, filter))
+    try {
+      if (!matches(disk, broker, filter)) continue;
       terminate(broker.pid, /^\d+$/.test(signal) ? Number(signal) : `SIG${signal}`);
+      hasMatch = true;
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      console.error(
+        `process ${broker.pid} is an unidentified broker (${error.message}): if you mean it, run kill ${broker.pid}`,
+      );
+      hasUnknown = true;
+    }
   }
-  return 0;
+  return hasUnknown && !hasMatch ? 1 : 0;
 });

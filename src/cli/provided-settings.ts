@@ -1,3 +1,4 @@
+import type { ConfigSources } from '../env/config-sources.ts';
 import { nodeConfigSources } from '../env/node/node-config-sources.ts';
 import { resolveConfigProviders } from '../security/config-providers.ts';
 
@@ -5,7 +6,8 @@ import { resolveConfigProviders } from '../security/config-providers.ts';
 export function providedSettings(
   settings: Iterable<readonly [string, string]>,
   isUsed: (key: string) => boolean,
+  sources: ConfigSources = nodeConfigSources,
 ): Map<string, string> {
-  const { values } = resolveConfigProviders(new Map(settings), { sources: nodeConfigSources, isUsed });
+  const { values } = resolveConfigProviders(new Map(settings), { sources, isUsed });
   return new Map([...values].filter(([key]) => isUsed(key)));
 }

@@ -115,6 +115,16 @@ function directoryOf(pid: string): string | undefined {
   }
 }
 
+/** The environment that a process was started with; undefined without /proc, or for another user's process. */
+export function environmentOf(pid: number): Map<string, string> | undefined {
+  try {
+    const entries = readFileSync(`/proc/${pid}/environ`, 'utf8').matchAll(/([^=\0]+)=([^\0]*)/g);
+    return new Map(Array.from(entries, ([, name = '', value = '']) => [name, value]));
+  } catch {
+    return undefined;
+  }
+}
+
 /** Whether a process with this pid is there. */
 export function isRunning(pid: number): boolean {
   try {

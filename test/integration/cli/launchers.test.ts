@@ -182,7 +182,15 @@ describe('the launchers', { timeout: 120_000 }, () => {
   });
 
   it('start a broker in the background and stop it by its id', async () => {
-    const started = await broker('-daemon', serverProperties);
+    const provided = [
+      'config.providers=env',
+      'config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+      `broker.id=$\{env:ID}`,
+    ].flatMap((setting) => (process.platform === 'linux' ? ['--override', setting] : []));
+    const started = await runScript(kafkaStart, ['-daemon', serverProperties, ...provided], {
+      env: { ...env, ID: String(brokerId) },
+      cwd: scratch.path,
+    });
     assert.equal(started.code, 0, started.stderr);
     assert.match(readFileSync(join(scratch.path, 'logs/kafkaServer.out'), 'utf8'), /^Ready in /m);
     const second = await broker('-daemon', serverProperties);
