@@ -9,7 +9,7 @@ import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { isKnownHost } from '../env/node/host-names.ts';
 import { NodeDisk } from '../env/node/node-disk.ts';
 import { TlsError } from '../env/tls.ts';
-import { parsePropertiesFile } from '../storage/properties.ts';
+import { parseSettingsFile } from '../security/stray-settings.ts';
 import { textOfFile } from '../storage/text-file.ts';
 import { JavaError } from './java-error.ts';
 import { javaProperties } from './java-flags.ts';
@@ -22,7 +22,7 @@ const ADMIN_CONFIG = 'org.apache.kafka.clients.admin.AdminClientConfig';
 /** A properties file as `Utils.loadProps` reads it. Throws {@link JavaError} where there is none. */
 export function loadProperties(env: Env, path: string): Map<string, string> {
   const properties = new Map<string, string>();
-  for (const { key, value } of parsePropertiesFile(readOrThrow(env, path), path)) properties.set(key, value);
+  for (const { key, value } of parseSettingsFile(readOrThrow(env, path), path)) properties.set(key, value);
   return properties;
 }
 

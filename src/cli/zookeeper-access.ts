@@ -6,7 +6,7 @@ import {
   loadZooKeeperSecurity,
 } from '../clients/zookeeper/security-properties.ts';
 import type { Env } from '../env/env.ts';
-import { parsePropertiesFile } from '../storage/properties.ts';
+import { parseSettingsFile } from '../security/stray-settings.ts';
 import { CliError } from './failure.ts';
 import { type Environment, javaProperties, type Script } from './java-flags.ts';
 import { providedSettings } from './provided-settings.ts';
@@ -46,5 +46,5 @@ function propertiesIn({ disk }: Env, path: string | undefined): [string, string]
   if (disk.stat(path)?.kind !== 'file') {
     throw new CliError(`${path}: no such file: name a file of client properties`);
   }
-  return parsePropertiesFile(disk.readFile(path), path).map(({ key, value }) => [key, value.trim()]);
+  return parseSettingsFile(disk.readFile(path), path).map(({ key, value }) => [key, value.trim()]);
 }

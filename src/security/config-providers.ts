@@ -54,6 +54,8 @@ export interface ResolvedSettings {
   /** A message about the settings, with references in place of resolved values. */
   redact(text: string): string;
   redactError(error: ConfigError): ConfigError;
+  /** For any error that occurs when the settings are used. Changes and returns it. */
+  redactInPlace(error: unknown): unknown;
 }
 
 export function isProviderKey(key: string): boolean {
@@ -91,8 +93,10 @@ export function resolveConfigProviders(settings: Settings, options: ResolveOptio
       if (!isProviderName(name, [settings])) return text;
       const found = lookUp(settings, options, key, { text, name, path: path ?? '', variable });
       // No message repeats the value of a secret key. Others are repeated whole, shortened, or as one item of a list.
-      const parts = isSecretKey(key) ? [] : [found.trim(), ...found.split(/[\s,;]+/)];
-      for (const part of parts) if (part.length > 2) references.set(part, text).set(shortened(part), text);
+      const parts = isSecretKey(key) ? [] : [found.trim(), ...found.split(/[\s,;]+|\w+:\/\//)];
+      for (const part of parts)
+        if (part.length > 2)
+          references.set(part.toLowerCase(), text).set(shortened(part).toLowerCase(), text);
       return found;
     };
     try {
@@ -120,15 +124,37 @@ export function resolveConfigProviders(settings: Settings, options: ResolveOptio
     unresolved.values(),
     ({ message }) => `${message}. The text is used as written`,
   );
-  return { values, written, warnings, redact, redactError };
+  const redactInPlace = (error: unknown): unknown => {
+    const seen = new Set<Error>();
+    for (let each = error; each instanceof Error && !seen.has(each); each = each.cause) {
+      seen.add(each);
+      for (const name of ['stack', 'message', 'reason', 'path']) {
+        const text: unknown = Reflect.get(each, name);
+        if (typeof text === 'string') Reflect.set(each, name, redact(text));
+      }
+    }
+    return error;
+  };
+  return { values, written, warnings, redact, redactError, redactInPlace };
 }
 
+/** A shorter value is replaced only as a whole word, because it may be a part of an ordinary one. */
+const MIN_EMBEDDED_LENGTH = 8;
+
+/** `references` has lower-case keys: messages repeat some values in upper case. */
 function withReferences(text: string, references: Settings): string {
-  const found = [...references.keys()].filter((part) => text.includes(part));
+  const lowerCase = text.toLowerCase();
+  const found = [...references.keys()].filter((part) => lowerCase.includes(part));
   if (found.length === 0) return text;
-  const parts = found.sort((a, b) => b.length - a.length).map((part) => part.replace(/\W/g, '\\$&'));
-  const pattern = new RegExp(`(?<![\\w.])(?:${parts.join('|')})(?!\\.?\\w)`, 'g');
-  return text.replace(pattern, (part) => references.get(part) ?? '');
+  const parts = found
+    .sort((a, b) => b.length - a.length)
+    .map((part) => {
+      const escaped = part.replace(/\W/g, '\\$&');
+      return part.length < MIN_EMBEDDED_LENGTH ? `(?<![\\w.])${escaped}(?!\\.?\\w)` : escaped;
+    });
+  // References stay as they are, so that redacting twice changes nothing.
+  const pattern = new RegExp(`\\$\\{[^{}]*\\}|${parts.join('|')}`, 'gi');
+  return text.replace(pattern, (part) => references.get(part.toLowerCase()) ?? part);
 }
 
 interface Reference {

@@ -2,7 +2,12 @@
 import type { ConfigDefs } from '../../base/config-keys/config-def.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
-import { isProviderKey, resolveConfigProviders } from '../../security/config-providers.ts';
+import {
+  isProviderKey,
+  type ResolvedSettings,
+  resolveConfigProviders,
+} from '../../security/config-providers.ts';
+import type { ClusterOptions } from './cluster/cluster-options.ts';
 import { type AdminConfig, parseAdminConfig as parseAdmin } from './config/admin-config.ts';
 import { adminDefs } from './config/admin-defs.ts';
 import type { ClientProperties, ConfigNote, SystemProperties } from './config/client-config.ts';
@@ -11,6 +16,7 @@ import { consumerDefs } from './config/consumer-defs.ts';
 import { type ProducerConfig, parseProducerConfig as parseProducer } from './config/producer-config.ts';
 import { producerDefs } from './config/producer-defs.ts';
 import { LIBRDKAFKA_KEYS } from './config/security-properties.ts';
+import type { SecurityConfig } from './security/security-config.ts';
 
 /** The settings of an admin client, as Apache's `AdminClientConfig`. Throws ConfigError. */
 export function parseAdminConfig(
@@ -36,7 +42,9 @@ export function parseProducerConfig(
   return parseResolved(parseProducer, producerDefs, properties, system);
 }
 
-function parseResolved<Config extends { readonly notes: readonly ConfigNote[] }>(
+function parseResolved<
+  Config extends { readonly notes: readonly ConfigNote[]; readonly options: ClusterOptions },
+>(
   parse: (properties: ClientProperties, system: SystemProperties) => Config,
   defs: ConfigDefs,
   properties: ClientProperties,
@@ -55,6 +63,7 @@ function parseResolved<Config extends { readonly notes: readonly ConfigNote[] }>
     const config = parse(new Map([...resolved.values].filter(([key]) => !isProviderKey(key))), system);
     return {
       ...config,
+      options: resolved.written.size === 0 ? config.options : withRedactedErrors(config.options, resolved),
       notes: [
         ...resolved.warnings.map((text) => ({ level: 'warn', text })),
         ...config.notes.map(({ level, text }) => ({ level, text: resolved.redact(text) })),
@@ -63,4 +72,28 @@ function parseResolved<Config extends { readonly notes: readonly ConfigNote[] }>
   } catch (error) {
     throw error instanceof ConfigError ? resolved.redactError(error) : error;
   }
+}
+
+/** Stores and JAAS files are read later, by code that names their paths in errors. */
+function withRedactedErrors(options: ClusterOptions, { redactInPlace }: ResolvedSettings): ClusterOptions {
+  const { securityConfig } = options;
+  if (securityConfig === undefined) return options;
+  const { tls, login } = securityConfig;
+  const fail = (error: unknown): never => {
+    throw redactInPlace(error);
+  };
+  const redacted: SecurityConfig = {
+    ...securityConfig,
+    tls: tls && ((env) => tls(env).catch(fail)),
+    login:
+      login &&
+      ((env) => {
+        try {
+          return login(env);
+        } catch (error) {
+          return fail(error);
+        }
+      }),
+  };
+  return { ...options, securityConfig: redacted };
 }

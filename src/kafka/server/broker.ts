@@ -134,7 +134,7 @@ export async function startBroker(
     await broker.start();
   } catch (error) {
     await broker.close();
-    throw error;
+    throw config.layers.redactInPlace?.(error) ?? error;
   }
   return broker;
 }

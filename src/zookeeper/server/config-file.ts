@@ -3,14 +3,9 @@ import { closestWord } from '../../base/closest-word.ts';
 import { isQuoted } from '../../base/is-quoted.ts';
 import { shortened } from '../../base/shortened.ts';
 import type { Disk } from '../../env/disk.ts';
-import { shownValue } from '../../security/secret-settings.ts';
-import { strayKeys } from '../../security/stray-settings.ts';
-import {
-  encodingWarnings,
-  PropertiesError,
-  type Property,
-  parsePropertiesFile,
-} from '../../storage/properties.ts';
+import { shownArgument, shownValue } from '../../security/secret-settings.ts';
+import { parseSettingsFile, strayKeys } from '../../security/stray-settings.ts';
+import { encodingWarnings, PropertiesError, type Property } from '../../storage/properties.ts';
 import { textOfFile } from '../../storage/text-file.ts';
 import { isServerId, type PeerSpec } from '../election/peer-spec.ts';
 import { parseQuorumConfig, QuorumLines } from '../election/quorum-config.ts';
@@ -171,7 +166,7 @@ class ConfigReader {
     if (path === this.path) this.content = content;
     for (const warning of encodingWarnings(content, path)) this.warnings.push(warning);
     try {
-      const lines = parsePropertiesFile(content, path).map(({ key, value, line }) => ({
+      const lines = parseSettingsFile(content, path).map(({ key, value, line }) => ({
         key: key.trim(),
         value: value.trim(),
         line,
@@ -489,7 +484,7 @@ class ConfigReader {
 
 /** `where` ends in the key. */
 function shown(where: string, value: string): string {
-  return `${where}=${shownValue(where, shortened(value))}`;
+  return `${where}=${shownValue(where, shortened(shownArgument(value)))}`;
 }
 
 function suggestion(key: string): string {

@@ -6,6 +6,9 @@ import {
   parseConsumerConfig,
   parseProducerConfig,
 } from '../../../src/clients/kafka/node-config.ts';
+import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { Simulation } from '../../../src/env/sim/simulation.ts';
+import { startBroker } from '../../../src/kafka/server/broker.ts';
 import { replaceBrokerConfigs } from '../../../src/kafka/server/config/alter-configs.ts';
 import { loadBrokerConfig, withDynamicConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { describeBroker } from '../../../src/kafka/server/config/describe-configs.ts';
@@ -25,7 +28,13 @@ const LIMITS = {
   'config.providers.dir.param.allowed.paths': '/other,/s/',
 };
 const FILES: Record<string, string> = { '/s/p': 'a=hüsh\n', '/s/d': 'hush $& \n', '/secret/p': 'a=hush' };
-const VARIABLES: Record<string, string> = { K_A: 'hush', K_ID: '7', K_REF: ref('env:K_A'), OTHER: 'hush' };
+const VARIABLES: Record<string, string> = {
+  K_A: 'hush',
+  K_ID: '7',
+  K_REF: ref('env:K_A'),
+  OTHER: 'hush',
+  K_ADDRESS: 'PLAINTEXT://hush-host:1',
+};
 const sources = {
   readFile: (path: string) => Buffer.from(FILES[path] ?? assert.fail('ENOENT')),
   variable: (name: string) => VARIABLES[name],
@@ -97,6 +106,16 @@ describe('a broker with config providers', () => {
     }
   });
 
+  test('names the reference where a value is embedded or in upper case', () => {
+    assert.throws(
+      () => load({ listeners: `${ref('env:K_A')}://a:1` }),
+      (error) => !/hush/i.test(inspect(error)),
+    );
+    const { config } = load({ listeners: 'PLAINTEXT://:1', 'advertised.listeners': ref('env:K_ADDRESS') });
+    const error = config.layers.redactInPlace?.(new Error('a', { cause: new Error('/x_hush-host:1.lock') }));
+    assert.doesNotMatch(inspect(error), /hush/);
+  });
+
   test('starts with an unresolved reference in a key that it does not use', () => {
     assert.equal(load({ 'plugin.license': ref('vault:a') }).warnings.length, 1);
   });
@@ -142,4 +161,38 @@ test('clients resolve references from the process, unless the system property fo
       /is not allowed/,
     );
   }
+});
+
+test("a client names the reference when a store's path is wrong", async (t) => {
+  process.env['STORE_FOR_TEST'] = 'hush-store';
+  t.after(() => delete process.env['STORE_FOR_TEST']);
+  const { options } = parseAdminConfig({
+    ...PROVIDERS,
+    'bootstrap.servers': 'a:1',
+    'security.protocol': 'SSL',
+    'ssl.truststore.location': `/none/${ref('env:STORE_FOR_TEST')}.jks`,
+  });
+  await assert.rejects(
+    async () => options.securityConfig?.tls?.(createNodeEnv({ logLevel: 'silent' })),
+    (error) => /STORE_FOR_TEST/.test(String(error)) && !/hush/.test(inspect(error)),
+  );
+});
+
+test('a broker names the reference when it fails to start', async () => {
+  const all = {
+    ...PROVIDERS,
+    'zookeeper.connect': 'z',
+    'principal.builder.class': ref('env:K_A'),
+    listeners: 'SSL://:0',
+    'inter.broker.listener.name': 'SSL',
+  };
+  const { config } = loadBrokerConfig(
+    Object.entries(all).map(([key, value]) => ({ key, value, where: 'f' })),
+    sources,
+  );
+  const sim = new Simulation({ seed: 1 });
+  await assert.rejects(
+    sim.run(() => startBroker(sim.host('a').env, config)),
+    (error) => /env:K_A/.test(String(error)) && !/hush/.test(inspect(error)),
+  );
 });

@@ -19,8 +19,7 @@ import {
   type ResolvedSettings,
   resolveConfigProviders,
 } from '../../../security/config-providers.ts';
-import { strayKeys } from '../../../security/stray-settings.ts';
-import { parsePropertiesFile } from '../../../storage/properties.ts';
+import { parseSettingsFile, strayKeys } from '../../../security/stray-settings.ts';
 import { authorizerKeys, authorizerSettings, authorizerWarning } from './authorizer-config.ts';
 import { allBrokerDefs, type BrokerValues } from './broker-defs/index.ts';
 import { checkBrokerConfig } from './broker-rules.ts';
@@ -48,6 +47,8 @@ export interface ConfigLayers {
   readonly static: ReadonlyMap<string, string>;
   /** The keys of `static` whose values come from config providers, and are not shown. */
   readonly provided?: ReadonlySet<string>;
+  /** @internal Replaces their values in an error by the references. */
+  readonly redactInPlace?: (error: unknown) => unknown;
 }
 
 /** The configuration of one broker: every key of Kafka under its name in camel case, frozen. */
@@ -80,7 +81,7 @@ const NO_LAYER: ReadonlyMap<string, string> = new Map();
 
 /** The settings in a server.properties file. Throws PropertiesError. */
 export function readServerProperties(content: Buffer, file: string): GivenProperty[] {
-  return parsePropertiesFile(content, file).map(({ key, value, line }) => ({
+  return parseSettingsFile(content, file).map(({ key, value, line }) => ({
     key,
     value,
     where: `${file}, line ${line}`,
@@ -103,17 +104,17 @@ export function loadBrokerConfig(
       isUsed,
       keepsUnresolved: true,
     });
-    const { values, written, redact } = resolved;
+    const { values, written, redact, redactInPlace } = resolved;
     // Keys of listeners are otherwise checked later, by code that would show the resolved value.
     for (const key of written.keys()) {
       const definition = definitionOf(key);
       if (definition !== undefined) checkValue(key, definition, values.get(key) ?? '');
     }
-    const config = buildBrokerConfig({
+    const config = build({
       static: withIdSynonyms(values),
       dynamicDefault: NO_LAYER,
       dynamicBroker: NO_LAYER,
-      ...(written.size > 0 && { provided: new Set(withIdSynonyms(written).keys()) }),
+      ...(written.size > 0 && { provided: new Set(withIdSynonyms(written).keys()), redactInPlace }),
     });
     authorizerSettings(values);
     return {
@@ -214,6 +215,14 @@ export function definitionOf(key: string): ConfigDef | undefined {
 
 /** Builds a configuration from its layers. Throws ConfigError. */
 export function buildBrokerConfig(layers: ConfigLayers): BrokerConfig {
+  try {
+    return build(layers);
+  } catch (error) {
+    throw layers.redactInPlace?.(error) ?? error;
+  }
+}
+
+function build(layers: ConfigLayers): BrokerConfig {
   const reference = dynamicReferences(layers).find(({ key = '' }) => needsResolving(key, layers.static));
   if (reference !== undefined) throw reference;
   const given = givenValues(layers);
