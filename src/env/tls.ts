@@ -10,6 +10,8 @@ export interface TlsSettings {
   readonly identity?: TlsIdentity | undefined;
   /** Certificates (PEM) that are believed, be they roots or not, as in a trust store of Java. Absent: those of the system. Empty: none. */
   readonly trusted?: readonly string[] | undefined;
+  /** Where `trusted` comes from, such as a setting and its file. Errors about a peer's certificate name it. */
+  readonly trustStore?: string | undefined;
   /** Without any: 1.2 and 1.3. Older ones are passed over, as by JDK 17. */
   readonly versions?: readonly TlsVersion[] | undefined;
   /** By the names of IANA, which are Java's, the most wanted first. Without any: those of the system. */

@@ -1,10 +1,14 @@
 import type { X509Certificate } from 'node:crypto';
+import { MalformedError } from '../../base/malformed-error.ts';
 import { TlsError } from '../tls.ts';
+import { fieldsOf } from './certificate-fields.ts';
+import { brokenRule, faultOfDates, type PathEntry, type Role, unevaluatedRule } from './certificate-rules.ts';
 
-export type Role = 'client' | 'server';
+export type { Role };
 
-/** Extended key usages. */
-const USAGE_OF: Record<Role, string> = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' };
+/** The certificates that a peer has presented, its own first. */
+type Chain = readonly [X509Certificate, ...X509Certificate[]];
+
 /** As `jdk.tls.maxCertificateChainLength`. */
 export const LONGEST_CHAIN = 10;
 const LONGEST_NAME = 200;
@@ -29,47 +33,62 @@ export function badCertificate(role: Role, certificate: X509Certificate, problem
 }
 
 /**
- * What speaks against the certificates that the `role` has shown, its own first. Whatever is trusted ends a chain, be it a
- * root or not. Unlike PKIXValidator of JDK 17, which does not look at its dates, it has to be valid itself.
+ * Validates a chain as PKIXValidator and EndEntityChecker of JDK 17 do. Any trusted certificate ends a chain, root or not.
+ * Unlike in Java, its own dates and constraints count.
  *
- * This knows dates, signatures and purposes, and is not enough against an enemy: in the real environment OpenSSL decides, and
- * this says why.
+ * This ignores what it cannot evaluate, so it only explains OpenSSL's verdict or simulates it. To grant access, use
+ * {@link faultOfUnverifiedChain}.
  */
 export function faultOfChain(
   role: Role,
-  chain: readonly [X509Certificate, ...X509Certificate[]],
+  chain: Chain,
   trusted: readonly X509Certificate[],
   nowMs: number,
 ): TlsError | undefined {
-  const [own] = chain;
-  const path = pathToTrust(chain, trusted, nowMs);
-  const fault = (certificate: X509Certificate, problem: string): TlsError =>
-    badCertificate(
-      role,
-      own,
-      certificate === own ? problem : `depends on ${nameOf(certificate)}, which ${problem}`,
-    );
+  return validate(role, chain, pathToTrust(chain, trusted, nowMs), (entry) => brokenRule(entry, role, nowMs));
+}
 
+/** As {@link faultOfChain}, for a chain that OpenSSL has not accepted: whatever cannot be evaluated is a fault too. */
+export function faultOfUnverifiedChain(
+  role: Role,
+  chain: Chain,
+  trusted: readonly X509Certificate[],
+  nowMs: number,
+): TlsError | undefined {
+  const path = pathToTrust(chain, trusted, nowMs);
+  return validate(role, chain, path, (entry) => brokenRule(entry, role, nowMs) ?? unevaluatedRule(entry));
+}
+
+function validate(
+  role: Role,
+  [own]: Chain,
+  path: readonly X509Certificate[] | undefined,
+  problemOf: (entry: PathEntry) => string | undefined,
+): TlsError | undefined {
   if (path === undefined) {
     const issuer = own.issuer === own.subject ? 'itself' : oneLine(own.issuer);
     const remedy = `trust its signer, or have the ${role} show the whole chain`;
-    return fault(own, `is not signed by anything trusted, but by ${issuer}: ${remedy}`);
+    return badCertificate(role, own, `is not signed by anything trusted, but by ${issuer}: ${remedy}`);
   }
-  for (const certificate of path) {
-    const problem =
-      certificate === own || certificate.ca
-        ? faultOfDates(certificate, nowMs)
-        : 'may not sign certificates: have an authority sign it';
-    if (problem !== undefined) return fault(certificate, problem);
+  for (const [at, certificate] of path.entries()) {
+    let problem: string | undefined;
+    try {
+      const fields = fieldsOf(certificate);
+      problem = problemOf({ certificate, fields, isAnchor: at === 0, below: path.slice(at + 1) });
+    } catch (error) {
+      if (!(error instanceof MalformedError)) throw error;
+      problem = `cannot be read (${error.message}): reissue it`;
+    }
+    if (problem === undefined) continue;
+    const subject = certificate === own ? '' : `depends on ${nameOf(certificate)}, which `;
+    return badCertificate(role, own, subject + problem);
   }
-  const usages: readonly string[] | undefined = own.keyUsage;
-  if (usages === undefined || usages.includes(USAGE_OF[role])) return undefined;
-  return fault(own, `is not meant for a ${role}: have one made with the extended key usage ${role}Auth`);
+  return undefined;
 }
 
 /** From something trusted down to the first of `chain`, each signed by the one before it. */
-export function pathToTrust(
-  [own, ...shown]: readonly [X509Certificate, ...X509Certificate[]],
+function pathToTrust(
+  [own, ...shown]: Chain,
   trusted: readonly X509Certificate[],
   nowMs: number,
 ): X509Certificate[] | undefined {
@@ -87,13 +106,4 @@ export function pathToTrust(
   }
   // From above, so that nothing is computed with a key that a stranger has chosen for being slow.
   return path.every((signer, at) => path[at + 1]?.verify(signer.publicKey) ?? true) ? path : undefined;
-}
-
-function faultOfDates(certificate: X509Certificate, nowMs: number): string | undefined {
-  const from = new Date(certificate.validFrom);
-  const to = new Date(certificate.validTo);
-  if (Number.isNaN(from.getTime() + to.getTime())) return 'has dates that cannot be read: have it made anew';
-  if (nowMs > to.getTime()) return `expired on ${to.toISOString()}: renew it`;
-  if (nowMs < from.getTime()) return `is not valid before ${from.toISOString()}: check the clocks`;
-  return undefined;
 }

@@ -8,6 +8,7 @@ export interface CheckedSettings {
   /** Empty without an identity. */
   readonly chain: readonly X509Certificate[];
   readonly trusted: readonly X509Certificate[] | undefined;
+  readonly trustStore: string | undefined;
   /** Those for which there is a cipher, the newest first. */
   readonly versions: readonly ServedVersion[];
   readonly ciphers: readonly Cipher[] | undefined;
@@ -22,6 +23,7 @@ export function checkSettings(settings: TlsSettings): CheckedSettings {
   return {
     chain: settings.identity === undefined ? [] : chainOf(settings.identity),
     trusted: settings.trusted && readCertificates(settings.trusted, 'a trusted certificate'),
+    trustStore: settings.trusted === undefined ? 'none configured' : settings.trustStore,
     versions: allowed.filter((version) => ciphers?.some((cipher) => cipher.version === version) ?? true),
     ciphers,
   };

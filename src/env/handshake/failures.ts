@@ -25,6 +25,15 @@ export function noCertificate(peer: Role): TlsError {
   );
 }
 
+/** Adds the trust store by which a peer's certificate was rejected. */
+export function withTrustStore(
+  fault: TlsError | undefined,
+  trustStore: string | undefined,
+): TlsError | undefined {
+  if (fault === undefined || trustStore === undefined) return fault;
+  return new TlsError(fault.kind, `${fault.message} (trust store: ${trustStore})`);
+}
+
 export function speaksNoTls(peer: Role): TlsError {
   const remedy = peer === 'client' ? 'switch TLS on there' : 'connect to its port for TLS, or without TLS';
   return new TlsError('mismatch', `the ${peer} speaks no TLS: ${remedy}`);

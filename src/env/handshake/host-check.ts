@@ -50,9 +50,11 @@ export function faultOfHost(
   );
 }
 
+/** Not by `toLegacyObject()`: called before `node:tls` is loaded, it leaves that module without `createSecureContext` in Node 20. */
 function commonNames(certificate: X509Certificate): string[] {
-  const names: string | string[] | undefined = certificate.toLegacyObject().subject?.CN;
-  return [names ?? []].flat();
+  const subject: string | undefined = certificate.subject;
+  // Node escapes line breaks and plus signs in values. No host name has a character that is escaped.
+  return (subject ?? '').split(/\n| \+ /).flatMap((part) => (part.startsWith('CN=') ? [part.slice(3)] : []));
 }
 
 /** A star stands for any part of one label, but not in the last. */

@@ -63,14 +63,14 @@ class NodeTlsContext implements TlsContext {
     const needs = asks && clientAuth !== 'want';
     // `rejectUnauthorized` would only have OpenSSL refuse a client without a certificate, by another alert than the JDK's.
     const options = { isServer: true, secureContext, requestCert: asks, rejectUnauthorized: false };
+    // Node's options may have other CAs or revocation lists, which only OpenSSL evaluates.
+    const trust = this.nodeOptions === undefined ? this.settings : {};
     return {
       peer: 'client',
       asks,
       open: (stream) => new this.tls.TLSSocket(stream, options),
       faultOf: (socket, certificates) =>
-        needs || certificates.length > 0
-          ? faultOfTrust(socket, 'client', certificates, this.settings.trusted)
-          : undefined,
+        needs || certificates.length > 0 ? faultOfTrust(socket, 'client', certificates, trust) : undefined,
     };
   }
 
@@ -89,7 +89,7 @@ class NodeTlsContext implements TlsContext {
       open: (socket) => this.tls.connect({ ...options, socket }),
       faultOf: (socket, certificates) => {
         if (nodeOptions !== undefined || verifies === 'nothing') return undefined;
-        const fault = faultOfTrust(socket, 'server', certificates, this.settings.trusted);
+        const fault = faultOfTrust(socket, 'server', certificates, this.settings);
         const [own] = certificates;
         if (fault !== undefined || own === undefined || verifies === 'chain') return fault;
         return faultOfHost(new X509Certificate(own), host, address);

@@ -15,10 +15,7 @@ export function reasonOf(error: unknown): string {
   return /:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1] ?? error.message;
 }
 
-/**
- * A certificate whose signature is wrong leaves an error behind in OpenSSL, which goes on and sends no alert. Node finds it
- * there if the rest of the handshake has not come yet, and gives up.
- */
+/** An error of OpenSSL's cryptographic routines, as opposed to one of the protocol. */
 export function isOfSignature(error: Error): boolean {
   return 'library' in error && !error.message.includes(':SSL routines:');
 }

@@ -1,7 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
-import { badCertificate, faultOfChain, LONGEST_CHAIN, type Role } from '../handshake/certificates.ts';
-import { closedEarly, noCertificate } from '../handshake/failures.ts';
+import {
+  badCertificate,
+  faultOfChain,
+  faultOfUnverifiedChain,
+  LONGEST_CHAIN,
+  type Role,
+} from '../handshake/certificates.ts';
+import type { CheckedSettings } from '../handshake/checked-settings.ts';
+import { closedEarly, noCertificate, withTrustStore } from '../handshake/failures.ts';
 import { alertOnCertificate, PLAIN_ALERT_BYTES } from '../handshake/records.ts';
 import type { Connection, TlsSession, TlsVersion } from '../net.ts';
 import { TlsError } from '../tls.ts';
@@ -10,7 +17,17 @@ import { type Carrier, carrierOf } from './tls-carrier.ts';
 import { TlsConnection } from './tls-connection.ts';
 import { isOfSignature, onTlsError, reasonOf, translate } from './tls-errors.ts';
 import { Refusal } from './tls-refusal.ts';
-import { remedyForChain, remedyForWeakness } from './tls-remedies.ts';
+
+/**
+ * OpenSSL's verdicts on chains that Java may accept. OpenSSL reports only the last of a chain's errors, so these prove nothing
+ * about the rest of the chain.
+ */
+const STRICTER_THAN_JAVA = [
+  /^certificate signature failure/, // It tries only the first CA with the issuer's name.
+  /^self.signed certificate/, // A certificate has the subject of its CA.
+  /certificate purpose/, // It rejects anyExtendedKeyUsage, and applies the extended key usage of CAs.
+  /(digest algorithm|key) too weak/, // SHA-1, and RSA keys of 1024 bits at security level 2.
+];
 
 /** What differs between the two sides of a handshake. */
 export interface Side {
@@ -35,16 +52,11 @@ export function shakeHands(connection: Connection, side: Side): Promise<Connecti
     const fail = (cause?: Error): void => {
       if (isSettled) return;
       isSettled = true;
-      const isJudged = cause !== undefined && isOfSignature(cause) && socket.getProtocol() !== null;
-      const judged = isJudged ? judge(side, socket) : undefined;
-      // Such errors also come of a bad key in a ClientHello, when no certificate can be missed yet.
-      const fault = judged !== undefined && judged.certificates.length > 0 ? judged.fault : undefined;
-      const alert = fault && refusal?.record(alertOnCertificate(true));
-      if (alert !== undefined && !carrier.stream.destroyed) carrier.endWith(alert);
       refusal?.forget();
-      reject(fault ?? failureOf(socket, peer, carrier.bytesRead, cause));
+      reject(failureOf(socket, peer, carrier.bytesRead, cause));
       socket.destroy();
     };
+    ignoreSignatureError(socket);
     onTlsError(socket, fail);
     socket.on('end', () => fail()).on('close', () => fail());
 
@@ -61,6 +73,43 @@ export function shakeHands(connection: Connection, side: Side): Promise<Connecti
       refusal?.forget();
     });
   });
+}
+
+/** The part of Node's handle that a `TLSSocket` does not expose. */
+interface Handle {
+  onerror?(error: Error): void;
+  /** Only to be called with a peer certificate: Node crashes if no cipher has been chosen. */
+  verifyError?(): Error | null;
+}
+
+function handleOf(socket: TLSSocket): Handle | undefined {
+  return (Reflect.get(socket, 'ssl') as Handle | null | undefined) ?? undefined;
+}
+
+/**
+ * When a certificate's signature does not match the issuer that OpenSSL has tried, OpenSSL records that in its verdict and
+ * continues, but leaves an error in its queue. If the rest of the handshake has not arrived yet, Node finds that error and
+ * destroys the socket. This lets the handshake finish, so that the chain is validated like any other. After a fatal error
+ * OpenSSL never finishes it.
+ */
+function ignoreSignatureError(socket: TLSSocket): void {
+  const handle = handleOf(socket);
+  const onerror = handle?.onerror;
+  if (handle === undefined || onerror === undefined) return;
+  handle.onerror = (error) => {
+    handle.onerror = onerror;
+    // Such errors also come from a bad key in a ClientHello.
+    const isInVerdict = isOfSignature(error) && hasReadableCertificate(socket) && handle.verifyError?.();
+    if (!isInVerdict) onerror.call(handle, error);
+  };
+}
+
+function hasReadableCertificate(socket: TLSSocket): boolean {
+  try {
+    return certificatesOf(socket).length > 0;
+  } catch {
+    return false;
+  }
 }
 
 function open(side: Side, carrier: Carrier, connection: Connection): TLSSocket {
@@ -82,6 +131,17 @@ export function unusable(cause: unknown): TlsError {
       ? `the settings of TLS cannot be used: ${reason}`
       : `the key store is rejected (${reason}): ${remedy}`;
   return new TlsError('settings', problem, { cause });
+}
+
+/** `reason` is OpenSSL's. Both cases are listed in docs/COMPATIBILITY.md. */
+function remedyForWeakness(reason: string): string | undefined {
+  if (/(md|digest algorithm) too weak/.test(reason)) {
+    return 'a certificate in the chain is signed with SHA-1 or MD5; reissue it with SHA-256';
+  }
+  if (/key too (small|weak)/.test(reason)) {
+    return 'a key in the chain is too short; reissue its certificate with an RSA key of at least 2048 bits, or an EC key';
+  }
+  return undefined;
 }
 
 function failureOf(socket: TLSSocket, peer: Role, bytesRead: number, cause: Error | undefined): TlsError {
@@ -134,28 +194,39 @@ function certificatesOf(socket: TLSSocket): Buffer[] {
   return certificates;
 }
 
-/** OpenSSL's verdict on the peer's chain, in our words where we have some. Anything but its plain yes is a no. */
+/** Accepts a chain that OpenSSL accepts, or that leads to one of `trusted` by Java's rules where OpenSSL is stricter. */
 export function faultOfTrust(
   socket: TLSSocket,
   peer: Role,
   certificates: readonly Buffer[],
-  trusted: readonly X509Certificate[] = [],
+  { trusted = [], trustStore }: Partial<CheckedSettings>,
 ): TlsError | undefined {
   const [first, ...others] = certificates;
   if (first === undefined) return noCertificate(peer);
+  return withTrustStore(faultOfVerdict(socket, peer, [first, ...others], trusted), trustStore);
+}
+
+function faultOfVerdict(
+  socket: TLSSocket,
+  peer: Role,
+  [first, ...others]: readonly [Buffer, ...Buffer[]],
+  trusted: readonly X509Certificate[],
+): TlsError | undefined {
   // `authorized` is only set on the sockets of a `tls.Server`.
-  const ssl = Reflect.get(socket, 'ssl') as { verifyError?(): Error | null } | null | undefined;
-  const verdict = ssl?.verifyError?.();
+  const verdict = handleOf(socket)?.verifyError?.();
   if (verdict === null) return undefined;
   const own = new X509Certificate(first);
   const signers = others.map((der) => new X509Certificate(der));
+  const reason = verdict?.message ?? 'it could not be checked';
+  if (trusted.length > 0 && STRICTER_THAN_JAVA.some((pattern) => pattern.test(reason))) {
+    return faultOfUnverifiedChain(peer, [own, ...signers], trusted, Date.now());
+  }
   // The system's certificates cannot be looked into: where OpenSSL has found its way to one, that is the last.
   const isAnchored =
     trusted.length === 0 && !/issuer|self.signed|first certificate/.test(verdict?.message ?? 'issuer');
   const anchors = isAnchored ? [signers.at(-1) ?? own] : trusted;
-  const reason = verdict?.message ?? 'it could not be checked';
   return (
     faultOfChain(peer, [own, ...signers], anchors, Date.now()) ??
-    badCertificate(peer, own, `is rejected (${reason}): ${remedyForChain(reason, peer)}`)
+    badCertificate(peer, own, `is rejected (${reason}): ${remedyForWeakness(reason) ?? 'reissue it'}`)
   );
 }

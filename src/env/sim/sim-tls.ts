@@ -3,7 +3,13 @@ import type { Clock } from '../clock.ts';
 import { faultOfChain, type Role } from '../handshake/certificates.ts';
 import { type CheckedSettings, checkSettings } from '../handshake/checked-settings.ts';
 import { type Cipher, knownCiphers } from '../handshake/ciphers.ts';
-import { noCertificate, noIdentity, nothingCommon, speaksNoTls } from '../handshake/failures.ts';
+import {
+  noCertificate,
+  noIdentity,
+  nothingCommon,
+  speaksNoTls,
+  withTrustStore,
+} from '../handshake/failures.ts';
 import { faultOfHost } from '../handshake/host-check.ts';
 import { acceptByFirstByte, inTime } from '../handshake/opening.ts';
 import { ALERT, alertOnCertificate } from '../handshake/records.ts';
@@ -152,7 +158,11 @@ class SimTlsContext implements TlsContext {
 
   private faultOfTrust(peer: Role, [own, ...signers]: readonly X509Certificate[]): TlsError | undefined {
     if (own === undefined) return noCertificate(peer);
-    return faultOfChain(peer, [own, ...signers], this.settings.trusted ?? [], this.time.clock.nowMs());
+    const { trusted = [], trustStore } = this.settings;
+    return withTrustStore(
+      faultOfChain(peer, [own, ...signers], trusted, this.time.clock.nowMs()),
+      trustStore,
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-/** The names in a certificate, as Java prints them, and its constraints. To be imported late, as it loads the library for ASN.1. */
+/** The names in a certificate, as Java prints them. To be imported late, as it loads the library for ASN.1. */
 import { MalformedError } from '../../base/malformed-error.ts';
 import { Der, TAG } from './der.ts';
 
@@ -75,13 +75,12 @@ function escaped(text: string): string {
 }
 
 /** Throws `MalformedError`. */
-function extensionsOf(certificate: Buffer): { id: string; isCritical: boolean; value: Buffer }[] {
+function extensionsOf(certificate: Buffer): { id: string; value: Buffer }[] {
   const extensions = Der.parse(certificate)
     .at(0)
     .items.find((item) => item.tag === TAG.explicit + 3);
   return (extensions?.at(0).items ?? []).map((extension) => ({
     id: extension.at(0).oid,
-    isCritical: extension.at(1).tag === TAG.boolean && extension.at(1).content[0] !== 0,
     value: extension.at(extension.items.length - 1).octets,
   }));
 }
@@ -107,37 +106,4 @@ function addressText(bytes: Buffer): string {
     return bytes.subarray(-4).join('.');
   }
   return Array.from({ length: 8 }, (_, i) => bytes.readUInt16BE(2 * i).toString(16)).join(':');
-}
-
-const BASIC_CONSTRAINTS = '2.5.29.19';
-const NAME_CONSTRAINTS = '2.5.29.30';
-const POLICY_CONSTRAINTS = '2.5.29.36';
-/** With key usage, alternative names, policies and extended key usage. */
-const UNDERSTOOD: readonly string[] = [
-  BASIC_CONSTRAINTS,
-  '2.5.29.15',
-  ALTERNATIVE_NAMES,
-  '2.5.29.32',
-  '2.5.29.37',
-];
-
-/**
- * For a path that OpenSSL has not judged, from what is trusted downwards, in DER: what speaks against it. Lengths are honoured;
- * other constraints are not followed, and so nothing below them is believed. Throws `MalformedError`.
- */
-export function faultOfConstraints(path: readonly Buffer[]): string | undefined {
-  for (const [at, certificate] of path.entries()) {
-    const authoritiesBelow = path.length - at - 2;
-    for (const { id, isCritical, value } of extensionsOf(certificate)) {
-      if (id === NAME_CONSTRAINTS || id === POLICY_CONSTRAINTS || (isCritical && !UNDERSTOOD.includes(id))) {
-        const what = id === NAME_CONSTRAINTS ? 'name constraints' : `the extension ${id}`;
-        return `its chain has ${what}, which cannot be checked here`;
-      }
-      if (id !== BASIC_CONSTRAINTS) continue;
-      const most = Der.parse(value).items.find(({ tag }) => tag === TAG.integer)?.count;
-      if (most !== undefined && authoritiesBelow > most)
-        return 'its chain is longer than an authority allows';
-    }
-  }
-  return undefined;
 }

@@ -8,12 +8,13 @@ import {
   isPem,
   listOf,
   loadIdentity,
-  loadTrusted,
+  loadTrust,
   type Setting,
   type SettingSource,
   type StoreSettings,
   settingError,
   settingOf,
+  type Trust,
 } from './store-settings.ts';
 import { versionsOf, versionsOfContext } from './versions.ts';
 
@@ -57,11 +58,12 @@ export async function kafkaTlsSettings(
   const manager: KeyManager = isPkix ? { name: 'PKIX', nowMs: env.clock.nowMs(), side } : { name: 'SunX509' };
   const hasPassword = typeof source('ssl.keystore.password') === 'string';
   const identity = await identityOf(env, get, manager, side, hasPassword);
-  const trusted = await trustedOf(env, get);
+  const trust = await trustOf(env, get);
   // A variable of a template that was not set. Taken for no store, it would let in whom the system believes.
-  const empty = side === 'server' && trusted === undefined && TRUST_KEYS.find((name) => source(name) === '');
+  const empty =
+    side === 'server' && trust.trusted === undefined && TRUST_KEYS.find((name) => source(name) === '');
   if (empty) throw settingError(get(empty), 'is empty: set it, or remove it to believe whom the system does');
-  return { identity, trusted, versions, ciphers };
+  return { identity, versions, ciphers, ...trust };
 }
 
 function storeOf(get: Settings, store: 'keystore' | 'truststore'): StoreSettings {
@@ -125,13 +127,14 @@ async function identityOf(
   return loadIdentity(disk, store, manager, side);
 }
 
-async function trustedOf({ disk }: Pick<Env, 'disk'>, get: Settings): Promise<string[] | undefined> {
+async function trustOf({ disk }: Pick<Env, 'disk'>, get: Settings): Promise<Trust> {
   const store = storeOf(get, 'truststore');
   const inline = get('ssl.truststore.certificates');
   checkStore(store, inline);
   if (inline.value !== undefined) {
     const { readPemCertificates } = await importStoreReaders();
-    return blaming(store, inline, () => readPemCertificates(inline.value ?? ''));
+    const trusted = blaming(store, inline, () => readPemCertificates(inline.value ?? ''));
+    return { trusted, trustStore: inline.name };
   }
-  return store.location.value === undefined ? undefined : loadTrusted(disk, store, true);
+  return store.location.value === undefined ? { trusted: undefined } : loadTrust(disk, store, true);
 }

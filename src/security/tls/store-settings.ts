@@ -109,13 +109,16 @@ export async function loadIdentity(
   );
 }
 
-export async function loadTrusted(disk: Disk, store: StoreSettings, trustsOwn: boolean): Promise<string[]> {
+export type Trust = Pick<TlsSettings, 'trusted' | 'trustStore'>;
+
+export async function loadTrust(disk: Disk, store: StoreSettings, trustsOwn: boolean): Promise<Trust> {
   const pem = isPem(store.type);
   const bytes = await readNamedFile(disk, store.location);
   const { readPemCertificates, readTrustStore } = await importStoreReaders();
-  return blaming(store, store.location, () =>
+  const trusted = blaming(store, store.location, () =>
     pem ? readPemCertificates(bytes) : readTrustStore(bytes, { password: store.password.value, trustsOwn }),
   );
+  return { trusted, trustStore: `${store.location.name}=${store.location.value}` };
 }
 
 /** The store of `-Djavax.net.ssl.trustStore`, which Java uses wherever no trust store is configured. */
@@ -137,5 +140,5 @@ export async function withJvmTrustStore(
   systemProperty: SettingSource,
 ): Promise<TlsSettings> {
   const store = settings.trusted === undefined ? jvmTrustStore(systemProperty) : undefined;
-  return store === undefined ? settings : { ...settings, trusted: await loadTrusted(disk, store, true) };
+  return store === undefined ? settings : { ...settings, ...(await loadTrust(disk, store, true)) };
 }

@@ -7,7 +7,7 @@ import type { TlsSide } from './choose-key.ts';
 import {
   listOf,
   loadIdentity,
-  loadTrusted,
+  loadTrust,
   readNamedFile,
   type Setting,
   type SettingSource,
@@ -53,7 +53,7 @@ export async function zooKeeperTlsSettings(
   const trust = await storeOf(disk, get, 'trustStore');
   return {
     identity: keys && (await loadIdentity(disk, keys, { name: 'PKIX', nowMs: clock.nowMs(), side }, side)),
-    trusted: trust && (await loadTrusted(disk, trust, false)),
+    ...(trust ? await loadTrust(disk, trust, false) : { trusted: undefined }),
     versions,
     ciphers: listOf(get('ciphersuites')),
   };

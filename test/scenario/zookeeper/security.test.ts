@@ -418,8 +418,9 @@ describe('the AdminServer', () => {
     };
     const last = zk.pki.constrained('2.5.29.19', sequence(Buffer.of(TAG.boolean, 1, 0xff), integer(0)));
     assert.equal(await statusBelow(last), '200');
-    assert.equal(await statusBelow(makeAuthority(env, { subject: 'CN=One more' }, last)), '401');
-    assert.match(zk.logged, /longer than an authority allows/);
+    const tooDeep = makeAuthority(env, { subject: 'CN=One more' }, last);
+    assert.equal(await statusBelow(tooDeep).catch(() => undefined), undefined);
+    assert.match(zk.logged, /has a path length limit of 0/);
     const permitted = element(TAG.explicit, sequence(element(TAG.implicit + 2, Buffer.from('shop.test'))));
     assert.equal(await statusBelow(zk.pki.constrained('2.5.29.30', sequence(permitted))), '401');
     assert.match(zk.logged, /has name constraints/);

@@ -68,15 +68,15 @@ export async function loadListenerTls(
   const asks = securityProtocol === 'SSL' || source.isOwn(CLIENT_AUTH);
   const clientAuth = (asks && CLIENT_AUTHS[setting(CLIENT_AUTH) ?? '']) || 'none';
   // A listener that verifies no peer does not depend on the JVM's trust store.
-  const { trusted } =
+  const { trusted, trustStore } =
     linksBrokers || clientAuth !== 'none'
       ? await withJvmTrustStore(env.disk, settings, (name) => systemProperties.get(name))
       : settings;
   try {
     return {
       source,
-      server: tlsContext(env, { ...settings, trusted }),
-      client: asClient ? tlsContext(env, { ...asClient, trusted }) : undefined,
+      server: tlsContext(env, { ...settings, trusted, trustStore }),
+      client: asClient ? tlsContext(env, { ...asClient, trusted, trustStore }) : undefined,
       clientAuth,
       certificate: ownCertificate(settings.identity),
       hasTrustStore: settings.trusted !== undefined,

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
-import { faultOfChain, nameOf, pathToTrust } from '../../../env/handshake/certificates.ts';
+import { faultOfUnverifiedChain, nameOf } from '../../../env/handshake/certificates.ts';
 import type { Net } from '../../../env/net.ts';
 import {
   digestLogin,
@@ -25,8 +25,6 @@ export interface ClientTls {
   readonly port: PortTls;
   /** As Java prints it. Throws MalformedError. */
   subjectOf(certificate: Buffer): string;
-  /** Of a path from what is trusted downwards. Throws MalformedError. */
-  faultOfConstraints(path: readonly Buffer[]): string | undefined;
 }
 
 /** What a server has read of stores and JAAS, ready for use. */
@@ -108,11 +106,7 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
       const [own, ...signers] = certificates.map((certificate) => new X509Certificate(certificate));
       if (own === undefined || clientTls === undefined) return undefined;
       const trusted = (clientTls.port.stores.trusted ?? []).map((pem) => new X509Certificate(pem));
-      const nowMs = env.clock.nowMs();
-      const path = pathToTrust([own, ...signers], trusted, nowMs) ?? [];
-      const reason =
-        faultOfChain('client', [own, ...signers], trusted, nowMs)?.message ??
-        clientTls.faultOfConstraints(path.map(({ raw }) => raw));
+      const reason = faultOfUnverifiedChain('client', [own, ...signers], trusted, env.clock.nowMs())?.message;
       if (reason === undefined) return clientTls.subjectOf(own.raw);
       refusals.warn('a certificate shown to the AdminServer is no identity of x509', {
         subject: nameOf(own),
@@ -140,8 +134,8 @@ async function loadClientTls(
       'no certificate of a client is believed: add ssl.trustStore.location, or ssl.clientAuth=none',
     );
   }
-  const { subjectOf, faultOfConstraints } = await import('../../../security/tls/certificate-names.ts');
-  return { port, subjectOf, faultOfConstraints };
+  const { subjectOf } = await import('../../../security/tls/certificate-names.ts');
+  return { port, subjectOf };
 }
 
 function adminListen(env: Env, config: ZooKeeperServerConfig, tls: PortTls | undefined): Net['listen'] {

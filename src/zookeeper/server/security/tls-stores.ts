@@ -123,6 +123,7 @@ async function read(env: Env, options: TlsStoresOptions): Promise<Loaded> {
     identity: given?.identity ?? stored.identity,
     // X509AuthenticationProvider believes nobody without a trust store.
     trusted: given?.trusted ?? stored.trusted ?? (isForClients ? [] : undefined),
+    trustStore: given?.trusted ? undefined : (stored.trustStore ?? `${prefix}trustStore.location is not set`),
     versions: given?.versions ?? (isNewestAlone ? ['TLSv1.3'] : stored.versions),
     ciphers: given?.ciphers ?? stored.ciphers ?? DEFAULT_CIPHERS,
   };

@@ -197,7 +197,14 @@ describe("ZooKeeper's settings", () => {
       'zookeeper.ssl.cipher.suites': 'A',
     };
     const options = { side: 'client', prefix: 'zookeeper.ssl.', spelling: 'kafka' } as const;
-    const expected = { identity: undefined, trusted: pki.trusted, versions: ['TLSv1.3'], ciphers: ['A'] };
+    const trustStore = 'zookeeper.ssl.truststore.location=/zk.p12';
+    const expected = {
+      identity: undefined,
+      trusted: pki.trusted,
+      trustStore,
+      versions: ['TLSv1.3'],
+      ciphers: ['A'],
+    };
     assert.deepEqual(await zooKeeperTlsSettings(env, (name) => values[name], options), expected);
   });
 
