@@ -1,5 +1,6 @@
 import type { Int64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Disk } from '../../env/disk.ts';
 import type { Random } from '../../env/random.ts';
@@ -117,25 +118,32 @@ export class LogSegment {
     this.indexIntervalBytes = config.indexIntervalBytes;
     const { disk } = context;
     const { baseOffset } = this;
-    this.offsetIndex = new OffsetIndex(
-      disk,
-      this.indexPath(FileSuffix.offsetIndex),
-      baseOffset,
-      config.segmentIndexBytes,
-    );
-    this.timeIndex = new TimeIndex(
-      disk,
-      this.indexPath(FileSuffix.timeIndex),
-      baseOffset,
-      config.segmentIndexBytes,
-    );
-    this.transactionIndex = new TransactionIndex(
-      disk,
-      this.indexPath(FileSuffix.transactionIndex),
-      baseOffset,
-    );
-    // Last, so that no descriptor is left behind when one of the indexes cannot be opened.
-    this.file = new RecordFile(disk.open(this.path(FileSuffix.log), 'write'));
+    try {
+      this.offsetIndex = new OffsetIndex(
+        disk,
+        this.indexPath(FileSuffix.offsetIndex),
+        baseOffset,
+        config.segmentIndexBytes,
+      );
+      this.timeIndex = new TimeIndex(
+        disk,
+        this.indexPath(FileSuffix.timeIndex),
+        baseOffset,
+        config.segmentIndexBytes,
+      );
+      this.transactionIndex = new TransactionIndex(
+        disk,
+        this.indexPath(FileSuffix.transactionIndex),
+        baseOffset,
+      );
+      // Last, so that no descriptor is left behind when one of the indexes cannot be opened.
+      this.file = new RecordFile(disk.open(this.path(FileSuffix.log), 'write'));
+    } catch (error) {
+      // The log stays online, and loading would take a leftover `.cleaned` file for a sign that later swaps are incomplete.
+      if (isOutOfDescriptors(error) && this.suffix.endsWith(FileSuffix.cleaned))
+        for (const path of this.files) disk.remove(path);
+      throw error;
+    }
     if (place.preallocatedBytes !== undefined && this.sizeBytes === 0) {
       this.file.preallocate(place.preallocatedBytes);
     }
