@@ -25,7 +25,7 @@ const AT_REST: readonly Allowance[] = [
   ['kafka/log/log-directory', 'stat list makeDirectory syncDirectory lock', 'opens a log directory'],
   ['kafka/log/load-progress', 'list stat', 'measures what is to be loaded'],
   ['kafka/log/offset-checkpoint', 'read write', 'is read at the start; its write is a promise'],
-  ['kafka/log/log-loader', 'remove rename', 'mends logs'],
+  ['kafka/log/log-loader', 'remove rename syncNow', 'mends logs'],
   ['kafka/log/segment', 'syncNow syncDirectory', 'mends segments'],
   ['kafka/log/segment-swap', 'syncDirectory', 'mends segments'],
   ['kafka/log/record-file', 'write syncNow', 'mends segments'],
