@@ -111,7 +111,7 @@ describe('the simulation of programs that move records in transactions', () => {
 describe('the simulation of security', () => {
   for (const [setting, value, rule] of [
     ['connections.max.reauth.ms', '0', 'sessions expire'],
-    ['super.users', 'User:broker;User:CN=broker;User:bob', 'no access without a grant'],
+    ['super.users', 'User:broker;User:CN=broker,O=Test;User:bob', 'no access without a grant'],
   ] as const) {
     it(`reports "${rule}" for brokers with ${setting}=${value}`, async () => {
       assert.equal(await firstBroken(security({ settings: { [setting]: value } })), rule);

@@ -58,6 +58,8 @@ certify forged client false-ca "$local\nauthorityKeyIdentifier=none"
 certify by-leaf by-leaf client "$local"
 certify self-signed self-signed self-signed "$local"
 certify self-signed-twin self-signed self-signed-twin "$local"
+certify simulation-ca 'Simulation CA' simulation-ca "$authority"
+certify simulation broker simulation-ca "$leaf\nsubjectAltName=DNS:broker0,DNS:broker1,DNS:broker2,DNS:zk1,DNS:zk2,DNS:zk3"
 openssl pkcs12 -export -inkey client.key -in client.pem -passout pass:secret -out client.p12
 rm ca.key ./*-ca.key intermediate.key old-intermediate.key
 chmod 644 ./*.key client.p12

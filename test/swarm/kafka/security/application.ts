@@ -8,7 +8,7 @@ import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { PASSWORDS } from '../../../support/security/listener-users.ts';
 import { InvariantViolation } from '../../invariant.ts';
 import { ENTRIES } from '../movers/ledger.ts';
-import { certificates, type SecurityShape } from './setup.ts';
+import { type SecurityShape, TRUSTED } from './setup.ts';
 
 const NO_TIMEOUT = 0x7fff_ffff;
 
@@ -29,7 +29,7 @@ export class Application {
     this.options = {
       bootstrapServers,
       requestTimeoutMs: 2000,
-      ssl: shape.clientProtocol === 'SASL_SSL' && { ca: [...certificates().pki.trusted] },
+      ssl: shape.clientProtocol === 'SASL_SSL' && { ca: TRUSTED },
       sasl: { mechanism, username: 'alice', password: PASSWORDS.alice } as SaslOptions,
     };
   }
@@ -41,7 +41,7 @@ export class Application {
       deliveryTimeoutMs: NO_TIMEOUT,
       maxBlockMs: NO_TIMEOUT,
     });
-    const meanPauseMs = 100 + random.below(400);
+    const meanPauseMs = 200 + random.below(500);
     while (!this.isOver) {
       const burst = Array.from({ length: 1 + random.below(8) }, (_, index) =>
         producer.send({ topic: ENTRIES, partition: 0, value: String(this.acknowledged + index) }),

@@ -29,7 +29,7 @@ const CHANGES: ReadonlySet<number> = new Set([
   ApiKey.DeleteAcls,
   ApiKey.AlterUserScramCredentials,
 ]);
-const ENFORCED_WITHIN_MS = 60_000;
+const ENFORCED_WITHIN_MS = 30_000;
 const RETRY_MS = 500;
 
 /** Three brokers with secured listeners, whose ACLs and SCRAM credentials change during the faults. */
@@ -60,7 +60,8 @@ class SecurityRun implements SystemRun {
     this.random = random;
     const drawn = drawShape(random);
     const topics = drawn.topics.slice(0, 1).map((topic) => ({ ...topic, partitions: 1 }));
-    this.shape = { ...drawn, topics, members: 0, sessionTimeoutMs: 1000 + random.below(2000) };
+    const zooKeepers = random.chance(0.3) ? 3 : 1;
+    this.shape = { ...drawn, topics, zooKeepers, members: 0, sessionTimeoutMs: 1000 + random.below(2000) };
     const shape = drawSecurity(random);
     this.security = shape;
     const secured = securedServers(shape);

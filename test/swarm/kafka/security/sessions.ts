@@ -10,7 +10,7 @@ import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { Fetch, Produce } from '../../../support/kafka/pairs.ts';
 import { PASSWORDS, type User } from '../../../support/security/listener-users.ts';
 import { BROKER_PORT } from '../cluster/servers.ts';
-import { certificates, type SecurityShape } from './setup.ts';
+import { type SecurityShape, TRUSTED } from './setup.ts';
 
 const TIMEOUT_MS = 3000;
 
@@ -58,9 +58,8 @@ export class Sessions {
 
   constructor(env: Env, shape: SecurityShape) {
     this.env = env;
-    const { trusted } = certificates().pki;
     const hasTls = shape.clientProtocol === 'SASL_SSL';
-    this.tls = hasTls ? { context: tlsContext(env, { trusted }), verifies: 'host' } : undefined;
+    this.tls = hasTls ? { context: tlsContext(env, { trusted: TRUSTED }), verifies: 'host' } : undefined;
   }
 
   connect(broker: number, login?: ClientLogin): Promise<BrokerConnection> {

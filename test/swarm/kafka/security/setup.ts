@@ -5,24 +5,22 @@ import '../../../../src/security/tls/read-stores.ts';
 import { ZooKeeperClient } from '../../../../src/clients/zookeeper/zookeeper-client.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
-import { Simulation } from '../../../../src/env/sim/simulation.ts';
-import type { TlsIdentity } from '../../../../src/env/tls.ts';
 import { aclPath, encodeAcls } from '../../../../src/kafka/zk/znodes/acl.ts';
 import { JAAS_FILE_PROPERTY } from '../../../../src/security/sasl/jaas/jaas-file.ts';
 import type { ScramMechanism } from '../../../../src/security/sasl/scram-credential.ts';
-import { Der } from '../../../../src/security/tls/der.ts';
 import { PASSWORDS, saslSettings, storedUser } from '../../../support/security/listener-users.ts';
-import { derOf, Pki } from '../../../support/security/pki.ts';
+import { Pki } from '../../../support/security/pki.ts';
 import { jaasSection } from '../../../support/security/zk-logins.ts';
+import { certificates, identity } from '../../../support/tls-fixtures.ts';
 import { pick } from '../../clients/draw.ts';
 import { BROKER_PORT, type BrokerChanges, ZK_PORT } from '../cluster/servers.ts';
 import { ENTRIES } from '../movers/ledger.ts';
 
 const INTERNAL_PORT = 9093;
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
-const HOSTS = ['broker0', 'broker1', 'broker2', 'zk1', 'zk2', 'zk3'];
-/** The most frequent length of an ECDSA signature on P-256, as a bit string. */
-const SIGNATURE_BYTES = 72;
+/** Stored, because a new signature is random and would change the trace of a seed. */
+export const TRUSTED = certificates('simulation-ca');
+const IDENTITY = identity('simulation');
 
 export interface SecurityShape {
   readonly clientProtocol: 'SASL_PLAINTEXT' | 'SASL_SSL';
@@ -39,14 +37,13 @@ export interface SecurityShape {
 }
 
 export function drawSecurity(random: SimRandom): SecurityShape {
-  // Simulated TLS verifies real certificates, which takes most of the time of a run that has it.
   return {
     clientProtocol: random.chance(0.3) ? 'SASL_SSL' : 'SASL_PLAINTEXT',
     clientMechanism: pick(random, MECHANISMS),
     brokerProtocol: random.chance(0.4) ? pick(random, ['SSL', 'SASL_SSL']) : 'SASL_PLAINTEXT',
     brokerMechanism: pick(random, MECHANISMS),
     changedMechanism: pick(random, ['SCRAM-SHA-256', 'SCRAM-SHA-512']),
-    sessionLifetimeMs: random.chance(0.8) ? 1500 + random.below(2000) : 0,
+    sessionLifetimeMs: random.chance(0.8) ? 1200 + random.below(1000) : 0,
     zooKeeperSasl: random.chance(0.5),
     zooKeeperTls: random.chance(0.2),
   };
@@ -57,31 +54,8 @@ export function describeSecurity(shape: SecurityShape): string {
   return `clients ${shape.clientProtocol} ${shape.clientMechanism}, brokers ${shape.brokerProtocol} ${shape.brokerMechanism}, ZooKeeper ${zooKeeper}, connections.max.reauth.ms ${shape.sessionLifetimeMs}`;
 }
 
-interface Certificates {
-  readonly pki: Pki;
-  /** Of all servers. */
-  readonly identity: TlsIdentity;
-}
-
-let made: Certificates | undefined;
-
-/** ECDSA signatures are random. Only those of one length are used, so that a seed sends as many bytes in every process. */
-export function certificates(): Certificates {
-  const { env } = new Simulation({ seed: 1 }).host('authority');
-  const hasUsualLength = (identity: TlsIdentity): boolean =>
-    Der.parse(derOf(identity)).at(2).content.length === SIGNATURE_BYTES;
-  while (made === undefined) {
-    const pki = new Pki(env);
-    const identity = pki.server(HOSTS, 'CN=broker');
-    if (hasUsualLength(pki.authority) && hasUsualLength(identity)) made = { pki, identity };
-  }
-  return made;
-}
-
 /** The user `broker` is a super user. */
 export function securedServers(shape: SecurityShape): BrokerChanges {
-  const { pki, identity } = certificates();
-  const { trusted } = pki;
   const user = { username: 'broker', password: PASSWORDS.broker };
   return {
     settings: {
@@ -92,10 +66,14 @@ export function securedServers(shape: SecurityShape): BrokerChanges {
       'sasl.enabled.mechanisms': MECHANISMS.join(','),
       'sasl.mechanism.inter.broker.protocol': shape.brokerMechanism,
       'connections.max.reauth.ms': String(shape.sessionLifetimeMs),
-      ...pki.inlineProperties(identity),
+      'ssl.keystore.type': 'PEM',
+      'ssl.keystore.key': IDENTITY.key,
+      'ssl.keystore.certificate.chain': IDENTITY.chain.join(''),
+      'ssl.truststore.type': 'PEM',
+      'ssl.truststore.certificates': TRUSTED.join(''),
       'ssl.client.auth': 'required',
       'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
-      'super.users': 'User:broker;User:CN=broker',
+      'super.users': 'User:broker;User:CN=broker,O=Test',
       'auto.create.topics.enable': 'false',
       'zookeeper.set.acl': String(shape.zooKeeperSasl),
       'zookeeper.ssl.client.enable': String(shape.zooKeeperTls),
@@ -104,17 +82,17 @@ export function securedServers(shape: SecurityShape): BrokerChanges {
       ...(shape.zooKeeperSasl && { saslUsers: { broker: user.password } }),
       ...(shape.zooKeeperTls && {
         clientPortUnification: true,
-        clientTls: { identity, trusted, clientAuth: 'none' },
+        clientTls: { identity: IDENTITY, trusted: TRUSTED, clientAuth: 'none' },
       }),
     },
     prepare(env, id) {
       const listeners = `CLIENT://broker${id}:${BROKER_PORT},INTERNAL://broker${id}:${INTERNAL_PORT}`;
       const systemProperties = new Map<string, string>();
-      const files = new Pki(env);
+      const write = (path: string, text: string): string => new Pki(env).write(path, text);
       if (shape.zooKeeperSasl)
-        systemProperties.set(JAAS_FILE_PROPERTY, files.write('/jaas.conf', jaasSection('Client', user)));
+        systemProperties.set(JAAS_FILE_PROPERTY, write('/jaas.conf', jaasSection('Client', user)));
       if (shape.zooKeeperTls)
-        systemProperties.set('zookeeper.ssl.trustStore.location', files.write('/ca.pem', trusted.join('')));
+        systemProperties.set('zookeeper.ssl.trustStore.location', write('/ca.pem', TRUSTED.join('')));
       return { settings: { listeners }, systemProperties };
     },
   };
