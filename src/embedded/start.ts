@@ -12,7 +12,6 @@ import type { MetricSource } from '../metrics/families.ts';
 import type { Observed } from '../metrics/routes.ts';
 import { serverConfigOf } from '../zookeeper/server/config-file.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
-import { sessionPassword } from '../zookeeper/session/session-password.ts';
 import type { ConsoleStartOptions } from './console-types.ts';
 import { refuseSecured } from './secured-mark.ts';
 import type { Securing } from './security/securing.ts';
@@ -296,7 +295,7 @@ async function startKafka(
       ? {
           ownZooKeeper: {
             otherLogDirs: loaded.config.logDirectories.flatMap((first) => furtherLogDirs(env, first)),
-            passwordOf: (id: bigint) => sessionPassword(id, zookeeper.config.sessionSecret),
+            passwordOf: zookeeper.passwordOf,
           },
         }
       : {};

@@ -42,6 +42,8 @@ export interface RunningZooKeeperServer extends AsyncDisposable {
   readonly metricsPort: number | undefined;
   /** @internal For an endpoint that it shares with other servers. */
   readonly observed: Observed;
+  /** @internal For a broker of the same process that closes its old session. */
+  readonly passwordOf: (sessionId: bigint) => Buffer;
   /** Resolves with the reason if the log can no longer be written, which ends service; pending until then. */
   readonly failure: Promise<unknown>;
   /** Stops serving and lets go of the data directory. Sessions live on in the data until they time out. */
@@ -181,6 +183,7 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
     adminPort: ports.adminPort,
     metricsPort: ports.metricsPort,
     observed: observedServer({ core, process: hooks.process }),
+    passwordOf: (sessionId) => core.passwordOf(sessionId),
     get mode() {
       return core.role?.mode;
     },
