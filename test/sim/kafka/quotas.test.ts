@@ -114,6 +114,7 @@ describe('rates stay within 5 % of', () => {
       const configs = [{ name: 'max.connection.creation.rate', configOperation: 0, value: '2' }];
       const resources = [{ resourceType: 4, resourceName: '', configs }];
       await bed.cluster.ask(1, IncrementalAlterConfigs, 1, { resources, validateOnly: false });
+      await bed.cluster.sim.advance(200);
       assertWithinQuota(await new QuotaLoad(bed.env, ADDRESS, 33_000).connections(), 2);
     }));
 });
