@@ -102,7 +102,7 @@ async function readHandshake(env: Env, properties: Properties): Promise<LoadedTl
     prefix: PREFIX,
     spelling: isOfKafka ? 'kafka' : 'zookeeper',
   });
-  const settings = await withJvmTrustStore(env.disk, configured, (name) => properties.get(name));
+  const settings = await withJvmTrustStore(env, configured, (name) => properties.get(name), 'servers');
   const algorithm = properties.get(ALGORITHM)?.trim().toUpperCase();
   if (algorithm !== undefined && algorithm !== '' && algorithm !== 'HTTPS') {
     // Kafka turns the check off for every other word.

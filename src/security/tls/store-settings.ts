@@ -2,6 +2,7 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { lazyImport } from '../../base/lazy-import.ts';
 import type { Disk } from '../../env/disk.ts';
+import type { Env } from '../../env/env.ts';
 import { openAsync, statAsync } from '../../env/off-thread.ts';
 import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
 import type { KeyManager, TlsSide } from './choose-key.ts';
@@ -130,15 +131,30 @@ export function jvmTrustStore(systemProperty: SettingSource): StoreSettings | un
   return { location, type: get('Type'), password, keyPassword: password };
 }
 
+/** Other errors are reported when the file is read. */
+async function isMissing(disk: Disk, { value = '' }: Setting): Promise<boolean> {
+  const [result] = await Promise.allSettled([statAsync(disk, value)]);
+  return result.status === 'fulfilled' && result.value === undefined;
+}
+
 /**
- * Settings without a trust store get that of the JVM, if one is named. A missing file is a `ConfigError`, whereas
- * TrustStoreManager of JDK 17 then trusts the public CAs.
+ * Settings without a trust store get that of the JVM, if one is named. For a missing file TrustStoreManager of JDK 17 trusts
+ * the public CAs. Here that holds only for servers; clients would get in with any public certificate, so it is a `ConfigError`.
  */
 export async function withJvmTrustStore(
-  disk: Disk,
+  { disk, log }: Pick<Env, 'disk' | 'log'>,
   settings: TlsSettings,
   systemProperty: SettingSource,
+  verifies: 'servers' | 'clients',
 ): Promise<TlsSettings> {
+  const location = settings.trusted === undefined ? jvmTrustStore(systemProperty)?.location : undefined;
+  if (location !== undefined && verifies === 'servers' && (await isMissing(disk, location))) {
+    const { name, value } = location;
+    log.warn(
+      `${name} names ${value}, which does not exist, so the system's CAs are trusted: correct the path`,
+    );
+    return settings;
+  }
   const store = settings.trusted === undefined ? jvmTrustStore(systemProperty) : undefined;
   return store === undefined ? settings : { ...settings, ...(await loadTrust(disk, store, true)) };
 }

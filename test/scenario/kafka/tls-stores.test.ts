@@ -90,6 +90,14 @@ describe("the JVM's trust store", () => {
     await using _ = await brokerOf(zk, {}, MISSING);
   });
 
+  story("falls back on the system's CAs if it is missing and only servers are verified", async (zk) => {
+    await loadZooKeeperSecurity(
+      zk.clientHost.env,
+      new Map([['zookeeper.client.secure', 'true'], ...MISSING]),
+    );
+    assert.match(zk.logged, /missing.p12, which does not exist, so the system's CAs are trusted/);
+  });
+
   story('verifies brokers for a Kafka client', async (zk) => {
     await using _ = await brokerOf(zk, {}, new Map());
     const { env } = zk.clientHost;

@@ -70,7 +70,12 @@ export async function loadListenerTls(
   // A listener that verifies no peer does not depend on the JVM's trust store.
   const { trusted, trustStore } =
     linksBrokers || clientAuth !== 'none'
-      ? await withJvmTrustStore(env.disk, settings, (name) => systemProperties.get(name))
+      ? await withJvmTrustStore(
+          env,
+          settings,
+          (name) => systemProperties.get(name),
+          clientAuth === 'none' ? 'servers' : 'clients',
+        )
       : settings;
   try {
     return {

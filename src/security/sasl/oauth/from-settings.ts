@@ -56,7 +56,7 @@ function endpointOf(
     });
     return tlsContext(
       env,
-      await withJvmTrustStore(env.disk, configured, (name) => settings.systemProperty(name)),
+      await withJvmTrustStore(env, configured, (name) => settings.systemProperty(name), 'servers'),
     );
   };
   const timeoutMs = (key: string) =>

@@ -127,7 +127,7 @@ async function read(env: Env, options: TlsStoresOptions): Promise<Loaded> {
     versions: given?.versions ?? (isNewestAlone ? ['TLSv1.3'] : stored.versions),
     ciphers: given?.ciphers ?? stored.ciphers ?? DEFAULT_CIPHERS,
   };
-  const settings = await withJvmTrustStore(env.disk, configured, (name) => systemProperties?.get(name));
+  const settings = await withJvmTrustStore(env, configured, (name) => systemProperties?.get(name), 'clients');
   if (settings.identity === undefined && askedBy !== undefined) {
     throw new ConfigError(`${askedBy} needs a key and its certificate: add ${prefix}keyStore.location`);
   }
