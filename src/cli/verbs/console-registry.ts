@@ -1,8 +1,23 @@
 import type { SchemaRegistryOptions } from '../../clients/schema-registry/options.ts';
+import type { Env } from '../../env/env.ts';
+import { withJvmTrustStore } from '../../security/tls/store-settings.ts';
+import { type Environment, javaProperties } from '../java-flags.ts';
 import { providedSettings } from '../provided-settings.ts';
 import { UsageError } from './verb.ts';
 
 const VARIABLE = 'SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO';
+
+/** Java's client verifies a registry against `-Djavax.net.ssl.trustStore`. */
+export async function withRegistryTrustStore(
+  env: Pick<Env, 'disk' | 'log'>,
+  registry: SchemaRegistryOptions | undefined,
+  environment?: Environment,
+): Promise<SchemaRegistryOptions | undefined> {
+  if (registry === undefined || !/^https:/i.test(registry.url)) return registry;
+  const flags = javaProperties(env.disk, 'streamkeeper', environment);
+  const { trusted } = await withJvmTrustStore(env, {}, (name) => flags.get(name), 'servers');
+  return trusted === undefined ? registry : { ...registry, ssl: { ca: [...trusted] } };
+}
 
 /** By `--schema-registry` and the keys of Confluent's clients, which are taken out of `properties`: Kafka's clients know none of them. */
 export function takeRegistry(

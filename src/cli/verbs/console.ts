@@ -9,7 +9,7 @@ import { CliError } from '../failure.ts';
 import { providedSettings } from '../provided-settings.ts';
 import { securityOfVerb } from '../zookeeper-access.ts';
 import { type ConnectionFlags, clientProperties, tellNotes } from './connection.ts';
-import { takeRegistry } from './console-registry.ts';
+import { takeRegistry, withRegistryTrustStore } from './console-registry.ts';
 import { givenToken, tellConsole } from './console-token.ts';
 import { registeredBrokers } from './registered-brokers.ts';
 import { EXIT, type VerbContext } from './verb.ts';
@@ -58,7 +58,7 @@ async function clustersOf({
       ? undefined
       : { connectString, security: await securityOfVerb(env, flags.zookeeperConfig) };
   const properties = clientProperties(env, flags, zookeeper && '');
-  const schemaRegistry = takeRegistry(flags.schemaRegistry, properties);
+  const schemaRegistry = await withRegistryTrustStore(env, takeRegistry(flags.schemaRegistry, properties));
   const protocol =
     providedSettings(properties, (key) => key === 'security.protocol')
       .get('security.protocol')

@@ -1,7 +1,7 @@
 /** The console of `start`: its flags, and what it says. */
 import type { ConsoleStartOptions, Servers } from '../../embedded/index.ts';
 import type { Env } from '../../env/env.ts';
-import { takeRegistry } from './console-registry.ts';
+import { takeRegistry, withRegistryTrustStore } from './console-registry.ts';
 import { givenToken, tellConsole } from './console-token.ts';
 
 export interface StartConsoleFlags {
@@ -13,9 +13,12 @@ export interface StartConsoleFlags {
   readonly schemaRegistry?: string;
 }
 
-export function consoleOfFlags(env: Env, flags: StartConsoleFlags): ConsoleStartOptions | false {
+export async function consoleOfFlags(
+  env: Env,
+  flags: StartConsoleFlags,
+): Promise<ConsoleStartOptions | false> {
   const { consolePort: port, consoleHost: host, consoleReadOnly: readOnly } = flags;
-  const schemaRegistry = takeRegistry(flags.schemaRegistry);
+  const schemaRegistry = await withRegistryTrustStore(env, takeRegistry(flags.schemaRegistry));
   return (
     flags.console && { port, host, readOnly, schemaRegistry, token: givenToken(env, flags.consoleTokenFile) }
   );

@@ -28,7 +28,7 @@ interface StartFlags extends CommonFlags, SecureFlags, MetricsFlags, StartConsol
 export async function startServers({ env, output, flags }: VerbContext<StartFlags>): Promise<number> {
   tuneEngineForServer();
   const config = { ...settingsForSeveral(flags.brokers), ...flags.override };
-  const ofConsole = consoleOfFlags(env, flags);
+  const ofConsole = await consoleOfFlags(env, flags);
   const servers: Servers = await start({
     zookeeper:
       flags.zookeeperConnect === undefined

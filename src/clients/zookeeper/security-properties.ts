@@ -1,4 +1,5 @@
 /** Security by the names of Java's client (`ZKClientConfig`, `ZooKeeperSaslClient` 3.9), and by those of Kafka for it. */
+
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
 import { statAsync } from '../../env/off-thread.ts';
@@ -6,6 +7,7 @@ import { TlsError } from '../../env/tls.ts';
 import type { UserAndPassword } from '../../security/sasl/exchange.ts';
 import { JAAS_FILE_PROPERTY, readJaasFile } from '../../security/sasl/jaas/jaas-file.ts';
 import { userAndPasswordOf } from '../../security/sasl/jaas/login-modules.ts';
+import { withJdkSettings } from '../../security/tls/jdk-settings.ts';
 import { jvmTrustStore, withJvmTrustStore } from '../../security/tls/store-settings.ts';
 import { zooKeeperTlsSettings } from '../../security/tls/zookeeper-settings.ts';
 import {
@@ -102,7 +104,13 @@ async function readHandshake(env: Env, properties: Properties): Promise<LoadedTl
     prefix: PREFIX,
     spelling: isOfKafka ? 'kafka' : 'zookeeper',
   });
-  const settings = await withJvmTrustStore(env, configured, (name) => properties.get(name), 'servers');
+  const flag = (name: string): string | undefined => properties.get(name);
+  const settings = await withJdkSettings(
+    env,
+    await withJvmTrustStore(env, configured, flag, 'servers'),
+    'client',
+    flag,
+  );
   const algorithm = properties.get(ALGORITHM)?.trim().toUpperCase();
   if (algorithm !== undefined && algorithm !== '' && algorithm !== 'HTTPS') {
     // Kafka turns the check off for every other word.

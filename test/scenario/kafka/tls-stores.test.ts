@@ -167,6 +167,43 @@ describe("the JVM's trust store", () => {
   });
 });
 
+describe("the JDK's TLS settings", () => {
+  async function sessionWith(zk: SecuredZooKeeper, flags: Values, settings: Values = {}) {
+    await using _ = await brokerOf(zk, settings, new Map(Object.entries(flags)));
+    const { env } = zk.sim.host('app');
+    const plain = await env.net.connect({ host: 'client', port: 9093 });
+    const options = { host: 'client', verifies: 'nothing', timeoutMs: 10_000 } as const;
+    const connection = await tlsContext(env, {}).connect(plain, options);
+    connection.destroy();
+    return connection.tls;
+  }
+
+  story('disable protocols and cipher suites, and what is ignored is logged', async (zk) => {
+    const lines =
+      'jdk.tls.disabledAlgorithms=SSLv3, TLSv1.3, AES_256_GCM, RSA keySize < 4096\nocsp.enable=true';
+    const file = `=${zk.pki.write('/java.security', lines)}`;
+    const session = await sessionWith(zk, {
+      'java.security.properties': file,
+      'jdk.tls.namedGroups': 'x448',
+    });
+    assert.equal(session?.cipher, 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256');
+    for (const warning of [
+      /ignored: RSA keySize < 4096/,
+      /ignored: ocsp.enable/,
+      /namedGroups is not supported/,
+    ])
+      assert.match(zk.logged, warning);
+  });
+
+  story('give the default cipher suites, and a missing file is a warning', async (zk) => {
+    const [chacha, aes] = ['TLS_CHACHA20_POLY1305_SHA256', 'TLS_AES_128_GCM_SHA256'];
+    const flags = { 'jdk.tls.server.cipherSuites': chacha, 'java.security.properties': '/missing' };
+    assert.equal((await sessionWith(zk, flags))?.cipher, chacha);
+    assert.equal((await sessionWith(zk, flags, { 'ssl.cipher.suites': aes }))?.cipher, aes);
+    assert.match(zk.logged, /names \/missing, which does not exist/);
+  });
+});
+
 describe('host name verification of a ZooKeeper client', () => {
   story('accepts the address of the host, except in FIPS mode, and no other address', async (zk) => {
     const stores = zk.pki.zooKeeperProperties('/c', zk.pki.client(), 'PEM', 'zookeeper.ssl.');

@@ -1,4 +1,5 @@
 /** `security.protocol`, `ssl.*` and `sasl.*` under the names of Java's clients and of librdkafka. */
+
 import { ConfigError, invalidValue } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
 import type { TlsConnectOptions } from '../../../env/tls.ts';
@@ -9,6 +10,7 @@ import { plainLogin } from '../../../security/sasl/plain.ts';
 import { scramLogin } from '../../../security/sasl/scram.ts';
 import { scramMechanism } from '../../../security/sasl/scram-credential.ts';
 import { clientTlsContext } from '../../../security/tls/client-context.ts';
+import { withJdkSettings } from '../../../security/tls/jdk-settings.ts';
 import { kafkaTlsSettings } from '../../../security/tls/kafka-settings.ts';
 import { jvmTrustStore, readNamedFile } from '../../../security/tls/store-settings.ts';
 import { textOfFile } from '../../../storage/text-file.ts';
@@ -157,7 +159,8 @@ async function tlsOf(
     }
   }
   const nameOf = (name: string) => written.get(name) ?? name;
-  const tls = await kafkaTlsSettings(env, (name) => settings.get(name), { side: 'client', nameOf });
+  const configured = await kafkaTlsSettings(env, (name) => settings.get(name), { side: 'client', nameOf });
+  const tls = await withJdkSettings(env, configured, 'client', (name) => system.get(name));
   return { context: clientTlsContext(env, tls), verifies };
 }
 

@@ -6,9 +6,11 @@ import {
   type TlsContext,
   TlsError,
   type TlsIdentity,
+  type TlsSettings,
   tlsContext,
 } from '../../../env/tls.ts';
 import { alternativeNamesOf, subjectOf } from '../../../security/tls/certificate-names.ts';
+import { withJdkSettings } from '../../../security/tls/jdk-settings.ts';
 import { kafkaTlsSettings } from '../../../security/tls/kafka-settings.ts';
 import { readNamedFile, settingOf, withJvmTrustStore } from '../../../security/tls/store-settings.ts';
 import type { SecurityProtocol } from '../config/listeners.ts';
@@ -57,25 +59,23 @@ export async function loadListenerTls(
   const { setting, nameOf } = source;
   // First: a file that changes meanwhile is taken for changed next time.
   const filesDigest = await digestOfFiles(env, source);
-  const settings = await kafkaTlsSettings(env, setting, { side: 'server', nameOf });
+  const flag = (name: string): string | undefined => systemProperties.get(name);
+  const settingsOf = async (side: 'server' | 'client'): Promise<TlsSettings> =>
+    withJdkSettings(env, await kafkaTlsSettings(env, setting, { side, nameOf }), side, flag);
+  const settings = await settingsOf('server');
   if (settings.identity === undefined) {
     throw new ConfigError(
       `listener ${source.listenerName} speaks TLS and has no key: set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain`,
     );
   }
-  const asClient = linksBrokers && (await kafkaTlsSettings(env, setting, { side: 'client', nameOf }));
+  const asClient = linksBrokers && (await settingsOf('client'));
   // Before 2.8 the key meant nothing to SASL_SSL, so it has to be set for the listener itself (KIP-684).
   const asks = securityProtocol === 'SSL' || source.isOwn(CLIENT_AUTH);
   const clientAuth = (asks && CLIENT_AUTHS[setting(CLIENT_AUTH) ?? '']) || 'none';
   // A listener that verifies no peer does not depend on the JVM's trust store.
   const { trusted, trustStore } =
     linksBrokers || clientAuth !== 'none'
-      ? await withJvmTrustStore(
-          env,
-          settings,
-          (name) => systemProperties.get(name),
-          clientAuth === 'none' ? 'servers' : 'clients',
-        )
+      ? await withJvmTrustStore(env, settings, flag, clientAuth === 'none' ? 'servers' : 'clients')
       : settings;
   try {
     return {

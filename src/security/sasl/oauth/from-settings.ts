@@ -1,6 +1,7 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
 import { tlsContext } from '../../../env/tls.ts';
+import { withJdkSettings } from '../../tls/jdk-settings.ts';
 import { kafkaTlsSettings } from '../../tls/kafka-settings.ts';
 import { withJvmTrustStore } from '../../tls/store-settings.ts';
 import type { ServerMechanism } from '../exchange.ts';
@@ -54,10 +55,9 @@ function endpointOf(
       side: 'client',
       nameOf: (name) => `The JAAS option ${name}`,
     });
-    return tlsContext(
-      env,
-      await withJvmTrustStore(env, configured, (name) => settings.systemProperty(name), 'servers'),
-    );
+    const flag = (name: string): string | undefined => settings.systemProperty(name);
+    const trusting = await withJvmTrustStore(env, configured, flag, 'servers');
+    return tlsContext(env, await withJdkSettings(env, trusting, 'client', flag));
   };
   const timeoutMs = (key: string) =>
     (urlKey === TOKEN_URL && settings.number(key, 0, 0, LONGEST_MS)) || TIMEOUT_MS;

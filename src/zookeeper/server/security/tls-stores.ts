@@ -3,6 +3,7 @@ import type { Env } from '../../../env/env.ts';
 import { statAsync } from '../../../env/off-thread.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { type TlsContext, TlsError, type TlsSettings, tlsContext } from '../../../env/tls.ts';
+import { withJdkSettings } from '../../../security/tls/jdk-settings.ts';
 import { withJvmTrustStore } from '../../../security/tls/store-settings.ts';
 import { zooKeeperTlsSettings } from '../../../security/tls/zookeeper-settings.ts';
 import type { PortTlsConfig } from './security-config.ts';
@@ -127,7 +128,13 @@ async function read(env: Env, options: TlsStoresOptions): Promise<Loaded> {
     versions: given?.versions ?? (isNewestAlone ? ['TLSv1.3'] : stored.versions),
     ciphers: given?.ciphers ?? stored.ciphers ?? DEFAULT_CIPHERS,
   };
-  const settings = await withJvmTrustStore(env, configured, (name) => systemProperties?.get(name), 'clients');
+  const flag = (name: string): string | undefined => systemProperties?.get(name);
+  const settings = await withJdkSettings(
+    env,
+    await withJvmTrustStore(env, configured, flag, 'clients'),
+    'server',
+    flag,
+  );
   if (settings.identity === undefined && askedBy !== undefined) {
     throw new ConfigError(`${askedBy} needs a key and its certificate: add ${prefix}keyStore.location`);
   }

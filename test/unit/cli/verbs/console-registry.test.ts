@@ -1,8 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clientProperties } from '../../../../src/cli/verbs/connection.ts';
-import { takeRegistry } from '../../../../src/cli/verbs/console-registry.ts';
+import { takeRegistry, withRegistryTrustStore } from '../../../../src/cli/verbs/console-registry.ts';
+import { MemoryDisk } from '../../../../src/env/memory/memory-disk.ts';
 import { createNodeEnv } from '../../../../src/env/node/create-node-env.ts';
+import { Pki } from '../../../support/security/pki.ts';
+
+test("an https registry is verified against the JVM's trust store", async () => {
+  const node = createNodeEnv({ logLevel: 'silent' });
+  const disk = new MemoryDisk(node.clock);
+  const pki = new Pki({ ...node, disk });
+  const store = `-Djavax.net.ssl.trustStore=${pki.writeTrustStore('/trust.pem')}`;
+  const environment = { KAFKA_OPTS: `${store} -Djavax.net.ssl.trustStoreType=PEM` };
+  const secure = await withRegistryTrustStore({ ...node, disk }, { url: 'https://127.0.0.1:1' }, environment);
+  assert.deepEqual(secure?.ssl, { ca: pki.trusted });
+  const plain = { url: 'http://127.0.0.1:1' };
+  assert.deepEqual(await withRegistryTrustStore({ ...node, disk }, plain, environment), plain);
+});
 
 test("a registry's keys are taken out of a client's properties, and the flag counts before them", () => {
   const properties = new Map([
