@@ -69,10 +69,10 @@ function timeoutOf(text: string): number {
 
 /** As Apache's script has them: from the variables, its shell files, and the files that are named. */
 function propertiesOf(env: Env, { clientConfiguration, tlsFile, script }: Invocation): Map<string, string> {
-  const directory = process.env['ZOOCFGDIR'];
-  const { environment } = readEnvironment(env.disk, directory ?? 'conf', process.env, {
+  const directory = process.env['ZOOCFGDIR'] ?? 'conf';
+  const { environment } = readEnvironment(env.disk, directory, process.env, {
     script,
-    isChosen: directory !== undefined,
+    isChosen: 'ZOOCFGDIR' in process.env,
     warn: (text) => console.error(text),
     refuse: (text) => {
       throw new CliError(text);

@@ -41,22 +41,22 @@ interface Invocation {
 
 function parse(args: readonly string[], env: Env): Invocation {
   const rest = args.filter((arg) => !arg.startsWith('-D') && arg !== '--json');
-  let chosenDir = process.env['ZOOCFGDIR'];
+  let configDir = process.env['ZOOCFGDIR'] ?? 'conf';
+  const isDirNamed = 'ZOOCFGDIR' in process.env || rest[0] === '--config';
   if (rest[0] === '--config') {
     if (rest[1] === undefined) throw new CliError(usage);
-    chosenDir = rest[1];
+    configDir = rest[1];
     rest.splice(0, 2);
   }
   const [verb, named] = rest;
   if (verb === undefined || rest.length > 2) throw new CliError(usage);
-  const configDir = chosenDir ?? 'conf';
   const pathOf = (given: string): string => {
     // A bare name lies in the configuration directory, as in Apache's script, unless it is here.
     const inPlace = dirname(given) !== '.' || (named !== undefined && env.disk.stat(given) !== undefined);
     return resolve(inPlace ? given : join(configDir, given));
   };
   const usesDir = dirname(pathOf(named ?? process.env['ZOOCFG'] ?? 'zoo.cfg')) === resolve(configDir);
-  const isChosen = chosenDir !== undefined || (usesDir && verb !== 'version');
+  const isChosen = isDirNamed || (usesDir && verb !== 'version');
   const { environment, plain } = readEnvironment(env.disk, configDir, process.env, {
     script: 'zkServer',
     isChosen,
