@@ -7,6 +7,7 @@ import { CreateTopics } from '../../../support/kafka/pairs.ts';
 import { pick } from '../../clients/draw.ts';
 import { InvariantViolation } from '../../invariant.ts';
 import type { SimulatedSystem, SystemRun } from '../../system.ts';
+import { sessionCuts } from '../cluster/faults.ts';
 import type { BrokerChanges } from '../cluster/servers.ts';
 import { type ClusterShape, describeShape } from '../cluster/shape.ts';
 import { Ambush } from '../coordinators/ambush.ts';
@@ -102,7 +103,7 @@ class SecurityRun implements SystemRun {
     await cluster.bringUp();
     await this.createTopic();
     const producing = application.produce(random.fork());
-    const operations = [this.operate(random.fork()), this.probe(random.fork())];
+    const operations = [this.operate(random.fork()), this.probe(random.fork()), this.expireSession()];
     for (const work of [producing, application.consume(producing), ...operations]) cluster.keepInMind(work);
     this.changing = Promise.allSettled(operations);
   }
@@ -175,6 +176,19 @@ class SecurityRun implements SystemRun {
       if (connection !== undefined && (await grant.change(connection, value))) this.done.changes++;
       if (random.chance(0.7)) await this.pause(random.between(0, 2 * meanPauseMs));
     }
+  }
+
+  /** In some runs a broker's ZooKeeper session expires during the changes. Most faults of the nemesis end too early for that. */
+  private async expireSession(): Promise<void> {
+    const { sim, cluster, shape } = this;
+    const random = sim.random.branch('session expiry');
+    if (!random.chance(0.25)) return;
+    await this.pause(random.between(0, 300));
+    const which = { name: 'session expiry', choose: () => pick(random, cluster.brokers.servers) };
+    const zooKeepers = cluster.zooKeepers.servers.map(({ name }) => name);
+    const reconnect = sessionCuts(sim, which, zooKeepers).strike(random);
+    await this.pause(shape.sessionTimeoutMs + 1000);
+    reconnect?.();
   }
 
   private async probe(random: SimRandom): Promise<void> {
