@@ -38,26 +38,43 @@ export function renameFileByFile(disk: Disk, logDir: string, from: string, to: s
   // Two logs must never be merged.
   if (!isRefusal(error) || disk.stat(`${logDir}/${to}`) !== undefined) throw error;
   replaceFile(disk, `${logDir}/${PENDING_RENAME}`, Buffer.from(`${from}\n${to}\n`));
-  completeRename(disk, logDir);
+  if (!completeRename(disk, logDir)) throw error;
 }
 
-/** Moves the remaining files of a pending rename, if there is one. Must run before the logs are loaded. */
-export function completeRename(disk: Disk, logDir: string): void {
+/**
+ * Moves the remaining files of a pending rename, if there is one. Must run before the logs are loaded. Returns false if it
+ * cancels the rename because no file can be moved; the log then keeps its old name.
+ */
+export function completeRename(disk: Disk, logDir: string): boolean {
   const marker = `${logDir}/${PENDING_RENAME}`;
-  if (disk.stat(marker) === undefined) return;
+  if (disk.stat(marker) === undefined) return true;
+  let isRenamed = true;
   const [from, to] = disk
     .readFile(marker)
     .toString()
     .split('\n', 2)
     .map((name) => (/[/\\]/.test(name) || !parseDirectoryName(name) ? undefined : `${logDir}/${name}`));
   if (from !== undefined && to !== undefined && from !== to && disk.stat(from) !== undefined) {
-    disk.makeDirectory(to);
-    for (const name of disk.list(from)) disk.rename(`${from}/${name}`, `${to}/${name}`);
-    disk.syncDirectory(to);
-    disk.removeDirectory(from);
+    isRenamed = moveFiles(disk, from, to);
+    disk.removeDirectory(isRenamed ? from : to);
     disk.syncDirectory(logDir);
   }
   disk.remove(marker);
   // A marker that came back after a power loss would move the next log of that name.
   disk.syncDirectory(logDir);
+  return isRenamed;
+}
+
+/** False if even the first file cannot be moved, as out of a mount point or an immutable directory on Linux. */
+function moveFiles(disk: Disk, from: string, to: string): boolean {
+  disk.makeDirectory(to);
+  try {
+    for (const name of disk.list(from)) disk.rename(`${from}/${name}`, `${to}/${name}`);
+  } catch (error) {
+    const isImmovable = isRefusal(error) || (isDiskError(error) && ['EXDEV', 'EACCES'].includes(error.code));
+    if (isImmovable && disk.list(to).length === 0) return false;
+    throw error;
+  }
+  disk.syncDirectory(to);
+  return true;
 }

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { MemoryDisk } from '../../../../src/env/memory/memory-disk.ts';
 import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { parseDirectoryName } from '../../../../src/kafka/log/directory-names.ts';
+import { completeRename, renameFileByFile } from '../../../../src/kafka/log/file-renames.ts';
 import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
+import { replaceFile } from '../../../../src/storage/replace-file.ts';
 import { withFileSystem } from '../../../support/file-systems.ts';
 import { testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logConfig } from '../../../support/log-env.ts';
@@ -70,4 +73,40 @@ describe('a log with open files on Windows', () => {
         [],
       );
     }));
+});
+
+describe('a log whose directory is a mount point', () => {
+  const failure = (code: string) => Object.assign(new Error(code), { code });
+  const DELETED = `t-0.${'0'.repeat(32)}-delete`;
+
+  function mounted() {
+    const disk = new MemoryDisk({ nowMs: () => 0, monotonicMs: () => 0 });
+    disk.makeDirectory('/a/t-0');
+    replaceFile(disk, '/a/t-0/0.log', Buffer.from('records'));
+    const rename = disk.rename.bind(disk);
+    disk.rename = (from, to) => {
+      if (from.startsWith('/a/t-0/')) throw failure('EXDEV');
+      rename(from, to);
+    };
+    return disk;
+  }
+
+  it('keeps its name when a rename fails, and leaves no marker', () => {
+    const disk = mounted();
+    assert.throws(() => renameFileByFile(disk, '/a', 't-0', DELETED, failure('EBUSY')), { code: 'EBUSY' });
+    assert.deepEqual([disk.list('/a'), disk.list('/a/t-0')], [['t-0'], ['0.log']]);
+  });
+
+  it('cancels a pending rename after a crash, unless a file has been moved', () => {
+    const disk = mounted();
+    const mark = () => replaceFile(disk, '/a/.pending-rename', Buffer.from(`t-0\n${DELETED}\n`));
+    mark();
+    completeRename(disk, '/a');
+    assert.deepEqual(disk.list('/a'), ['t-0']);
+    mark();
+    disk.makeDirectory(`/a/${DELETED}`);
+    replaceFile(disk, `/a/${DELETED}/0.index`, Buffer.alloc(8));
+    assert.throws(() => completeRename(disk, '/a'), { code: 'EXDEV' });
+    assert.ok(disk.stat('/a/.pending-rename'));
+  });
 });
