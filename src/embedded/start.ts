@@ -138,6 +138,7 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
     broker = await startKafka(place, options, zookeeperConnect, zookeeper);
     const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
+    if (securing !== undefined) warnOfOpenMetrics(env, broker, zookeeper);
     const token = metrics && securing?.metricsToken;
     const servers = running(broker, zookeeper, metrics, {
       zookeeperConnect,
@@ -150,6 +151,21 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     await closeAll(broker, zookeeper, metrics);
     throw error;
   }
+}
+
+/** Only the port of the option `metrics` requires the token. */
+function warnOfOpenMetrics(
+  { log }: Env,
+  broker: Broker,
+  zookeeper: RunningZooKeeperServer | undefined,
+): void {
+  const warn = (setting: string): void =>
+    log.warn(
+      `${setting} opens a port that serves metrics without a token: restrict access to it, or remove the setting and ` +
+        'use --metrics-port (in a program: metrics)',
+    );
+  if (broker.metricsUrl !== undefined) warn('streamkeeper.metrics.listener');
+  if (zookeeper?.metricsPort !== undefined) warn('metricsProvider.className');
 }
 
 async function withConsole(env: Env, servers: Servers, options: StartOptions): Promise<Servers> {

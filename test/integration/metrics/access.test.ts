@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { start } from '../../../src/embedded/index.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { openMetricsEndpoint } from '../../../src/metrics/endpoint.ts';
@@ -55,4 +57,32 @@ test('the metrics of secured servers need the token, and the probes do not', {
   assert.equal(await statusOf(url, { authorization: 'Bearer wrong' }), 401);
   assert.equal(await statusOf(url, { authorization: `Bearer ${token}`, host: 'broker.example' }), 200);
   for (const path of ['/health', '/ready']) assert.equal(await statusOf(new URL(path, url)), 200);
+});
+
+test('secured servers warn of each metrics port that needs no token', { timeout: 60_000 }, async (t) => {
+  const workspace = new Workspace('metrics');
+  t.after(() => workspace.remove());
+  const script = `
+    const { start } = await import(${JSON.stringify(import.meta.resolve('../../../src/embedded/index.js'))});
+    const servers = await start(JSON.parse(process.argv[1]));
+    await servers.close();`;
+  const provider = {
+    'metricsProvider.className': 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider',
+    'metricsProvider.httpHost': '127.0.0.1',
+    'metricsProvider.httpPort': 0,
+  };
+  const options = JSON.stringify({
+    zookeeper: { port: 0, config: provider },
+    kafka: { port: 0, config: { 'streamkeeper.metrics.listener': '127.0.0.1:0' } },
+    storage: 'memory',
+    security: { directory: workspace.dir('security') },
+  });
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [
+    '--input-type=module',
+    '-e',
+    script,
+    options,
+  ]);
+  assert.match(stdout + stderr, /streamkeeper.metrics.listener opens a port .* without a token/);
+  assert.match(stdout + stderr, /metricsProvider.className opens a port .* without a token/);
 });
