@@ -18,6 +18,8 @@ const USUAL_NAMES = ['env', 'file', 'dir'];
 /** Taken literally, a reference in these keys would be a credential that anyone can guess. */
 const CREDENTIAL = /(?:jaas\.config|sasl\.password|secret(?:\.key)?|master\.key)$/;
 const TLS_OR_SASL = /^(?:listener\.name\..*\.)?(?:ssl|sasl)\./;
+/** Taken literally, a reference in these keys would start the broker without its data. */
+const DATA_LOCATION = /^(?:log\.dirs?|zookeeper\.connect)$/;
 
 /** One reference, and the provider that it names. */
 interface Lookup {
@@ -68,9 +70,11 @@ export function hasReference(value: string, ...declaring: readonly Settings[]): 
   return [...String(value).matchAll(REFERENCE)].some(([, name = '']) => isProviderName(name, declaring));
 }
 
-/** Whether a reference that is taken literally would defeat a security setting. */
+/** Whether a reference that is taken literally would defeat a security setting or hide the broker's data. */
 export function needsResolving(key: string, settings: Settings): boolean {
-  return CREDENTIAL.test(key) || (settings.has(PROVIDERS) && TLS_OR_SASL.test(key));
+  return (
+    CREDENTIAL.test(key) || (settings.has(PROVIDERS) && (TLS_OR_SASL.test(key) || DATA_LOCATION.test(key)))
+  );
 }
 
 function isProviderName(name: string, declaring: readonly Settings[]): boolean {

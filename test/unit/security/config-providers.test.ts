@@ -133,6 +133,12 @@ describe('a broker with config providers', () => {
     assert.throws(() => load(jaas), /cannot resolve/);
   });
 
+  for (const key of ['log.dirs', 'log.dir', 'zookeeper.connect']) {
+    test(`does not start if the file for ${key} is missing`, () => {
+      assert.throws(() => load({ [key]: `z:2181/${ref('file:/none:key')}` }), /cannot resolve/);
+    });
+  }
+
   test('never resolves a dynamic setting', () => {
     const { config } = load({});
     const [name, value] = ['listener.name.a.ssl.keystore.location', ref('env:K_A')];
