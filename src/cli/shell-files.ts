@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { splitFlags } from '../base/system-properties.ts';
 import type { Disk } from '../env/disk.ts';
-import { type ShellFile, sourceFiles } from '../env/node/source-files.ts';
+import { hasTrustedOwner, type ShellFile, sourceFiles } from '../env/node/source-files.ts';
 import { textOfFile } from '../storage/text-file.ts';
 import { type Environment, mentionsSecurity, type Script, variablesOf } from './java-flags.ts';
 
@@ -40,6 +40,16 @@ interface SkippedLine {
   readonly where: string;
   readonly line: string;
   readonly affectsSecurity: boolean;
+}
+
+/**
+ * Whether commands may run from a directory that was found through the working directory. Apache's scripts never look there,
+ * and in a shared one such as /tmp another user may have created it.
+ */
+export function isSafeToSource(disk: Disk, configDir: string): boolean {
+  const paths = SHELL_FILES.map((name) => resolve(configDir, name));
+  const files = paths.filter((path) => disk.stat(path) !== undefined);
+  return files.length > 0 && [resolve(configDir), ...files].every(hasTrustedOwner);
 }
 
 /** Sources the files with a shell. If none can run them, their plain assignments apply. */

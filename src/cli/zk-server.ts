@@ -12,7 +12,7 @@ import { loadServerConfig, type ServerConfigFile } from '../zookeeper/server/con
 import { SERVER_VERSION } from '../zookeeper/server/version.ts';
 import { CliError, runCommand } from './failure.ts';
 import { type Environment, isOptionalFlag, javaProperties } from './java-flags.ts';
-import { readEnvironment } from './shell-files.ts';
+import { isSafeToSource, readEnvironment } from './shell-files.ts';
 import { waitUntil } from './wait-until.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from './zookeeper-foreground.ts';
 
@@ -56,7 +56,7 @@ function parse(args: readonly string[], env: Env): Invocation {
     return resolve(inPlace ? given : join(configDir, given));
   };
   const usesDir = dirname(pathOf(named ?? process.env['ZOOCFG'] ?? 'zoo.cfg')) === resolve(configDir);
-  const isChosen = isDirNamed || (usesDir && verb !== 'version');
+  const isChosen = isDirNamed || (usesDir && verb !== 'version' && isSafeToSource(env.disk, configDir));
   const { environment, plain } = readEnvironment(env.disk, configDir, process.env, {
     script: 'zkServer',
     isChosen,

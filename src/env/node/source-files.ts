@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { lstatSync, statSync } from 'node:fs';
 
 const TIMEOUT_MS = 30_000;
 
@@ -12,6 +13,11 @@ export interface SourceResult {
   /** Undefined if a file has a syntax error, exits or times out. */
   readonly variables: Record<string, string | undefined> | undefined;
   readonly stderr: string;
+}
+
+/** Whether the path, and the target if it is a link, belong to this process's user or to root. */
+export function hasTrustedOwner(path: string): boolean {
+  return [lstatSync(path), statSync(path)].every(({ uid }) => uid === 0 || uid === process.geteuid?.());
 }
 
 /** Sources the files with bash, or else sh, and returns the named variables. Undefined if there is no shell. */

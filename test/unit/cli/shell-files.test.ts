@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { javaProperties } from '../../../src/cli/java-flags.ts';
 import { readEnvironment } from '../../../src/cli/shell-files.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
@@ -85,5 +87,22 @@ describe('java.env', () => {
     it(`refuses to lose a security setting: ${JSON.stringify(text)}`, () => {
       assert.match(read(text, isChosen).refusals[0] ?? '', /java.env, line \d may hold a security setting/);
     });
+  }
+});
+
+it("zkServer.sh runs no command from another user's conf in the working directory", {
+  skip: process.geteuid?.() !== 0 && 'only root can change the owner of a file',
+}, (t) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'shell-files-'));
+  t.after(() => rmSync(cwd, { recursive: true }));
+  const file = join(cwd, 'conf/java.env');
+  mkdirSync(join(cwd, 'conf'));
+  writeFileSync(file, ': > ran');
+  const script = fileURLToPath(import.meta.resolve('../../../src/cli/zk-server.js'));
+  for (const owner of [12345, 0]) {
+    chownSync(file, owner, owner);
+    // Without a zoo.cfg the command ends before it connects to anything.
+    spawnSync(process.execPath, [script, 'status'], { cwd, env: {} });
+    assert.equal(existsSync(join(cwd, 'ran')), owner === 0);
   }
 });
