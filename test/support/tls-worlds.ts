@@ -160,6 +160,22 @@ function wrapped(inner: Connection): Connection {
   };
 }
 
+/** Delivers a few bytes per turn of the event loop, so that every handshake message needs another read. */
+function fragmented(inner: Connection): Connection {
+  const start = (handler: ConnectionHandler): void =>
+    inner.start({
+      data(bytes) {
+        for (let at = 0; at < bytes.length; at += 16) {
+          const fragment = Buffer.from(bytes.subarray(at, at + 16));
+          setImmediate(() => handler.data(fragment));
+        }
+      },
+      drain: () => handler.drain?.(),
+      close: (error) => setImmediate(() => handler.close(error)),
+    });
+  return Object.assign(wrapped(inner), { start });
+}
+
 export type InWorld = (story: (world: TlsWorld) => Promise<void>) => Promise<void>;
 
 function real(wrap?: (connection: Connection) => Connection): InWorld {
@@ -171,6 +187,8 @@ function real(wrap?: (connection: Connection) => Connection): InWorld {
 }
 
 export const REAL_WORLDS = { real: real(), 'real, with wrapped connections': real(wrapped) };
+
+export const withFragments = real(fragmented);
 
 const sim = new Simulation({ seed: 1 });
 

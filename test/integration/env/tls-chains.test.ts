@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createPublicKey, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { createSecureContext } from 'node:tls';
 import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
 import type { TlsVersion } from '../../../src/env/net.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
@@ -9,7 +10,15 @@ import { element, integer, octets, oid, sequence, TAG } from '../../../src/secur
 import { completeConfig } from '../../../src/zookeeper/server/config.ts';
 import { loadSecurity } from '../../../src/zookeeper/server/security/load-security.ts';
 import { Pki } from '../../support/security/pki.ts';
-import { Heard, REAL_WORLDS, type Sides, simulated, type TlsWorld } from '../../support/tls-worlds.ts';
+import { certificates, identity as fixture } from '../../support/tls-fixtures.ts';
+import {
+  Heard,
+  REAL_WORLDS,
+  type Sides,
+  simulated,
+  type TlsWorld,
+  withFragments,
+} from '../../support/tls-worlds.ts';
 
 const TRUE = Buffer.of(TAG.boolean, 1, 0xff);
 const SIGNATURES = {
@@ -158,7 +167,6 @@ async function verdict(world: TlsWorld, peer: TlsSettings, [role, version]: Case
 
 type Case = readonly ['client' | 'server', TlsVersion];
 
-/** In TLS 1.2 a client needs another read after the server's certificate, and so sees errors left in OpenSSL's queue. */
 const CASES: Case[] = [
   ['client', 'TLSv1.3'],
   ['server', 'TLSv1.2'],
@@ -211,13 +219,48 @@ for (const [name, inWorld] of Object.entries({ simulated, real: REAL_WORLDS.real
   });
 }
 
-it('a key store with a SHA-1 signature is rejected with its file and the remedy', async () => {
+// A wrong RSA signature leaves an error in OpenSSL's queue, which Node finds if the handshake needs another read.
+for (const version of ['TLSv1.2', 'TLSv1.3'] as const) {
+  describe(`${version} in fragments, with two RSA CAs of one subject`, () => {
+    const connect = (world: TlsWorld, ...names: string[]) =>
+      world.securePair({
+        server: { trusted: certificates(...names), versions: [version] },
+        client: { identity: fixture('forged') },
+        accept: { clientAuth: 'need' },
+      });
+
+    it('accepts a certificate of either', () =>
+      withFragments(async (world) => {
+        for (const names of [
+          ['ca', 'false-ca'],
+          ['false-ca', 'ca'],
+        ]) {
+          const [server] = await connect(world, ...names);
+          assert.equal(server.tls?.version, version);
+        }
+      }));
+
+    it('rejects a certificate of the one that is not trusted', () =>
+      withFragments((world) => assert.rejects(connect(world, 'ca'), UNTRUSTED)));
+  });
+}
+
+/** That of Node 20 does not load a certificate with a SHA-1 signature, and that of Node 24.24 does. */
+function loadsInOpenSsl({ key, chain }: TlsIdentity): boolean {
+  try {
+    createSecureContext({ key, cert: chain.join('') });
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+it('a key store with a SHA-1 signature loads, or is rejected with its file and the remedy', async () => {
   const node = createNodeEnv({ logLevel: 'silent' });
   const env = { ...node, disk: new MemoryDisk(node.clock) };
-  const file = new Pki(env).writeKeyStore('/weak.pem', leaf(old, { hash: 'sha1' }));
-  const sslProperties = new Map([['ssl.keyStore.location', file]]);
-  await assert.rejects(
-    loadSecurity(env, completeConfig({ dataDir: '/data', secureClientPort: 0, sslProperties })),
-    /reissue it with SHA-256 \(ssl.keyStore.location=\/weak.pem\)/,
-  );
+  const weak = leaf(old, { hash: 'sha1' });
+  const sslProperties = new Map([['ssl.keyStore.location', new Pki(env).writeKeyStore('/weak.pem', weak)]]);
+  const loading = loadSecurity(env, completeConfig({ dataDir: '/data', secureClientPort: 0, sslProperties }));
+  if (loadsInOpenSsl(weak)) await assert.doesNotReject(loading);
+  else await assert.rejects(loading, /reissue it with SHA-256 \(ssl.keyStore.location=\/weak.pem\)/);
 });
