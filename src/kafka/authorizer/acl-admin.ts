@@ -174,8 +174,10 @@ export class AclAdmin {
     { version, damage }: StoredAcls,
   ): Promise<boolean> {
     const { env, store, mirror } = this.#parts;
-    if (entries === undefined)
-      return version === undefined || damage !== undefined || store.isAt(pattern, version);
+    if (entries === undefined) {
+      if (version === undefined) return store.isAbsent(pattern);
+      return damage !== undefined || store.isAt(pattern, version);
+    }
     if (!(await store.write(pattern, entries, version))) return false;
     await mirror.refresh(pattern);
     env.log.info('changed ACLs', { znode: shortened(aclPath(pattern)), entries: entries.length });

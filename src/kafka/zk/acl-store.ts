@@ -113,6 +113,17 @@ export class AclStore {
     return this.#attempt([{ op: 'check', path: aclPath(pattern), version }]);
   }
 
+  /** Checks with the ZooKeeper leader that a pattern has no node: a lagging server may not have seen its creation. */
+  async isAbsent(pattern: ResourcePattern): Promise<boolean> {
+    try {
+      await this.#zk.run((session) => session.multi([{ op: 'check', path: aclPath(pattern), version: -1 }]));
+      return false;
+    } catch (error) {
+      if (isZooKeeperError(error, 'NONODE') || isZooKeeperError(error, 'BADARGUMENTS')) return true;
+      throw error;
+    }
+  }
+
   async #attempt(ops: readonly ZooKeeperOp[]): Promise<boolean> {
     try {
       await this.#zk.run((session) => session.multi(ops));

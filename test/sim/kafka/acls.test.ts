@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { AclAdmin } from '../../../src/kafka/authorizer/acl-admin.ts';
 import { AclMirror } from '../../../src/kafka/authorizer/acl-mirror.ts';
 import { ACL_AUTHORIZER } from '../../../src/kafka/server/config/authorizer-config.ts';
 import { AclStore } from '../../../src/kafka/zk/acl-store.ts';
@@ -192,6 +193,22 @@ describe('ACLs in a cluster', () => {
       await bed.until('it reads one', reads(1), 500);
       await bed.remove(1, {});
       await bed.until('it reads both again', reads(2), 500);
+    }));
+
+  it('are deleted although the first read comes from a lagging ZooKeeper server', (t) =>
+    Bed.run(0, async (bed, zk) => {
+      const { env } = bed.sim.host('operator');
+      const store = new AclStore(zk);
+      await store.ensurePaths();
+      const absent = await store.read(HIDDEN);
+      await store.write(HIDDEN, [HIDDEN], undefined);
+      t.mock.method(store, 'read').mock.mockImplementationOnce(async () => absent);
+      const admin = new AclAdmin({ env, store, mirror: new AclMirror(env, store), takesPrefixes: true });
+
+      const [deleted] = await admin.delete([HIDDEN]);
+
+      assert.equal(deleted?.length, 1);
+      assert.equal((await store.read(HIDDEN)).version, undefined);
     }));
 
   it('have their notifications removed after a quarter of an hour', () =>
