@@ -39,10 +39,10 @@ export function makeSystems(missingGuards: readonly string[] = []): readonly Sim
   const ofZooKeeper = [standaloneZooKeeper({}, zab), zooKeeperEnsemble(zab), changingZooKeeper(zab)];
   // Those that stand upon ZooKeeper first, for they show its faults too: a long run that is going to fail had better do so early.
   return [
-    ...(isWhole ? [recipes(), standaloneRecipes()] : []),
+    ...(isWhole ? [security(), recipes(), standaloneRecipes()] : []),
     ...(isWhole || Object.keys(replication).length > 0 ? [kafkaCluster({ guards: replication })] : []),
     ...(isWhole || lacksOfCoordinators ? [coordinators({ coordinatorGuards, shareGuards })] : []),
-    ...(isWhole ? [movers(), handlers(), transforms(), security()] : []),
+    ...(isWhole ? [movers(), handlers(), transforms()] : []),
     ...(isWhole ? clientPrograms.map(clientSystem) : []),
     ...(isWhole ? [singleBroker()] : []),
     ...(isWhole || Object.keys(zab).length > 0 ? ofZooKeeper : []),
