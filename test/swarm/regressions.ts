@@ -238,6 +238,13 @@ export const regressions: readonly Regression[] = [
       'a follower came back with a high watermark among records that it had compacted away, and the simulation took that for the end of its log',
   },
   {
+    system: 'kafka-coordinators',
+    seed: 551,
+    steps: 1500,
+    story:
+      'a paused former leader responded to a fetch after the consumer had read on from the new leader, and the records were delivered twice',
+  },
+  {
     system: 'kafka-handlers',
     seed: 199,
     steps: 3000,

@@ -302,8 +302,7 @@ export class Fetcher {
       const name = version > LAST_BY_NAME ? metadata.topicName(topicId) : topic;
       for (const answer of partitions) {
         const one = asked.get(`${name}-${answer.partitionIndex}`);
-        // What has jumped meanwhile, or is no longer assigned, is of no use.
-        if (one === undefined || one.partition.gone || one.partition.jumps !== one.jumps) continue;
+        if (one === undefined || isStale(one)) continue;
         if (answer.errorCode === ErrorCode.NONE) this.takeRecords(one, answer);
         else {
           heard.delete(one);
@@ -311,11 +310,11 @@ export class Fetcher {
         }
       }
     }
-    for (const { partition, fetchOffset, jumps } of heard) {
+    for (const one of heard) {
+      const { partition, fetchOffset } = one;
       partition.wantedSinceMs = undefined;
       // It has come back in a rebalance, and the session, which had it all the while, does not say its end again.
-      const isAtEnd =
-        partition.highWatermark < 0 && partition.jumps === jumps && response.throttleTimeMs === 0;
+      const isAtEnd = partition.highWatermark < 0 && !isStale(one) && response.throttleTimeMs === 0;
       if (!isAtEnd) continue;
       partition.highWatermark = fetchOffset;
       partition.lastStableOffset = fetchOffset;
@@ -412,6 +411,14 @@ export class Fetcher {
       );
     }
   }
+}
+
+/**
+ * Whether a response no longer applies: the partition was revoked, its position was changed, or another broker has returned
+ * its records meanwhile. The last happens when the leader changes while a fetch is in flight.
+ */
+function isStale({ partition, jumps, fetchOffset }: Asked): boolean {
+  return partition.gone || partition.jumps !== jumps || partition.fetchOffset !== fetchOffset;
 }
 
 function hasToGive({ gone, isWithheld, chunks }: AssignedPartition): boolean {
