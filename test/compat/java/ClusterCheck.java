@@ -72,12 +72,17 @@ public final class ClusterCheck {
     }
     Map<String, Long> last = new HashMap<>();
     long total = 0;
-    for (List<String> records : log.values())
-      for (String record : records) {
+    for (Map.Entry<Integer, List<String>> partition : log.entrySet())
+      for (int offset = 0; offset < partition.getValue().size(); offset++) {
+        String record = partition.getValue().get(offset);
         String[] parts = record.split(" ");
         long counter = Long.parseLong(parts[1]);
         Long before = last.put(parts[0], counter);
-        check(before == null || before < counter, "key " + parts[0] + ": " + counter + " after " + before);
+        if (before != null && before >= counter) {
+          int first = partition.getValue().indexOf(record);
+          throw new IllegalStateException("key " + parts[0] + ": " + counter + " after " + before + " at offset " + offset + " of partition "
+              + partition.getKey() + (first < offset ? ", a duplicate of offset " + first : ", out of order"));
+        }
         total++;
       }
     Set<String> failed = Files.lines(directory.resolve("failed")).map(line -> line.split(" ")[0] + " " + line.split(" ")[1]).collect(Collectors.toSet());
