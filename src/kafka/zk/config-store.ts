@@ -129,6 +129,8 @@ export class ConfigStore {
     // A node that has got a child meanwhile stays, and is emptied.
     if (!(await this.#remove(path, found?.stat.version, [notification])))
       return this.set(type, entity, config, before);
+    // The transaction has failed for lack of a node. Apache's broker notifies in this case too.
+    if (found === null) await this.#zk.run((session) => session.multi([notification]));
     if (client === undefined || !(await this.#remove(clientsPath(user)))) return;
     if ((await this.get('users', user)).size === 0) await this.#remove(entityConfigPath('users', user));
   }
