@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 
 const PROGRAM = `
 import { fstatSync } from 'node:fs';
-import { useZstd } from './zstd-program.mjs';
+import { useZstd } from './wire/kafka/records/zstd-program.js';
 fstatSync(1);
 console.log(Buffer.from(useZstd((zstd) => zstd.decompress(zstd.compress(Buffer.from('hello'))))).toString());
 `;
@@ -19,7 +19,9 @@ it('zstd works where node_modules is a link and the output a pipe', async (t) =>
   const folder = mkdtempSync(join(tmpdir(), 'streamkeeper-linked-'));
   t.after(() => rmSync(folder, { recursive: true }));
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
-  copyFileSync(join(ROOT, 'dist/src/wire/kafka/records/zstd-program.js'), join(folder, 'zstd-program.mjs'));
+  for (const path of ['wire/kafka/records/zstd-program.js', 'base'])
+    cpSync(join(ROOT, 'dist/src', path), join(folder, path), { recursive: true });
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   writeFileSync(join(folder, 'main.mjs'), PROGRAM);
   assert.deepEqual(await runScript(join(folder, 'main.mjs'), []), { code: 0, stdout: 'hello\n', stderr: '' });
 });
