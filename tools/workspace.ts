@@ -5,6 +5,8 @@ import { join } from 'node:path';
 /** A directory of its own for one test, scenario or measurement; its owner removes it. */
 export class Workspace {
   readonly path: string;
+  /** Set to make {@link remove} leave the logs and data for inspection. */
+  isKept = process.env.KEEP_WORKSPACES !== undefined;
 
   constructor(purpose = 'scratch') {
     this.path = mkdtempSync(join(realpathSync(tmpdir()), `streamkeeper-${purpose}-`));
@@ -22,9 +24,8 @@ export class Workspace {
     return path;
   }
 
-  /** Leaves it where it is, for a look at logs and data, with KEEP_WORKSPACES in the environment. */
   remove(): void {
-    if (process.env.KEEP_WORKSPACES !== undefined) {
+    if (this.isKept) {
       console.log(`kept ${this.path}`);
       return;
     }

@@ -192,6 +192,10 @@ async function story(
     const { brokers, controllers, keepers } = findings;
     const killed = `${brokers} brokers (${controllers} controllers) and ${keepers} ZooKeeper servers killed`;
     return `${killed}; leaders moved ${movedMs} ms after session expiry in the median; ${troubles.said}; ${seen}; ${same}`;
+  } catch (error) {
+    // A failure may not recur, and only the logs show which broker caused it.
+    cluster.workspace.isKept = true;
+    throw error;
   } finally {
     await load?.abort();
     await cluster.stop();

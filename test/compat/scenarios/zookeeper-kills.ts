@@ -96,6 +96,9 @@ async function story(
     }
     const leaders = `of a leader with nothing beside it ${failoversMs.length}, a new one served after ${failoverMs} ms in the median`;
     return `${kills} kills, ${leaders}; ${troubles.said}; ${seen}; ${nodes} nodes the same`;
+  } catch (error) {
+    ensemble.workspace.isKept = true;
+    throw error;
   } finally {
     await clients.close();
     await ensemble.stop();
