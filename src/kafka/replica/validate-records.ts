@@ -14,11 +14,10 @@ import {
 import { RecordBatchBuilder } from '../../wire/kafka/records/builder.ts';
 import { AT_ONCE_BYTES, REPACKED_BYTES_PER_US } from '../../wire/kafka/records/compression-steps.ts';
 import {
-  CorruptBatchError,
   DecompressionError,
   DecompressionLimitError,
-  UnsupportedCompressionError,
-} from '../../wire/kafka/records/errors.ts';
+} from '../../wire/kafka/records/decompression-errors.ts';
+import { CorruptBatchError, UnsupportedCompressionError } from '../../wire/kafka/records/errors.ts';
 import { LegacySetBuilder } from '../../wire/kafka/records/legacy.ts';
 import { readInSteps } from '../../wire/kafka/records/read-in-steps.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';

@@ -1,7 +1,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { unreachable } from '../../../base/assert.ts';
 import type { CompressionName, Magic } from './batch.ts';
-import { DecompressionError, DecompressionLimitError } from './errors.ts';
+import { DecompressionError, DecompressionLimitError } from './decompression-errors.ts';
 import { gunzipPieces } from './gzip-pieces.ts';
 import { compressLz4, decompressLz4, lz4Blocks, lz4Pieces } from './lz4-frame.ts';
 import { compressXerial, decompressSnappy, snappyBlocks, snappyPieces } from './xerial-snappy.ts';

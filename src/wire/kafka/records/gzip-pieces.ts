@@ -1,5 +1,5 @@
 import { crc32 } from '@node-rs/crc32';
-import { DecompressionError } from './errors.ts';
+import { DecompressionError } from './decompression-errors.ts';
 import { Inflate } from './inflate.ts';
 
 const MAGIC = 0x8b1f;

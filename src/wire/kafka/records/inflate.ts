@@ -1,6 +1,6 @@
 // Not left to fflate, which unpacks in pieces too: it does not tell where a stream ends, and lets damage pass that zlib
 // refuses, so that a batch could be appended which consumers cannot read.
-import { DecompressionError } from './errors.ts';
+import { DecompressionError } from './decompression-errors.ts';
 
 /** How far back DEFLATE refers. */
 const WINDOW_BYTES = 32 * 1024;

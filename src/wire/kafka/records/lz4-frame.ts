@@ -1,5 +1,5 @@
 import * as lz4 from 'lz4-napi';
-import { DecompressionError, DecompressionLimitError } from './errors.ts';
+import { DecompressionError, DecompressionLimitError } from './decompression-errors.ts';
 
 /**
  * LZ4 in its standard frame format. Magic 0 carries a historic mistake: the header checksum there also covers

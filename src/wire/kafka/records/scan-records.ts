@@ -1,6 +1,6 @@
 import type { RecordBatch } from './batch.ts';
 import { decompressInPieces, hasManyBlocks } from './compression.ts';
-import { DecompressionLimitError } from './errors.ts';
+import { DecompressionLimitError } from './decompression-errors.ts';
 import { isStoredLz4 } from './lz4-frame.ts';
 import { RecordScanner, type ScannedRecord } from './record-scanner.ts';
 import { RecordWalk } from './record-walk.ts';

@@ -1,5 +1,5 @@
 import * as snappy from 'snappy';
-import { DecompressionError, DecompressionLimitError } from './errors.ts';
+import { DecompressionError, DecompressionLimitError } from './decompression-errors.ts';
 
 /**
  * Snappy as Kafka clients write it: the framing of the Java library "xerial", which is a 16-byte header and then

@@ -1,4 +1,4 @@
-import { DecompressionError } from './errors.ts';
+import { DecompressionError } from './decompression-errors.ts';
 
 /**
  * Reads a bit stream of zstd from its end to its start (RFC 8878, section 4.1). Before the start it reads zeros, and

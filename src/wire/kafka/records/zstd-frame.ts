@@ -1,4 +1,4 @@
-import { DecompressionError } from './errors.ts';
+import { DecompressionError } from './decompression-errors.ts';
 
 const FRAME_MAGIC = 0xfd2f_b528;
 const SKIPPABLE_MAGIC = 0x184d_2a50;

@@ -1,4 +1,4 @@
-import { DecompressionError } from './errors.ts';
+import { DecompressionError } from './decompression-errors.ts';
 import { BackwardBits, readEntropyTable } from './zstd-bits.ts';
 import { MAX_BLOCK_BYTES } from './zstd-frame.ts';
 

@@ -1,4 +1,4 @@
-import { DecompressionError } from './errors.ts';
+import { DecompressionError } from './decompression-errors.ts';
 import { copyMatch } from './inflate.ts';
 import {
   BlockType,

@@ -1,4 +1,4 @@
-import { DecompressionError } from './errors.ts';
+import { DecompressionError } from './decompression-errors.ts';
 import {
   BackwardBits,
   type EntropyTable,

@@ -1,6 +1,6 @@
 import * as zlib from 'node:zlib';
 import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
-import { DecompressionError, DecompressionLimitError } from './errors.ts';
+import { DecompressionError, DecompressionLimitError } from './decompression-errors.ts';
 import { measureFrame } from './zstd-frame.ts';
 import { useZstd } from './zstd-program.ts';
 

@@ -4,7 +4,10 @@ import { gzipSync } from 'node:zlib';
 import * as snappy from 'snappy';
 import { COMPRESSION_NAMES } from '../../../../../src/wire/kafka/records/batch.ts';
 import { compress, decompress } from '../../../../../src/wire/kafka/records/compression.ts';
-import { DecompressionError, DecompressionLimitError } from '../../../../../src/wire/kafka/records/errors.ts';
+import {
+  DecompressionError,
+  DecompressionLimitError,
+} from '../../../../../src/wire/kafka/records/decompression-errors.ts';
 
 const text = Buffer.from('streams of records, '.repeat(12_000));
 

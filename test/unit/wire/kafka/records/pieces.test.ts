@@ -21,8 +21,8 @@ import {
 import {
   DecompressionError,
   DecompressionLimitError,
-  InvalidRecordError,
-} from '../../../../../src/wire/kafka/records/errors.ts';
+} from '../../../../../src/wire/kafka/records/decompression-errors.ts';
+import { InvalidRecordError } from '../../../../../src/wire/kafka/records/errors.ts';
 import { isStoredLz4 } from '../../../../../src/wire/kafka/records/lz4-frame.ts';
 import { writeRecord } from '../../../../../src/wire/kafka/records/record.ts';
 import { RecordScanner, type ScannedRecord } from '../../../../../src/wire/kafka/records/record-scanner.ts';
