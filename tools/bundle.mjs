@@ -11,7 +11,7 @@ const libraries = ['embedded', 'zookeeper', 'kafka', 'clients', 'testkit'];
 // By its API: the command prints a line for each file.
 await build({
   input: Object.fromEntries([
-    ...commands.map((name) => [name, `dist/src/cli/${name}.js`]),
+    ...commands.map((name) => [name, `dist/src/cli/main/${name}.js`]),
     ...libraries.map((name) => [name, `dist/src/${name}/index.js`]),
     ['zookeeper-client', 'dist/src/clients/zookeeper/index.js'],
     ['kafkajs', 'dist/src/clients/kafkajs/index.js'],

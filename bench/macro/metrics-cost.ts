@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { nodeClock } from '../../src/env/node/node-clock.ts';
 import { createNodeLog } from '../../src/env/node/node-log.ts';
-import type { ConnectionInfo } from '../../src/kafka/api/handler.ts';
-import { TopicTraffic } from '../../src/kafka/replica/replica-counts.ts';
-import { RequestCounts, RequestTrace } from '../../src/kafka/server/metrics/request-counts.ts';
+import type { ConnectionInfo } from '../../src/kafka/api/common/handler.ts';
+import { RequestCounts, RequestTrace } from '../../src/kafka/network/request-counts.ts';
+import { TopicTraffic } from '../../src/kafka/replica/partition/replica-counts.ts';
 import { ApiKey, apis } from '../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../src/wire/kafka/errors.ts';
 import type { Daemon } from '../../tools/peers/process.ts';

@@ -3,9 +3,9 @@ import { type SchemaRegistryOptions, settingsOf } from '../clients/schema-regist
 import { type RunningConsole, startConsole } from '../console/server/console-server.ts';
 import { DEFAULT_CONSOLE_PORT, makeToken } from '../console/server/guard.ts';
 import type { Env } from '../env/env.ts';
+import { StartError } from './common/start-error.ts';
 import type { ConsoleStartOptions } from './console-types.ts';
 import type { ClusterSecurity } from './security/security-types.ts';
-import { StartError } from './start-error.ts';
 
 /** The servers that a console is put in front of. */
 interface Behind {

@@ -2,6 +2,7 @@
 export type { Env } from '../env/env.ts';
 /** The environment that the servers and clients of the other entry points ask for. */
 export { createNodeEnv, type NodeEnvOptions } from '../env/node/create-node-env.ts';
+export { StartError } from './common/start-error.ts';
 export type { ConsoleStartOptions } from './console-types.ts';
 export type {
   ClusterSecurity,
@@ -13,4 +14,3 @@ export type {
   UserAccess,
 } from './security/security-types.ts';
 export { type SecuredServers, type Servers, type StartOptions, start } from './start.ts';
-export { StartError } from './start-error.ts';

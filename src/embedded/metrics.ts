@@ -2,7 +2,7 @@ import type { Env } from '../env/env.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
 import { type MetricsEndpoint, openMetricsEndpoint } from '../metrics/endpoint.ts';
 import type { Observed } from '../metrics/routes.ts';
-import { StartError } from './start-error.ts';
+import { StartError } from './common/start-error.ts';
 
 const DEFAULT_PORT = 9404;
 

@@ -5,19 +5,19 @@ import { MemoryDisk } from '../env/memory/memory-disk.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { nodeConfigSources } from '../env/node/node-config-sources.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
+import { loadBrokerConfig } from '../kafka/config/broker-config.ts';
 import { type Broker, startBroker } from '../kafka/server/broker.ts';
-import { loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
 import type { MetricsEndpoint } from '../metrics/endpoint.ts';
 import type { MetricSource } from '../metrics/families.ts';
 import type { Observed } from '../metrics/routes.ts';
-import { serverConfigOf } from '../zookeeper/server/config-file.ts';
+import { serverConfigOf } from '../zookeeper/server/config/config-file.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
+import { refuseSecured } from './common/secured-mark.ts';
+import { StartError } from './common/start-error.ts';
 import type { ConsoleStartOptions } from './console-types.ts';
-import { refuseSecured } from './secured-mark.ts';
 import type { Securing } from './security/securing.ts';
 import type { ClusterSecurity, JoinOptions, SecurityOptions } from './security/security-types.ts';
 import { localBroker, localKeeper, quickGroupsBeside, texts } from './settings.ts';
-import { StartError } from './start-error.ts';
 
 export interface MetricsOptions {
   port?: number;

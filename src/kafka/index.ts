@@ -5,16 +5,16 @@ import {
   type GivenProperty,
   type LoadedBrokerConfig,
   loadBrokerConfig as load,
-} from './server/config/broker-config.ts';
+} from './config/broker-config.ts';
 
 export { ConfigError } from '../base/config-keys/config-error.ts';
-export { type Broker, type BrokerOptions, startBroker } from './server/broker.ts';
 export {
   type BrokerConfig,
   type GivenProperty,
   type LoadedBrokerConfig,
   readServerProperties,
-} from './server/config/broker-config.ts';
+} from './config/broker-config.ts';
+export { type Broker, type BrokerOptions, startBroker } from './server/broker.ts';
 
 /**
  * Makes the configuration of a broker; a later setting of a key replaces an earlier one. Config providers read the files and

@@ -1,7 +1,7 @@
 import type { Registry } from 'prom-client';
 import { getOrPut } from '../base/get-or-put.ts';
 import { lazyImport } from '../base/lazy-import.ts';
-import { Pace } from '../base/pace.ts';
+import { Pace } from '../base/time-slicer.ts';
 import type { Timers } from '../env/timers.ts';
 import type { MetricFamily, MetricSource, Sample } from './families.ts';
 

@@ -2,7 +2,7 @@ import { type Duration, millisecondsOf } from '../base/duration.ts';
 import { Admin, type AdminOptions } from '../clients/kafka/admin/admin.ts';
 import { CLUSTER_OPTIONS as ADMIN_OPTIONS } from '../clients/kafka/cluster/cluster-options.ts';
 import { Consumer } from '../clients/kafka/consumer/consumer.ts';
-import { CONSUMER_OPTIONS, type ConsumerOptions } from '../clients/kafka/consumer/consumer-options.ts';
+import { CONSUMER_OPTIONS, type ConsumerOptions } from '../clients/kafka/consumer/state/consumer-options.ts';
 import { Producer } from '../clients/kafka/producer/producer.ts';
 import {
   PRODUCER_OPTIONS,
@@ -17,28 +17,28 @@ import {
 } from '../clients/kafka/share/share-options.ts';
 import type { Kafka } from '../clients/kafkajs/kafkajs.ts';
 import type { KafkaConfig } from '../clients/kafkajs/types/common.ts';
-import { CLIENT_OPTIONS, type ZooKeeperClientOptions } from '../clients/zookeeper/client-options.ts';
-import { ZooKeeperClient } from '../clients/zookeeper/zookeeper-client.ts';
+import { CLIENT_OPTIONS, type ZooKeeperClientOptions } from '../clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../env/env.ts';
 import type { LogLevel } from '../env/log.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { unfakedTime } from '../env/node/unfaked-time.ts';
-import { Blueprint } from './blueprint.ts';
-import { refuseUnknown, refuseUnknownOfClient, wholeNumber } from './checks.ts';
-import { Era } from './era.ts';
+import type { Interference } from './cluster/interference.ts';
+import { TestTopic } from './cluster/topic.ts';
+import { Era } from './cluster-generation.ts';
+import { Blueprint } from './common/blueprint.ts';
+import { refuseUnknown, refuseUnknownOfClient, wholeNumber } from './common/checks.ts';
+import { QUICK_RETRIES } from './common/inspector.ts';
+import { KeptKafka } from './common/kept-kafka.ts';
+import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './common/layout.ts';
+import { Waiting } from './common/waiting.ts';
 import { interferenceOf } from './era-interference.ts';
 import type { Faults } from './faults/faults.ts';
 import { TestGroup } from './group.ts';
-import { QUICK_RETRIES } from './inspector.ts';
-import type { Interference } from './interference.ts';
-import { KeptKafka } from './kept-kafka.ts';
-import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './layout.ts';
 import { type Disks, LoopbackMachines } from './loopback/loopback-machines.ts';
 import { checkChoice } from './requests/choices.ts';
 import { TestBroker, TestZooKeeper } from './servers.ts';
-import { TestTopic } from './topic.ts';
 import type { Traffic } from './traffic/traffic.ts';
-import { Waiting } from './waiting.ts';
 import { TestZnode } from './znode.ts';
 
 export interface TestClusterOptions extends LayoutOptions {

@@ -1,9 +1,9 @@
 import type { Env } from '../env/env.ts';
-import type { Era } from './era.ts';
-import { Interference } from './interference.ts';
-import type { Layout } from './layout.ts';
+import { Interference } from './cluster/interference.ts';
+import { TestTopic } from './cluster/topic.ts';
+import type { Era } from './cluster-generation.ts';
+import type { Layout } from './common/layout.ts';
 import { TestBroker } from './servers.ts';
-import { TestTopic } from './topic.ts';
 
 interface Eras {
   readonly real: Env;

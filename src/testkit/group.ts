@@ -1,11 +1,11 @@
 import { partitionKey } from '../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError } from '../clients/kafka/kafka-error.ts';
-import { refuseUnknown, wholeNumber } from './checks.ts';
-import type { Inspector } from './inspector.ts';
-import { readToEnd } from './reading.ts';
-import { counted, shown } from './records.ts';
-import type { WaitOptions } from './waiting.ts';
+import { isKafkaError } from '../clients/kafka/common/kafka-error.ts';
+import { readToEnd } from './cluster/reading.ts';
+import { counted, shown } from './cluster/records.ts';
+import { refuseUnknown, wholeNumber } from './common/checks.ts';
+import type { Inspector } from './common/inspector.ts';
+import type { WaitOptions } from './common/waiting.ts';
 
 /** A number for each partition, named as `orders-0`. */
 export type ByPartition = Record<string, number>;

@@ -1,5 +1,5 @@
 import { startCluster, type TestCluster } from './cluster.ts';
-import { OWN_BROKER_KEYS } from './layout.ts';
+import { OWN_BROKER_KEYS } from './common/layout.ts';
 import { LOOPBACK } from './loopback/held-ports.ts';
 
 /** The ports within the container of `@testcontainers/kafka`. */

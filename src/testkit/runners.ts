@@ -1,4 +1,3 @@
-import { refuseUnknown } from './checks.ts';
 import {
   CLUSTER_OPTIONS,
   type Snapshot,
@@ -6,6 +5,7 @@ import {
   TestCluster,
   type TestClusterOptions,
 } from './cluster.ts';
+import { refuseUnknown } from './common/checks.ts';
 
 type Hook = (action: () => Promise<void>) => unknown;
 

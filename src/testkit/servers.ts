@@ -1,8 +1,8 @@
 import type { ClusterImage } from '../kafka/metadata/cluster-image.ts';
-import { refuseUnknown } from './checks.ts';
-import type { Era } from './era.ts';
-import { SERVERS_PATIENCE } from './inspector.ts';
-import type { MachineName } from './machines.ts';
+import type { Era } from './cluster-generation.ts';
+import { refuseUnknown } from './common/checks.ts';
+import { SERVERS_PATIENCE } from './common/inspector.ts';
+import type { MachineName } from './common/machines.ts';
 
 /** One server of a cluster. It keeps its port and its data through all stops. */
 export abstract class TestServer {

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import { checkPath } from '../clients/zookeeper/path.ts';
-import type { ZooKeeperClient } from '../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../clients/zookeeper/zookeeper-error.ts';
-import { refuseUnknown } from './checks.ts';
-import type { Inspector } from './inspector.ts';
-import { bytesOf, type Content, checkExpected, isContent, shown } from './records.ts';
-import type { WaitOptions } from './waiting.ts';
+import { checkPath } from '../clients/zookeeper/core/path.ts';
+import type { ZooKeeperClient } from '../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../clients/zookeeper/core/zookeeper-error.ts';
+import { bytesOf, type Content, checkExpected, isContent, shown } from './cluster/records.ts';
+import { refuseUnknown } from './common/checks.ts';
+import type { Inspector } from './common/inspector.ts';
+import type { WaitOptions } from './common/waiting.ts';
 
 const ABSENT = 'there is no such znode';
 

@@ -6,5 +6,5 @@ export {
   ZooKeeperConfigError,
   type ZooKeeperServerConfig,
   type ZooKeeperServerOptions,
-} from './server/config.ts';
+} from './server/config/config.ts';
 export { type RunningZooKeeperServer, startZooKeeperServer } from './server/start.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createNodeEnv } from '../../src/env/node/create-node-env.ts';
-import { ACL_AUTHORIZER } from '../../src/kafka/server/config/authorizer-config.ts';
+import { ACL_AUTHORIZER } from '../../src/kafka/config/authorizer-config.ts';
 import { ApacheKraft } from '../../tools/peers/apache-kraft.ts';
 import type { Daemon } from '../../tools/peers/process.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Admin } from '../../src/clients/kafka/admin/admin.ts';
 import type { Cluster } from '../../src/clients/kafka/cluster/cluster.ts';
-import { isKafkaError, KafkaError } from '../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../src/clients/kafka/common/kafka-error.ts';
 import {
   InitProducerIdRequest,
   InitProducerIdResponse,

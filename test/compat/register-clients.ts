@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ZooKeeperClient } from '../../src/clients/zookeeper/zookeeper-client.ts';
+import type { ZooKeeperClient } from '../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { SimRandom } from '../../src/env/sim/sim-random.ts';
 import { type Ensemble, syncForSure } from '../../tools/peers/ensemble.ts';
 import { RegisterHistory, RegisterLoad } from './register-load.ts';

@@ -1,8 +1,8 @@
 import { strict as assert } from 'node:assert';
-import type { ConnectionInfo } from '../../src/kafka/api/handler.ts';
+import type { ConnectionInfo } from '../../src/kafka/api/common/handler.ts';
 import { HandlerTable } from '../../src/kafka/api/table.ts';
-import { FrameByFrame } from '../../src/kafka/server/security/frame-by-frame.ts';
-import { SaslSession } from '../../src/kafka/server/security/sasl-session.ts';
+import { FrameByFrame } from '../../src/kafka/authentication/frame-by-frame.ts';
+import { SaslSession } from '../../src/kafka/authentication/sasl-session.ts';
 import { plainServer } from '../../src/security/sasl/plain.ts';
 import { scramServer } from '../../src/security/sasl/scram.ts';
 import { credentialOf, SCRAM, saltPassword } from '../../src/security/sasl/scram-credential.ts';

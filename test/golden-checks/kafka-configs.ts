@@ -3,9 +3,9 @@ import type { ConfigDef, ConfigDefs } from '../../src/base/config-keys/config-de
 import { adminDefs } from '../../src/clients/kafka/config/admin-defs.ts';
 import { consumerDefs } from '../../src/clients/kafka/config/consumer-defs.ts';
 import { producerDefs } from '../../src/clients/kafka/config/producer-defs.ts';
-import { brokerDefs } from '../../src/kafka/server/config/broker-defs/index.ts';
-import { dynamicOnlyDefs } from '../../src/kafka/server/config/dynamic-keys.ts';
-import { topicDefs } from '../../src/kafka/server/config/topic-defs.ts';
+import { brokerDefs } from '../../src/kafka/config/broker-defs/index.ts';
+import { dynamicOnlyDefs } from '../../src/kafka/config/dynamic-keys.ts';
+import { topicDefs } from '../../src/kafka/config/topic-defs.ts';
 import type { GoldenCase, GoldenCheck } from './check.ts';
 
 interface ConfigFact {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { Pace } from '../../src/base/pace.ts';
+import { Pace } from '../../src/base/time-slicer.ts';
 import { SimRandom } from '../../src/env/sim/sim-random.ts';
 import { groupCodec } from '../../src/kafka/coordinator/group/group-codec.ts';
-import { DEFAULT_GROUP_CONFIG } from '../../src/kafka/coordinator/group/group-config.ts';
 import { GroupCoordinator } from '../../src/kafka/coordinator/group/group-coordinator.ts';
+import { DEFAULT_GROUP_CONFIG } from '../../src/kafka/coordinator/group/state/group-config.ts';
 import type { CoordinatorLog } from '../../src/kafka/coordinator/ports.ts';
 import { batchesIn } from '../../src/wire/kafka/records/batch.ts';
 import { readAll } from '../../src/wire/kafka/records/records.ts';

@@ -1,17 +1,17 @@
 import { strict as assert } from 'node:assert';
-import { AlterOperation, alterBroker, alterTopic } from '../../src/kafka/server/config/alter-configs.ts';
+import { AlterOperation, alterBroker, alterTopic } from '../../src/kafka/config/alter-configs.ts';
 import {
   type BrokerConfig,
   loadBrokerConfig,
   withDynamicConfig,
-} from '../../src/kafka/server/config/broker-config.ts';
+} from '../../src/kafka/config/broker-config.ts';
 import {
   type ConfigEntry,
   ConfigSource,
   describeBroker,
   describeBrokerDefaults,
   describeTopic,
-} from '../../src/kafka/server/config/describe-configs.ts';
+} from '../../src/kafka/config/describe-configs.ts';
 import { ErrorCode } from '../../src/wire/kafka/errors.ts';
 import type { GoldenCase, GoldenCheck } from './check.ts';
 import { defaultsOf43 } from './kafka-configs.ts';

@@ -1,5 +1,5 @@
 import type { Disk } from '../../src/env/disk.ts';
-import type { LogConfig } from '../../src/kafka/log/log-config.ts';
+import type { LogConfig } from '../../src/kafka/log/common/log-config.ts';
 import type { LogManager } from '../../src/kafka/log/log-manager.ts';
 import { loadedManager, logConfig, logEnv } from '../support/log-env.ts';
 import { newestMs, untar } from '../support/tar.ts';

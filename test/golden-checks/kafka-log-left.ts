@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Disk } from '../../src/env/disk.ts';
 import type { LogManager } from '../../src/kafka/log/log-manager.ts';
-import { decodeProducerSnapshot } from '../../src/kafka/log/producer-snapshot.ts';
+import { decodeProducerSnapshot } from '../../src/kafka/log/producer/producer-snapshot.ts';
 import { batchesIn } from '../../src/wire/kafka/records/batch.ts';
 import { readBatch } from '../../src/wire/kafka/records/records.ts';
 import type { GoldenFile } from './check.ts';

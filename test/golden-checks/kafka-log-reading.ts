@@ -1,4 +1,4 @@
-import type { LogReadResult, ReadIsolation } from '../../src/kafka/log/log-types.ts';
+import type { LogReadResult, ReadIsolation } from '../../src/kafka/log/common/log-types.ts';
 import { batchesIn, type RecordBatch } from '../../src/wire/kafka/records/batch.ts';
 import type { LogRecord } from '../../src/wire/kafka/records/record.ts';
 import { readBatch } from '../../src/wire/kafka/records/records.ts';

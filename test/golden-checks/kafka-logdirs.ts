@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { LogError } from '../../src/kafka/log/log-error.ts';
+import { LogError } from '../../src/kafka/log/common/log-error.ts';
 import type { UnifiedLog } from '../../src/kafka/log/unified-log.ts';
 import type { GoldenCheck, GoldenFile } from './check.ts';
 import {

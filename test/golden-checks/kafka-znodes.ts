@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { propertiesOrder, scalaHashMapOrder } from '../../src/kafka/zk/hash-order.ts';
 import { decodeBrokerId, encodeBrokerId } from '../../src/kafka/zk/znodes/broker-id.ts';
 import { decodeClusterId, encodeClusterId } from '../../src/kafka/zk/znodes/cluster-id.ts';
 import { decodeConfigChange, encodeConfigChange } from '../../src/kafka/zk/znodes/config-change.ts';
@@ -7,6 +6,7 @@ import { decodeController, encodeController } from '../../src/kafka/zk/znodes/co
 import { decodeControllerEpoch, encodeControllerEpoch } from '../../src/kafka/zk/znodes/controller-epoch.ts';
 import { decodeEntityConfig, encodeEntityConfig } from '../../src/kafka/zk/znodes/entity-config.ts';
 import { decodeFeature, encodeFeature } from '../../src/kafka/zk/znodes/feature.ts';
+import { propertiesOrder, scalaHashMapOrder } from '../../src/kafka/zk/znodes/hash-order.ts';
 import { decodeIsrChange, encodeIsrChange } from '../../src/kafka/zk/znodes/isr-change.ts';
 import { decodeLogDirEvent, encodeLogDirEvent } from '../../src/kafka/zk/znodes/log-dir-event.ts';
 import { decodePartitionState, encodePartitionState } from '../../src/kafka/zk/znodes/partition-state.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { addInt64, type Int64 } from '../../src/base/int64.ts';
-import type { LogConfig } from '../../src/kafka/log/log-config.ts';
-import type { ReadIsolation } from '../../src/kafka/log/log-types.ts';
+import type { LogConfig } from '../../src/kafka/log/common/log-config.ts';
+import type { ReadIsolation } from '../../src/kafka/log/common/log-types.ts';
 import type { UnifiedLog } from '../../src/kafka/log/unified-log.ts';
 import { batchesIn, type CompressionName, type RecordBatch } from '../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../src/wire/kafka/records/builder.ts';

@@ -1,6 +1,6 @@
 import { compileAvro } from '../../src/clients/schema-registry/avro/avro-format.ts';
-import type { SchemaType } from '../../src/clients/schema-registry/definitions.ts';
-import type { Source } from '../../src/clients/schema-registry/format.ts';
+import type { SchemaType } from '../../src/clients/schema-registry/common/definitions.ts';
+import type { Source } from '../../src/clients/schema-registry/common/format.ts';
 import { compileJsonSchema } from '../../src/clients/schema-registry/json/json-format.ts';
 import { compileProtobuf } from '../../src/clients/schema-registry/protobuf/protobuf-format.ts';
 import { Schema } from '../../src/clients/schema-registry/schema.ts';

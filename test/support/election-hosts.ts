@@ -3,7 +3,7 @@ import type { Simulation } from '../../src/env/sim/simulation.ts';
 import { FastLeaderElection } from '../../src/zookeeper/election/fast-leader-election.ts';
 import type { QuorumVerifier } from '../../src/zookeeper/election/quorum-verifier.ts';
 import type { Notification } from '../../src/zookeeper/election/vote.ts';
-import { ElectionPort, type ElectionPortOptions } from '../../src/zookeeper/server/election-port.ts';
+import { ElectionPort, type ElectionPortOptions } from '../../src/zookeeper/server/quorum/election-port.ts';
 
 export const ELECTION_PORT = 3888;
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import type { TopicIdPartitions } from '../../src/kafka/coordinator/group/epoch/partitions.ts';
 import {
   type ConsumerHeartbeat,
   type HeartbeatAnswer,
   Refusal,
-} from '../../src/kafka/coordinator/group/epoch/requests.ts';
+} from '../../src/kafka/coordinator/group/modern/requests.ts';
+import type { TopicIdPartitions } from '../../src/kafka/coordinator/group/state/partitions.ts';
 import { flush, GROUP, type GroupHarness, type Watched, watch } from './group-harness.ts';
 
 /** A member of a consumer group or a share group that does what its answers say, a heartbeat at a time. */

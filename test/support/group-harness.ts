@@ -1,17 +1,20 @@
 import { createHash } from 'node:crypto';
-import { Pace } from '../../src/base/pace.ts';
+import { Pace } from '../../src/base/time-slicer.ts';
 import type { Env } from '../../src/env/env.ts';
 import type { Log } from '../../src/env/log.ts';
 import { SimRandom } from '../../src/env/sim/sim-random.ts';
 import { groupCodec } from '../../src/kafka/coordinator/group/group-codec.ts';
-import { DEFAULT_GROUP_CONFIG, type GroupConfig } from '../../src/kafka/coordinator/group/group-config.ts';
 import {
   GroupCoordinator,
   type GroupCoordinatorOptions,
 } from '../../src/kafka/coordinator/group/group-coordinator.ts';
 import type { GroupShard } from '../../src/kafka/coordinator/group/group-shard.ts';
-import { GroupStore } from '../../src/kafka/coordinator/group/group-store.ts';
-import type { JoinRequest, JoinResult, SyncResult } from '../../src/kafka/coordinator/group/results.ts';
+import {
+  DEFAULT_GROUP_CONFIG,
+  type GroupConfig,
+} from '../../src/kafka/coordinator/group/state/group-config.ts';
+import { GroupStore } from '../../src/kafka/coordinator/group/state/group-store.ts';
+import type { JoinRequest, JoinResult, SyncResult } from '../../src/kafka/coordinator/group/state/results.ts';
 import { replayBatches } from '../../src/kafka/coordinator/loader.ts';
 import type { AppendResult, CoordinatorLog, LoadedChunk } from '../../src/kafka/coordinator/ports.ts';
 import type { SharePartitionId } from '../../src/kafka/coordinator/share/share-states.ts';

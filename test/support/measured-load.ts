@@ -3,7 +3,7 @@ import { Consumer } from '../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../src/clients/kafka/producer/producer.ts';
 import { ShareConsumer } from '../../src/clients/kafka/share/share-consumer.ts';
 import type { ClientMetrics } from '../../src/clients/metrics/client-metrics.ts';
-import { ZooKeeperClient } from '../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../src/env/env.ts';
 
 const TOPIC = 'orders';

@@ -10,10 +10,10 @@ import {
   type ZooKeeperServerOptions,
 } from '../../src/zookeeper/index.ts';
 import type { TreePace } from '../../src/zookeeper/persistence/snapshot-writer.ts';
-import { loadServerConfig } from '../../src/zookeeper/server/config-file.ts';
-import type { EnsembleConfig } from '../../src/zookeeper/server/ensemble-config.ts';
+import { loadServerConfig } from '../../src/zookeeper/server/config/config-file.ts';
+import type { EnsembleConfig } from '../../src/zookeeper/server/config/ensemble-config.ts';
 import type { DataTree, TxnObserver } from '../../src/zookeeper/tree/data-tree.ts';
-import type { ZabGuards } from '../../src/zookeeper/zab/guards.ts';
+import type { ZabGuards } from '../../src/zookeeper/zab/safety-checks.ts';
 import { RawZkClient } from './raw-zk-client.ts';
 
 export interface ZkEnsembleOptions {

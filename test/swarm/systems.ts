@@ -1,7 +1,7 @@
-import { COORDINATOR_GUARDS } from '../../src/kafka/coordinator/guards.ts';
-import { REPLICATION_GUARDS } from '../../src/kafka/replica/guards.ts';
-import { SHARE_GUARDS } from '../../src/kafka/share/guards.ts';
-import { ZAB_GUARDS } from '../../src/zookeeper/zab/guards.ts';
+import { COORDINATOR_GUARDS } from '../../src/kafka/coordinator/safety-checks.ts';
+import { REPLICATION_GUARDS } from '../../src/kafka/replica/partition/safety-checks.ts';
+import { SHARE_GUARDS } from '../../src/kafka/share/safety-checks.ts';
+import { ZAB_GUARDS } from '../../src/zookeeper/zab/safety-checks.ts';
 import { clientSystem } from './clients/clients-run.ts';
 import { clientPrograms } from './clients/programs/index.ts';
 import { kafkaCluster } from './kafka/cluster/cluster-run.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { ZooKeeperClient } from '../../src/clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../src/clients/zookeeper/zookeeper-error.ts';
+import { ZooKeeperClient } from '../../src/clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../src/clients/zookeeper/core/zookeeper-error.ts';
 import { createNodeEnv } from '../../src/env/node/create-node-env.ts';
 import { until } from '../until.ts';
 import type { Workspace } from '../workspace.ts';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { ZooKeeperClient } from '../../src/clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../src/clients/zookeeper/zookeeper-error.ts';
+import { ZooKeeperClient } from '../../src/clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../src/clients/zookeeper/core/zookeeper-error.ts';
 import { createNodeEnv } from '../../src/env/node/create-node-env.ts';
 import type { TlsIdentity } from '../../src/env/tls.ts';
-import { type SecurityProtocol, securityProtocols } from '../../src/kafka/server/config/listeners.ts';
+import { type SecurityProtocol, securityProtocols } from '../../src/kafka/config/listeners.ts';
 import { OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../src/security/sasl/jaas/login-modules.ts';
 import {
   PASSWORDS,

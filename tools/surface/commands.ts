@@ -96,9 +96,9 @@ function addHandParsed(facts: Facts, name: string, code: string): void {
 
 /** The variables with JVM flags are in a table, by the name of the script; an unset one counts as empty. */
 async function addFlagVariables(facts: Facts, name: string, code: string, checkout: Checkout): Promise<void> {
-  if (!checkout.modules('cli').includes('cli/java-flags')) return;
+  if (!checkout.modules('cli').includes('cli/common/java-flags')) return;
   const { SCRIPT_VARIABLES = {} } = await checkout.load<{ SCRIPT_VARIABLES?: Record<string, string[]> }>(
-    'cli/java-flags',
+    'cli/common/java-flags',
   );
   const named = found(code, /'-?([\w-]+)'/g);
   for (const [script, variables] of Object.entries(SCRIPT_VARIABLES)) {
@@ -134,7 +134,7 @@ export async function recordCommands(checkout: Checkout): Promise<string> {
     const name = basename(path, '.sh');
     const [module] = found(readFileSync(join(checkout.root, path), 'utf8'), /dist\/bundle\/([\w-]+)\.js/g);
     if (!tables.includes(`cli/options/${module}`)) {
-      const code = checkout.code(`cli/${module}`);
+      const code = checkout.code(`cli/main/${module}`);
       addHandParsed(facts, name, code);
       await addFlagVariables(facts, name, code, checkout);
       continue;
@@ -146,7 +146,7 @@ export async function recordCommands(checkout: Checkout): Promise<string> {
   }
   const program = new Command('streamkeeper');
   const declare = await checkout.load<Record<string, (program: Command) => void>>('cli/verbs/declare');
-  for (const name of found(checkout.code('cli/streamkeeper'), /(declare\w+)\(program\)/g))
+  for (const name of found(checkout.code('cli/main/streamkeeper'), /(declare\w+)\(program\)/g))
     declare[name]?.(program);
   addVerb(facts, 'streamkeeper', program);
   await addShell(facts, checkout);

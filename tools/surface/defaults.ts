@@ -10,23 +10,27 @@ const PROPERTIES = { 'bootstrap.servers': ADDRESS };
 const RESOLVERS = [
   ['client', 'clients/kafka/cluster/cluster-options', 'clusterSettings', OPTIONS],
   ['producer', 'clients/kafka/producer/producer-options', 'producerSettings', OPTIONS],
-  ['consumer', 'clients/kafka/consumer/consumer-options', 'consumerSettings', OPTIONS],
+  ['consumer', 'clients/kafka/consumer/state/consumer-options', 'consumerSettings', OPTIONS],
   ['shareConsumer', 'clients/kafka/share/share-options', 'shareConsumerSettings', OPTIONS],
   ['parseAdminConfig', 'clients/index', 'parseAdminConfig', PROPERTIES],
   ['parseProducerConfig', 'clients/index', 'parseProducerConfig', PROPERTIES],
   ['parseConsumerConfig', 'clients/index', 'parseConsumerConfig', PROPERTIES],
-  ['zookeeper', 'zookeeper/server/config', 'completeConfig', { dataDir: '/data' }],
+  ['zookeeper', 'zookeeper/server/config/config', 'completeConfig', { dataDir: '/data' }],
 ] as const;
 
 /** Folders that fill defaults in where they use them, which takes a connection: their text is read instead. */
 const INLINE = [
   'cli/verbs',
   'clients/kafka/admin',
-  'clients/kafka/classic',
+  'clients/kafka/zookeeper-based',
   'clients/kafkajs',
   'clients/zookeeper',
   'embedded',
 ];
+/** The recorded surfaces name a folder by the path that it had in their release. */
+const RELEASED_FOLDER_NAMES: Readonly<Record<string, string>> = {
+  'clients/kafka/zookeeper-based': 'clients/kafka/classic',
+};
 const LITERAL = String.raw`(-?\d[\d_.]*(?: \*+ [\d_]+)*|'[^']*'|true|false|[A-Z][A-Z_]+\b)`;
 const FALLBACK = new RegExp(
   String.raw`\b(?:options|config|given)(?:\??\.\w+)*\??\.(\w+) \?\? ${LITERAL}`,
@@ -88,14 +92,14 @@ export async function recordDefaults(checkout: Checkout): Promise<string> {
     const functions = await checkout.load<Record<typeof name, (given: object) => unknown>>(module);
     addValue(facts, subject, functions[name](given));
   }
-  const broker = await checkout.load<typeof import('../../src/kafka/server/config/broker-config.ts')>(
-    'kafka/server/config/broker-config',
+  const broker = await checkout.load<typeof import('../../src/kafka/config/broker-config.ts')>(
+    'kafka/config/broker-config',
   );
   const { config } = broker.loadBrokerConfig([{ key: 'zookeeper.connect', value: ADDRESS, where: '' }]);
   for (const [key, { value }] of config.checked) addValue(facts, `server.properties ${key}`, value);
   for (const [key, { value }] of config.topicDefaults) addValue(facts, `topic ${key}`, value);
-  const keys = await checkout.load<typeof import('../../src/zookeeper/server/config-keys.ts')>(
-    'zookeeper/server/config-keys',
+  const keys = await checkout.load<typeof import('../../src/zookeeper/server/config/config-keys.ts')>(
+    'zookeeper/server/config/config-keys',
   );
   for (const { name, field, property } of keys.SETTINGS) {
     facts.add(`zoo.cfg ${name}`, 'takes', property === undefined ? [field] : [field, `-D${property}`]);
@@ -103,13 +107,13 @@ export async function recordDefaults(checkout: Checkout): Promise<string> {
   for (const name of keys.ENSEMBLE_KEYS.keys()) facts.add(`zoo.cfg ${name}`, 'takes', []);
   await addPresets(facts, checkout);
   const ensemble = checkout
-    .code('zookeeper/server/config-file')
+    .code('zookeeper/server/config/config-file')
     .matchAll(/ensembleValue\('(.*?)', (true|false|\d+)/g);
   for (const [, name, value = ''] of ensemble) facts.add(`zoo.cfg ${name} default`, 'is', [value]);
   for (const folder of INLINE)
     addInline(
       facts,
-      folder,
+      RELEASED_FOLDER_NAMES[folder] ?? folder,
       checkout
         .modules(folder)
         .sort()

@@ -79,7 +79,7 @@ const EXEMPTIONS: readonly Exemption[] = [
   // Modules are loaded from the real file system, whatever `env` is.
   { path: /^src\/base\/lazy-import\.ts$/, code: /(?!)/, modules: ['fs'] },
   // The program of a codec lies as a file in its package.
-  { path: /^src\/wire\/kafka\/records\/zstd-program\.ts$/, code: /(?!)/, modules: ['fs', 'module'] },
+  { path: /^src\/wire\/kafka\/compression\/zstd-program\.ts$/, code: /(?!)/, modules: ['fs', 'module'] },
 ];
 
 function checkModules(file: SourceFile, allowed: readonly string[]): Finding[] {

@@ -1,4 +1,4 @@
-import type { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import type { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { Ensemble, type Kind, type Member } from '../../../tools/peers/ensemble.ts';
 import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import { until } from '../../../tools/until.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { parentPort } from 'node:worker_threads';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { ApiVersionsRequest } from '../../../src/wire/kafka/messages/18-api-versions.ts';
 import { requestFrame } from '../light/frames.ts';

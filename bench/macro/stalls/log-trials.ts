@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { statfsSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FileSuffix, offsetFileName } from '../../../src/kafka/log/file-names.ts';
+import { FileSuffix, offsetFileName } from '../../../src/kafka/log/common/file-names.ts';
 import { run } from '../../../tools/peers/process.ts';
 import { Missing } from '../../../tools/peers/toolbox.ts';
 import { until } from '../../../tools/until.ts';

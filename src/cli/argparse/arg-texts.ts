@@ -1,4 +1,4 @@
-import { breakableParts } from '../line-breaks.ts';
+import { breakableParts } from '../common/line-breaks.ts';
 import {
   type ArgParserSpec,
   type ArgSpec,

@@ -1,4 +1,4 @@
-import { ToolExit } from '../tool.ts';
+import { ToolExit } from '../tool/tool.ts';
 import { type ArgParserSpec, type ArgSpec, type ArgToolSpec, argsOf, destOf, hasValue } from './arg-spec.ts';
 import { helpOf, justify, usageText } from './arg-texts.ts';
 import { suggestions } from './suggestions.ts';

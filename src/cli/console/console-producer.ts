@@ -1,17 +1,17 @@
-import type { RecordMetadata } from '../../clients/kafka/producer/prepared-record.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
-import type { ProducerRecord } from '../../clients/kafka/producer/producer-record.ts';
+import type { RecordMetadata } from '../../clients/kafka/producer/state/prepared-record.ts';
+import type { ProducerRecord } from '../../clients/kafka/producer/state/producer-record.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { ByteLines } from '../byte-lines.ts';
-import { loadProperties, producerOptionsFor } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
-import { asRecordsError } from '../kafka-failure.ts';
-import { keyValueArgs } from '../key-value-args.ts';
-import { logLine } from '../log-line.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { ByteLines } from '../common/byte-lines.ts';
+import { keyValueArgs } from '../common/key-value-args.ts';
+import { logLine } from '../common/log-line.ts';
+import { closeProducer, inputUntil, orAborted } from '../common/sending.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asRecordsError } from '../java/kafka-failure.ts';
 import type { ConsoleProducerOptions } from '../options/kafka-console-producer.ts';
-import { closeProducer, inputUntil, orAborted } from '../sending.ts';
+import { loadProperties, producerOptionsFor } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { interruption } from './interruption.ts';
 import { LineMessageReader } from './line-message-reader.ts';
 

@@ -1,9 +1,9 @@
 import type { Env } from '../../env/env.ts';
-import { loadProperties } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
-import { keyValueArgs } from '../key-value-args.ts';
-import { logLine } from '../log-line.ts';
-import type { ToolExit } from '../tool.ts';
+import { keyValueArgs } from '../common/key-value-args.ts';
+import { logLine } from '../common/log-line.ts';
+import { JavaError } from '../java/java-error.ts';
+import { loadProperties } from '../tool/client-settings.ts';
+import type { ToolExit } from '../tool/tool.ts';
 import { createFormatter } from './formatters/formatters.ts';
 import type { MessageFormatter } from './formatters/message-formatter.ts';
 

@@ -1,4 +1,4 @@
-import { JavaError } from '../java-error.ts';
+import { JavaError } from '../java/java-error.ts';
 
 /** What a line has become. */
 export interface LineRecord {

@@ -1,9 +1,9 @@
 import { outputClosed } from '../../env/node/standard-output.ts';
-import { JavaError } from '../java-error.ts';
-import { asRecordsError } from '../kafka-failure.ts';
-import { logLine } from '../log-line.ts';
+import { logLine } from '../common/log-line.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asRecordsError } from '../java/kafka-failure.ts';
 import type { MessageFormatter, PrintableRecord } from './formatters/message-formatter.ts';
-import { OutputBuffer } from './output-buffer.ts';
+import { OutputBuffer } from './formatters/output-buffer.ts';
 
 const FLUSH_BYTES = 64 * 1024;
 

@@ -1,5 +1,5 @@
 import type { ShareConsumerOptions } from '../../clients/kafka/share/share-options.ts';
-import { consumerOptionsFor } from '../client-settings.ts';
+import { consumerOptionsFor } from '../tool/client-settings.ts';
 
 const MODES = ['implicit', 'explicit'] as const;
 const ACQUIRE_MODES = ['batch_optimized', 'record_limit'] as const;

@@ -3,7 +3,7 @@ import { Admin } from '../../clients/kafka/admin/admin.ts';
 import { Cluster } from '../../clients/kafka/cluster/cluster.ts';
 import type { BrokerNode, ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { askForVersions } from '../../clients/kafka/network/api-versions.ts';
 import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
 import type { Env } from '../../env/env.ts';

@@ -1,6 +1,6 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../clients/kafka/admin/group-description.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type Finding, shortList } from './finding.ts';
 
 /** Reports the groups of KIP-848, which need preparation before a move to Apache 3.9. */

@@ -1,5 +1,5 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Finding } from './finding.ts';
 
 /** Reports offline log directories. One that held no replica shows in no partition. */

@@ -1,7 +1,7 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { minIsrOf, type PartitionTrouble, troubleOf } from '../../clients/kafka/admin/partition-trouble.ts';
 import type { TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type Finding, shortList } from './finding.ts';
 
 const REMEDIES: Readonly<Record<PartitionTrouble, string>> = {

@@ -1,6 +1,6 @@
+import type { ZooKeeperSecurity } from '../../clients/zookeeper/core/security.ts';
 import { parseMonitor, parseServer, type ServerFacts } from '../../clients/zookeeper/four-letter-answers.ts';
 import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
-import type { ZooKeeperSecurity } from '../../clients/zookeeper/security.ts';
 import type { Env } from '../../env/env.ts';
 import { type Address, reach } from './addresses.ts';
 import type { Finding } from './finding.ts';

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type ClusterOptions, clusterSettings } from '../../clients/kafka/cluster/cluster-options.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
 import { BrokerConnection } from '../../clients/kafka/network/broker-connection.ts';
 import type { BrokerSecurity } from '../../clients/kafka/network/broker-security.ts';

@@ -1,7 +1,7 @@
 import { parseJson } from '../../base/json.ts';
 import type { ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import type { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+import type { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Finding } from './finding.ts';
 

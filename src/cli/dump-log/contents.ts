@@ -14,9 +14,9 @@ import * as shareGroups from '../../wire/kafka/stored/share-groups.ts';
 import * as shareState from '../../wire/kafka/stored/share-state.ts';
 import { TransactionLogKey, TransactionLogValue } from '../../wire/kafka/stored/transactions.ts';
 import { TRANSACTION_STATES } from '../../wire/kafka/transaction-states.ts';
-import { CliError } from '../failure.ts';
-import { JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash } from '../java-hash-order.ts';
+import { CliError } from '../common/failure.ts';
+import { JavaError } from '../java/java-error.ts';
+import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import type { DumpLogOptions } from '../options/kafka-dump-log.ts';
 
 /** Key and payload of a record as text; undefined for what it does not have. */

@@ -7,7 +7,7 @@ import {
   MIN_RECORD_SIZE,
   type RecordBatch,
 } from '../../wire/kafka/records/batch.ts';
-import { JavaError } from '../java-error.ts';
+import { JavaError } from '../java/java-error.ts';
 
 export interface BatchInFile {
   readonly batch: RecordBatch;

@@ -1,4 +1,4 @@
-import { breakableParts } from '../line-breaks.ts';
+import { breakableParts } from '../common/line-breaks.ts';
 import { type OptionSpec, type OptionSpecs, takesValue } from './option-spec.ts';
 
 const OVERALL_WIDTH = 80;

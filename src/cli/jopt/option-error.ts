@@ -1,4 +1,4 @@
-import { JavaError } from '../java-error.ts';
+import { JavaError } from '../java/java-error.ts';
 
 /** A command line that joptsimple's parser refuses, with the message and class of its exception. */
 export class OptionError extends JavaError {

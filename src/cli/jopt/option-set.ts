@@ -1,4 +1,4 @@
-import { CliError } from '../failure.ts';
+import { CliError } from '../common/failure.ts';
 import { OptionError } from './option-error.ts';
 import type { OptionSpec, OptionSpecs } from './option-spec.ts';
 

@@ -9,7 +9,7 @@ import type { AclOperation } from '../../clients/kafka/admin/operations.ts';
 import { CLUSTER_NAME, OPERATIONS_ON, OPERATIONS_ON_NEW_GROUPS, pascalCase } from '../../wire/kafka/acl.ts';
 import { OptionError } from '../jopt/option-error.ts';
 import type { AclsOptions } from '../options/kafka-acls.ts';
-import type { ToolExit } from '../tool.ts';
+import type { ToolExit } from '../tool/tool.ts';
 import { principalOf } from './principal.ts';
 
 export interface ResourceFilter {

@@ -1,9 +1,9 @@
 import type { AclBinding } from '../../clients/kafka/admin/acls.ts';
 import { openTerminal, type Terminal } from '../../env/node/terminal.ts';
-import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { AclsOptions } from '../options/kafka-acls.ts';
-import { messageAndTrace, ToolExit } from '../tool.ts';
+import { messageAndTrace, ToolExit } from '../tool/tool.ts';
 import {
   AclArguments,
   type AclEntry,

@@ -5,9 +5,9 @@ import type { ScramAlteration, ScramMechanism } from '../../clients/kafka/admin/
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { HIDDEN } from '../../security/secret-settings.ts';
 import { strayKeys, strayKeysMessage } from '../../security/stray-settings.ts';
-import { loadProperties } from '../client-settings.ts';
-import { illegalArgument, JavaError } from '../java-error.ts';
+import { illegalArgument, JavaError } from '../java/java-error.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
+import { loadProperties } from '../tool/client-settings.ts';
 import { type ConfigEntities, entriesOf, quotaFilter, quotaTypeOf, resourceOf } from './config-resources.ts';
 import { inFuture } from './group-command.ts';
 

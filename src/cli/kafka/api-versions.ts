@@ -4,9 +4,9 @@ import { askForVersions } from '../../clients/kafka/network/api-versions.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { apis } from '../../wire/kafka/apis.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../wire/kafka/messages/18-api-versions.ts';
-import { adminOptionsFor, type BootstrapFrom } from '../client-settings.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
+import { adminOptionsFor, type BootstrapFrom } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 
 /** APIs that clients of 3.9 may ask brokers for: those that a broker does not serve are named as UNSUPPORTED. */
 const CLIENT_APIS: ReadonlySet<number> = new Set([

@@ -1,6 +1,6 @@
-import { isKafkaError } from '../../clients/kafka/kafka-error.ts';
-import type { BootstrapFrom } from '../client-settings.ts';
-import { asExecutionError } from '../kafka-failure.ts';
+import { isKafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { asExecutionError } from '../java/kafka-failure.ts';
+import type { BootstrapFrom } from '../tool/client-settings.ts';
 import { firstCall, firstFuture, withAdmin } from './with-admin.ts';
 
 /** Prints `Cluster ID: ...`. Throws JavaError as Apache's ClusterTool meets it. */

@@ -2,7 +2,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConfigEntry } from '../../clients/kafka/admin/config-entry.ts';
 import { type ConfigResource, configResourceKey } from '../../clients/kafka/admin/configs.ts';
 import type { QuotaFilterComponent } from '../../clients/kafka/admin/quotas.ts';
-import { illegalArgument, JavaError } from '../java-error.ts';
+import { illegalArgument, JavaError } from '../java/java-error.ts';
 import { inFuture } from './group-command.ts';
 
 /** What the configurations are of: types and, as far as they are given, names; an empty name is the default of a type. */

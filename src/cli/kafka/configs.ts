@@ -1,7 +1,7 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { CliError } from '../failure.ts';
-import { illegalArgument } from '../java-error.ts';
+import { CliError } from '../common/failure.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
 import { alterConfigs, type Changes, isScram, parseChanges } from './alter-configs.ts';
 import type { ConfigEntities } from './config-resources.ts';

@@ -1,6 +1,6 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { DelegationToken } from '../../clients/kafka/admin/delegation-tokens.ts';
-import { illegalArgument } from '../java-error.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { DelegationTokensOptions } from '../options/kafka-delegation-tokens.ts';
 import { principalOf } from './principal.ts';
 import { firstFuture, withAdmin } from './with-admin.ts';

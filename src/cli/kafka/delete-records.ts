@@ -1,11 +1,11 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { readTextOrThrow } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash } from '../java-hash-order.ts';
-import { asArray, asObject, integerField, parseJson, textField } from '../json.ts';
-import { asJavaError } from '../kafka-failure.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { JavaError } from '../java/java-error.ts';
+import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
+import { asArray, asObject, integerField, parseJson, textField } from '../java/json.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { DeleteRecordsOptions } from '../options/kafka-delete-records.ts';
+import { readTextOrThrow } from '../tool/client-settings.ts';
 import { noJson } from './reassignment-json.ts';
 import { withAdmin } from './with-admin.ts';
 

@@ -4,7 +4,7 @@ import type {
 } from '../../clients/kafka/admin/group-description.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { hashOrder, partitionHash } from '../java-hash-order.ts';
+import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import {
   cell,
   chosenGroups,

@@ -1,9 +1,9 @@
 import type { FeatureUpdate } from '../../clients/kafka/admin/features.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { ArgValues } from '../argparse/parse-args.ts';
-import type { BootstrapFrom } from '../client-settings.ts';
-import { JavaError, terse } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
+import { JavaError, terse } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
+import type { BootstrapFrom } from '../tool/client-settings.ts';
 import { levelOf, supportedVersions, versionOf } from './metadata-versions.ts';
 import { firstFuture, withAdmin } from './with-admin.ts';
 

@@ -1,7 +1,7 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { Env } from '../../env/env.ts';
 import { assignReplicas, assignReplicasRackAware } from '../../kafka/controller/replica-assignment.ts';
-import { JavaError } from '../java-error.ts';
+import { JavaError } from '../java/java-error.ts';
 import {
   commandFailed,
   duplicates,

@@ -1,9 +1,9 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { JavaError, terse } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { JavaError, terse } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { GetOffsetsOptions } from '../options/kafka-get-offsets.ts';
 import { topicPattern } from './topic-filter.ts';
 import { firstCall, withAdmin } from './with-admin.ts';

@@ -2,14 +2,14 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConsumerGroupDescription, GroupListing } from '../../clients/kafka/admin/group-description.ts';
 import type { CommittedOffset } from '../../clients/kafka/admin/group-offsets.ts';
 import type { ItemResults } from '../../clients/kafka/admin/item-results.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Timers } from '../../env/timers.ts';
-import { executionException, illegalArgument, JavaError, runtimeException } from '../java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
+import { executionException, illegalArgument, JavaError, runtimeException } from '../java/java-error.ts';
+import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
-import { asJavaError } from '../kafka-failure.ts';
 import type { ConsumerGroupsOptions } from '../options/kafka-consumer-groups.ts';
-import { usageExit } from '../tool.ts';
+import { usageExit } from '../tool/tool.ts';
 
 /** The client of a command, and how long its calls may take. */
 export interface TimedAdmin {

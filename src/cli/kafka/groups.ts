@@ -1,7 +1,7 @@
 import type { GroupListing } from '../../clients/kafka/admin/group-description.ts';
-import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import { logLine } from '../log-line.ts';
+import { logLine } from '../common/log-line.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { GroupsOptions } from '../options/kafka-groups.ts';
 import { inListedOrder } from './group-command.ts';
 import { withAdmin } from './with-admin.ts';

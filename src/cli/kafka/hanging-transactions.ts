@@ -2,7 +2,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { ProducerState, TransactionDescription } from '../../clients/kafka/admin/transactions.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, type KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, type KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { ArgValues } from '../argparse/parse-args.ts';
 import { orRefuse, type Refuse, refusal } from './refusal.ts';

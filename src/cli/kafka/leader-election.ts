@@ -1,15 +1,15 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { ElectionType } from '../../clients/kafka/admin/reassignments.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { readTextOrThrow } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash } from '../java-hash-order.ts';
+import { JavaError } from '../java/java-error.ts';
+import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
+import { asArray, asObject, integerField, parseJson, textField } from '../java/json.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import { OptionError } from '../jopt/option-error.ts';
-import { asArray, asObject, integerField, parseJson, textField } from '../json.ts';
-import { asJavaError } from '../kafka-failure.ts';
 import type { LeaderElectionOptions } from '../options/kafka-leader-election.ts';
+import { readTextOrThrow } from '../tool/client-settings.ts';
 import { noJson } from './reassignment-json.ts';
 import { withAdmin } from './with-admin.ts';
 

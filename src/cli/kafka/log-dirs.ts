@@ -1,8 +1,8 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { LogDirDescription } from '../../clients/kafka/admin/log-dirs.ts';
-import { JavaError, terse } from '../java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
-import { asJavaError } from '../kafka-failure.ts';
+import { JavaError, terse } from '../java/java-error.ts';
+import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { LogDirsOptions } from '../options/kafka-log-dirs.ts';
 import { firstCall, withAdmin } from './with-admin.ts';
 

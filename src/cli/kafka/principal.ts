@@ -1,4 +1,4 @@
-import { illegalArgument } from '../java-error.ts';
+import { illegalArgument } from '../java/java-error.ts';
 
 /** A principal as users write it, `User:alice`. Throws JavaError for what has no type. */
 export function principalOf(text: string): string {

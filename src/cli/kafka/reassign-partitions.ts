@@ -2,14 +2,14 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { type ReplicaMove, replicaKey } from '../../clients/kafka/admin/log-dirs.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../env/env.ts';
-import { readTextOrThrow } from '../client-settings.ts';
-import { JavaError, TERSE_EXCEPTION, terse } from '../java-error.ts';
-import { hashOrder } from '../java-hash-order.ts';
-import { asExecutionError, asJavaError } from '../kafka-failure.ts';
+import { JavaError, TERSE_EXCEPTION, terse } from '../java/java-error.ts';
+import { hashOrder } from '../java/java-hash-order.ts';
+import { asExecutionError, asJavaError } from '../java/kafka-failure.ts';
 import type { ReassignOptions } from '../options/kafka-reassign-partitions.ts';
-import { messageAndTrace, ToolExit } from '../tool.ts';
+import { readTextOrThrow } from '../tool/client-settings.ts';
+import { messageAndTrace, ToolExit } from '../tool/tool.ts';
 import { generateAssignment } from './generate-assignment.ts';
 import {
   byPartition,

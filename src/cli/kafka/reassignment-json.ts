@@ -1,8 +1,8 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { type ReplicaMove, replicaKey } from '../../clients/kafka/admin/log-dirs.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { JavaError } from '../java-error.ts';
-import { asArray, asObject, field, integerField, parseJson, textField } from '../json.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asArray, asObject, field, integerField, parseJson, textField } from '../java/json.ts';
 
 const COMMAND_FAILED = 'org.apache.kafka.server.common.AdminCommandFailedException';
 const OPERATION_FAILED = 'org.apache.kafka.server.common.AdminOperationException';

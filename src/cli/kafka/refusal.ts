@@ -1,6 +1,6 @@
-import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import type { ToolExit } from '../tool.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
+import type { ToolExit } from '../tool/tool.ts';
 import { firstCall } from './with-admin.ts';
 
 /** Ends the command with a message on standard error. */

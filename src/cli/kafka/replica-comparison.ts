@@ -2,8 +2,8 @@ import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import { CorruptBatchError } from '../../wire/kafka/records/errors.ts';
-import { JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash } from '../java-hash-order.ts';
+import { JavaError } from '../java/java-error.ts';
+import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 
 /** What one replica of a partition has from the offset on that was asked for. */
 export interface FetchedReplica {

@@ -3,13 +3,13 @@ import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { nodeClock } from '../../env/node/node-clock.ts';
-import { readTextOrThrow } from '../client-settings.ts';
-import { illegalArgument, JavaError, runtimeException } from '../java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
-import { parseDurationMs } from '../java-time.ts';
+import { logLine } from '../common/log-line.ts';
+import { illegalArgument, JavaError, runtimeException } from '../java/java-error.ts';
+import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
+import { parseDurationMs } from '../java/java-time.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
-import { logLine } from '../log-line.ts';
-import { usageExit } from '../tool.ts';
+import { readTextOrThrow } from '../tool/client-settings.ts';
+import { usageExit } from '../tool/tool.ts';
 import {
   cell,
   chosenGroups,

@@ -1,7 +1,7 @@
 import { shortened } from '../../base/shortened.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { JavaError } from '../java-error.ts';
+import { JavaError } from '../java/java-error.ts';
 
 export interface NewOffset extends TopicPartition {
   readonly offset: number;

@@ -3,9 +3,9 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { JavaError, runtimeException } from '../java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
-import { parseDateTimeMs } from '../java-time.ts';
+import { JavaError, runtimeException } from '../java/java-error.ts';
+import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
+import { parseDateTimeMs } from '../java/java-time.ts';
 import { inRuntime, type TimedAdmin } from './group-command.ts';
 import type { NewOffset } from './reset-plan.ts';
 import { parsePartitionList } from './topic-partition-list.ts';

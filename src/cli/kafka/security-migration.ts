@@ -1,14 +1,14 @@
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import { loadZooKeeperSecurity } from '../../clients/zookeeper/security-properties.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { migrateAcls, missingRoots } from '../../kafka/zk/security-migration.ts';
 import { JAAS_FILE_PROPERTY } from '../../security/sasl/jaas/jaas-file.ts';
-import { CliError } from '../failure.ts';
-import { illegalArgument } from '../java-error.ts';
+import { CliError } from '../common/failure.ts';
+import { zooKeeperProperties } from '../common/zookeeper-access.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { SecurityMigrationOptions } from '../options/zookeeper-security-migration.ts';
-import type { ToolExit } from '../tool.ts';
-import { zooKeeperProperties } from '../zookeeper-access.ts';
+import type { ToolExit } from '../tool/tool.ts';
 
 const NO_IDENTITY = `ERROR: No JAAS configuration file has been specified and no TLS client certificate has been specified. Please make sure that you set the system property ${JAAS_FILE_PROPERTY} or provide a ZooKeeper client TLS configuration via --zk-tls-config-file <filename> identifying at least zookeeper.ssl.client.enable, zookeeper.clientCnxnSocket, and zookeeper.ssl.keystore.location`;
 

@@ -1,12 +1,12 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { illegalArgument, JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { illegalArgument, JavaError } from '../java/java-error.ts';
+import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
-import { asJavaError } from '../kafka-failure.ts';
 import type { ShareGroupsOptions } from '../options/kafka-share-groups.ts';
-import { ToolExit } from '../tool.ts';
+import { ToolExit } from '../tool/tool.ts';
 import { describeShareGroups } from './describe-share-groups.ts';
 import { cell, choicesOf, inRuntime, printError, printFailure } from './group-command.ts';
 import type { NewOffset } from './reset-plan.ts';

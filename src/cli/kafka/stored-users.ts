@@ -2,13 +2,13 @@
 import type { Env } from '../../env/env.ts';
 import { clientSessions } from '../../kafka/zk/client-session.ts';
 import { ConfigStore } from '../../kafka/zk/config-store.ts';
-import { propertiesOrder } from '../../kafka/zk/hash-order.ts';
 import { ZkConnection } from '../../kafka/zk/zk-connection.ts';
 import { defaultEntity, desanitize, sanitize } from '../../kafka/zk/znodes/entity-config.ts';
+import { propertiesOrder } from '../../kafka/zk/znodes/hash-order.ts';
 import { credentialText, SCRAM, saltPassword } from '../../security/sasl/scram-credential.ts';
-import { illegalArgument } from '../java-error.ts';
+import { securityOfTool } from '../common/zookeeper-access.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
-import { securityOfTool } from '../zookeeper-access.ts';
 import { addedCredentials, type Changes, checkDeleted } from './alter-configs.ts';
 
 const TIMEOUT_MS = 30_000;

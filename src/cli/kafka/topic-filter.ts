@@ -1,4 +1,4 @@
-import { JavaError } from '../java-error.ts';
+import { JavaError } from '../java/java-error.ts';
 
 /** Topics that brokers keep for themselves (`org.apache.kafka.common.internals.Topic`). */
 const INTERNAL_TOPICS: ReadonlySet<string> = new Set([

@@ -1,5 +1,5 @@
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { illegalArgument } from '../java-error.ts';
+import { illegalArgument } from '../java/java-error.ts';
 
 /** `topic:0,1,2`. Throws an error of class IllegalArgumentException. */
 export function parsePartitionList(text: string): TopicPartition[] {

@@ -1,10 +1,10 @@
 import { checkValue } from '../../base/config-keys/config-def.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
-import { isKafkaError } from '../../clients/kafka/kafka-error.ts';
-import { topicDefs } from '../../kafka/server/config/topic-defs.ts';
-import { illegalArgument, JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import { logLine } from '../log-line.ts';
+import { isKafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { topicDefs } from '../../kafka/config/topic-defs.ts';
+import { logLine } from '../common/log-line.ts';
+import { illegalArgument, JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { TopicsOptions } from '../options/kafka-topics.ts';
 import { describeTopics } from './describe-topics.ts';
 import { isInternalTopic, topicPattern } from './topic-filter.ts';

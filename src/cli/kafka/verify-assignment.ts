@@ -3,10 +3,10 @@ import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { type ReplicaMove, replicaKey } from '../../clients/kafka/admin/log-dirs.ts';
 import type { TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash } from '../java-hash-order.ts';
-import { asExecutionError } from '../kafka-failure.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { JavaError } from '../java/java-error.ts';
+import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
+import { asExecutionError } from '../java/kafka-failure.ts';
 import { byPartition, type TargetPartition } from './reassignment-json.ts';
 import { firstFuture } from './with-admin.ts';
 

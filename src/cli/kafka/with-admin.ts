@@ -1,13 +1,13 @@
 import { Admin } from '../../clients/kafka/admin/admin.ts';
-import { isKafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { OtherProtocolError } from '../../clients/kafka/network/network-error.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { adminOptionsFor, type BootstrapFrom } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asExecutionError } from '../java/kafka-failure.ts';
 import type { OptionSet } from '../jopt/option-set.ts';
-import { asExecutionError } from '../kafka-failure.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { adminOptionsFor, type BootstrapFrom } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { bootstrapFromZooKeeper } from './zookeeper-bootstrap.ts';
 
 /** Runs an action with an admin client, which is closed when it ends. Throws JavaError and ConfigError. */

@@ -1,9 +1,9 @@
 import { addressOf } from '../../base/address.ts';
-import { BrokerRegistry } from '../../clients/kafka/classic/broker-registry.ts';
-import { openClassicSession } from '../../clients/kafka/classic/classic-session.ts';
+import { BrokerRegistry } from '../../clients/kafka/zookeeper-based/broker-registry.ts';
+import { openClassicSession } from '../../clients/kafka/zookeeper-based/classic-session.ts';
 import type { Env } from '../../env/env.ts';
-import { CliError } from '../failure.ts';
-import { securityOfTool } from '../zookeeper-access.ts';
+import { CliError } from '../common/failure.ts';
+import { securityOfTool } from '../common/zookeeper-access.ts';
 
 /** The brokers that are registered at an ensemble, `host:port/chroot`, as a list for `bootstrap.servers`. */
 export async function bootstrapFromZooKeeper(

@@ -1,5 +1,5 @@
 import type { ArgSpec, ArgToolSpec } from '../argparse/arg-spec.ts';
-import { KAFKA_VERSION } from '../kafka-version.ts';
+import { KAFKA_VERSION } from '../common/kafka-version.ts';
 
 const topic: ArgSpec = { flags: ['--topic'], help: 'topic name', required: true };
 const partition: ArgSpec = { flags: ['--partition'], help: 'partition number', type: 'Integer' };

@@ -1,10 +1,10 @@
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { consumerOptionsFor, loadProperties } from '../client-settings.ts';
-import { illegalArgument } from '../java-error.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { ConsumerPerfOptions } from '../options/kafka-consumer-perf-test.ts';
+import { consumerOptionsFor, loadProperties } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { fixed } from './latency-stats.ts';
 import { printConsumerMetrics } from './print-metrics.ts';
 import { formatDate } from './simple-date-format.ts';

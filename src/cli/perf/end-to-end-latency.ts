@@ -5,14 +5,14 @@ import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { illegalArgument, JavaError } from '../java/java-error.ts';
 import {
   adminOptionsFor,
   consumerOptionsFor,
   loadProperties,
   producerOptionsFor,
-} from '../client-settings.ts';
-import { illegalArgument, JavaError } from '../java-error.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+} from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { fixed } from './latency-stats.ts';
 
 const POLL_TIMEOUT_MS = 60_000;

@@ -1,4 +1,4 @@
-import type { ConsumerMetrics } from '../../clients/kafka/consumer/consumer-metrics.ts';
+import type { ConsumerMetrics } from '../../clients/kafka/consumer/state/consumer-metrics.ts';
 import type { ProducerMetricsSnapshot } from '../../clients/kafka/producer/producer-metrics.ts';
 
 type Metrics = Readonly<Record<string, number>>;

@@ -1,12 +1,12 @@
 import { ShareConsumer } from '../../clients/kafka/share/share-consumer.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { loadProperties } from '../client-settings.ts';
+import { keyValueArgs } from '../common/key-value-args.ts';
 import { shareConsumerOptionsFor } from '../console/share-consumer-options.ts';
-import { illegalArgument } from '../java-error.ts';
-import { keyValueArgs } from '../key-value-args.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { ShareConsumerPerfOptions } from '../options/kafka-share-consumer-perf-test.ts';
+import { loadProperties } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { fixed } from './latency-stats.ts';
 import { formatDate } from './simple-date-format.ts';
 

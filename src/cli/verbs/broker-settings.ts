@@ -1,4 +1,4 @@
-import { providedSettings } from '../provided-settings.ts';
+import { providedSettings } from '../common/provided-settings.ts';
 
 /** Keys with ports that have to differ between brokers on one machine. */
 const PORTS: ReadonlySet<string> = new Set(['listeners', 'advertised.listeners']);

@@ -5,10 +5,10 @@ import type { ConfigNote } from '../../clients/kafka/config/client-config.ts';
 import { parseAdminConfig } from '../../clients/kafka/node-config.ts';
 import type { Env } from '../../env/env.ts';
 import { isSecretKey } from '../../security/secret-settings.ts';
-import { kafkaOpts, loadProperties } from '../client-settings.ts';
+import { CliError } from '../common/failure.ts';
+import { tellingUnreachable } from '../common/unreachable.ts';
 import { unreachableText } from '../doctor/addresses.ts';
-import { CliError } from '../failure.ts';
-import { tellingUnreachable } from '../unreachable.ts';
+import { kafkaOpts, loadProperties } from '../tool/client-settings.ts';
 import type { Output } from './output.ts';
 import type { CommonFlags, VerbContext } from './verb.ts';
 

@@ -1,8 +1,8 @@
 import type { SchemaRegistryOptions } from '../../clients/schema-registry/options.ts';
 import type { Env } from '../../env/env.ts';
 import { withJvmTrustStore } from '../../security/tls/store-settings.ts';
-import { type Environment, javaProperties } from '../java-flags.ts';
-import { providedSettings } from '../provided-settings.ts';
+import { type Environment, javaProperties } from '../common/java-flags.ts';
+import { providedSettings } from '../common/provided-settings.ts';
 import { UsageError } from './verb.ts';
 
 const VARIABLE = 'SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO';

@@ -1,13 +1,13 @@
 import { isLoopback } from '../../base/loopback.ts';
 import { parseAdminConfig } from '../../clients/kafka/node-config.ts';
-import type { ClusterAddresses } from '../../console/server/clusters.ts';
+import type { ClusterAddresses } from '../../console/server/common/clusters.ts';
 import { startConsole } from '../../console/server/console-server.ts';
 import { makeToken } from '../../console/server/guard.ts';
 import { closeOnSignal } from '../../env/node/processes.ts';
-import { kafkaOpts } from '../client-settings.ts';
-import { CliError } from '../failure.ts';
-import { providedSettings } from '../provided-settings.ts';
-import { securityOfVerb } from '../zookeeper-access.ts';
+import { CliError } from '../common/failure.ts';
+import { providedSettings } from '../common/provided-settings.ts';
+import { securityOfVerb } from '../common/zookeeper-access.ts';
+import { kafkaOpts } from '../tool/client-settings.ts';
 import { type ConnectionFlags, clientProperties, tellNotes } from './connection.ts';
 import { takeRegistry, withRegistryTrustStore } from './console-registry.ts';
 import { givenToken, tellConsole } from './console-token.ts';

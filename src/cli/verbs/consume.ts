@@ -1,12 +1,12 @@
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
 import { recordJson } from '../../clients/kafka/consumer/record-json.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import { parseConsumerConfig } from '../../clients/kafka/node-config.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
-import { kafkaOpts } from '../client-settings.ts';
-import { OutputBuffer } from '../console/output-buffer.ts';
+import { OutputBuffer } from '../console/formatters/output-buffer.ts';
+import { kafkaOpts } from '../tool/client-settings.ts';
 import {
   type ConnectionFlags,
   clientEnv,

@@ -1,5 +1,5 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
-import { collectOverride, parsePort } from '../overrides.ts';
+import { collectOverride, parsePort } from '../common/overrides.ts';
 import { completionScript, SHELLS, type Shell } from './completion.ts';
 import { action, collected, keyValue, streamingAction, wholeNumber } from './verb.ts';
 
@@ -265,7 +265,7 @@ export function declareDoctor(program: Command): void {
     .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, for quorum and clocks')
     .option(...ZOOKEEPER_CONFIG)
     .option('--probe-clock', "compare clocks by an ephemeral node, where ZooKeeper's words do not tell")
-    .action(action(async () => (await import('../doctor/doctor.ts')).examine));
+    .action(action(async () => (await import('./doctor.ts')).examine));
 }
 
 /** The verb that teaches shells the others: declared last. */

@@ -1,7 +1,7 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { type FoundGroup, findGroups, isMissing } from '../../clients/kafka/admin/find-groups.ts';
 import { consumerPartitions, sharePartitions } from '../../clients/kafka/admin/group-positions.ts';
-import { BrokerError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { BrokerError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
 import { itemError } from './items.ts';

@@ -3,7 +3,7 @@ import { findGroups, isMissing } from '../../clients/kafka/admin/find-groups.ts'
 import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
 import { offsetsAt } from '../../clients/kafka/admin/offsets-at.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
 import { reportItems } from './items.ts';
 import { parseTime } from './record-range.ts';

@@ -1,4 +1,4 @@
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Output } from './output.ts';
 import { EXIT, failureText } from './verb.ts';
 

@@ -1,10 +1,10 @@
 import { parseProducerConfig } from '../../clients/kafka/node-config.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
-import type { ProducerRecord } from '../../clients/kafka/producer/producer-record.ts';
-import { ByteLines } from '../byte-lines.ts';
-import { kafkaOpts } from '../client-settings.ts';
-import { closeProducer, inputUntil, orAborted } from '../sending.ts';
+import type { ProducerRecord } from '../../clients/kafka/producer/state/producer-record.ts';
+import { ByteLines } from '../common/byte-lines.ts';
+import { closeProducer, inputUntil, orAborted } from '../common/sending.ts';
+import { kafkaOpts } from '../tool/client-settings.ts';
 import {
   type ConnectionFlags,
   clientEnv,

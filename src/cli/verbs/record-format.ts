@@ -1,5 +1,5 @@
-import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
-import type { OutputBuffer } from '../console/output-buffer.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
+import type { OutputBuffer } from '../console/formatters/output-buffer.ts';
 import { UsageError } from './verb.ts';
 
 type Part = (record: ConsumerRecord, output: OutputBuffer) => void;

@@ -1,7 +1,7 @@
 import { addressOf } from '../../base/address.ts';
-import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+import type { ZooKeeperClientOptions } from '../../clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import type { Env } from '../../env/env.ts';
 import { brokerIdPath, brokerIdsPath, decodeBrokerId } from '../../kafka/zk/znodes/broker-id.ts';
 

@@ -3,7 +3,7 @@ import { closeAsCompanion } from '../../env/node/companions.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
 import { reportSlowWait } from '../../env/slow-wait.ts';
-import { reportStandstills } from '../standstills.ts';
+import { reportStandstills } from '../process/pause-monitor.ts';
 import { settingsForSeveral } from './broker-settings.ts';
 import { FurtherBrokers } from './further-brokers.ts';
 import type { Output } from './output.ts';

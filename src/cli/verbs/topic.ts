@@ -2,7 +2,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConfigChange } from '../../clients/kafka/admin/configs.ts';
 import { minIsrOf, type PartitionTrouble, troubleOf } from '../../clients/kafka/admin/partition-trouble.ts';
 import type { TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
 import { itemError, reportItems } from './items.ts';
 import { EXIT, UsageError, type VerbContext } from './verb.ts';

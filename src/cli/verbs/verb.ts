@@ -1,10 +1,10 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { BrokerError, KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { ZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+import { BrokerError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { ZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { describeFailure } from '../failure.ts';
-import { JavaError } from '../java-error.ts';
+import { describeFailure } from '../common/failure.ts';
+import { JavaError } from '../java/java-error.ts';
 import { Output } from './output.ts';
 
 /** The exit codes of all verbs. */

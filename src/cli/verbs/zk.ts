@@ -1,10 +1,10 @@
-import { parseConnectString } from '../../clients/zookeeper/connect-string.ts';
+import { parseConnectString } from '../../clients/zookeeper/core/connect-string.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import { parseMonitor, parseServer } from '../../clients/zookeeper/four-letter-answers.ts';
 import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import { deleteSubtree, visitSubtree } from '../../clients/zookeeper/subtree.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
-import { securityOfVerb } from '../zookeeper-access.ts';
+import { securityOfVerb } from '../common/zookeeper-access.ts';
 import { clientEnv } from './connection.ts';
 import { type CommonFlags, EXIT, UsageError, type VerbContext } from './verb.ts';
 

@@ -1,15 +1,15 @@
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import type { ArgValues } from '../argparse/parse-args.ts';
-import { consumerOptionsFor, loadProperties } from '../client-settings.ts';
+import { logLine } from '../common/log-line.ts';
 import { interruption } from '../console/interruption.ts';
-import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import { logLine } from '../log-line.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
+import { consumerOptionsFor, loadProperties } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { createEvents, type Events } from './events.ts';
 
 const LOGGER = 'org.apache.kafka.tools.VerifiableConsumer';

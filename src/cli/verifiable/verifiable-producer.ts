@@ -4,13 +4,13 @@ import type { Sendable } from '../../clients/kafka/producer/producer-options.ts'
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import type { ArgValues } from '../argparse/parse-args.ts';
-import { loadProperties, producerOptionsFor } from '../client-settings.ts';
+import { closeProducer, orAborted } from '../common/sending.ts';
 import { interruption } from '../console/interruption.ts';
-import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import { ThroughputThrottler } from '../perf/throughput-throttler.ts';
-import { closeProducer, orAborted } from '../sending.ts';
+import { loadProperties, producerOptionsFor } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { createEvents } from './events.ts';
 
 /** After so many records in one go, answers get their turn. */

@@ -8,7 +8,7 @@ import {
   setQuota,
   visitSubtree,
 } from '../../clients/index.ts';
-import { SERVER_VERSION } from '../../zookeeper/server/version.ts';
+import { SERVER_VERSION } from '../../zookeeper/server/admin/version.ts';
 import { parseAcl, permissionText } from './acl-text.ts';
 import { type Command, flag, parseJavaInt, valued, versionOf, wordAt } from './command.ts';
 import type { CommandLine } from './command-line.ts';

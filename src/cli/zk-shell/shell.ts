@@ -1,5 +1,5 @@
 import { type SessionEvent, type WatchEvent, ZooKeeperClient, ZooKeeperError } from '../../clients/index.ts';
-import type { ZooKeeperSecurity } from '../../clients/zookeeper/security.ts';
+import type { ZooKeeperSecurity } from '../../clients/zookeeper/core/security.ts';
 import type { Env } from '../../env/env.ts';
 import { accessCommands } from './access-commands.ts';
 import { type Command, type Output, usageOf } from './command.ts';

@@ -1,6 +1,6 @@
 import { hex } from '../../base/hex.ts';
+import { javaDate } from '../../base/java-date.ts';
 import type { NodeData } from '../../clients/index.ts';
-import { javaDate } from '../../zookeeper/server/java-date.ts';
 
 type Stat = NodeData['stat'];
 

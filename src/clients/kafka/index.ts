@@ -1,14 +1,14 @@
 /** The clients of a Kafka cluster. What runs in this process without further ado is made by the `create` functions. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { Admin, type AdminOptions } from './admin/admin.ts';
-import { ZooKeeperConsumer, type ZooKeeperConsumerOptions } from './classic/zookeeper-consumer.ts';
-import { ZooKeeperProducer, type ZooKeeperProducerOptions } from './classic/zookeeper-producer.ts';
 import { Consumer } from './consumer/consumer.ts';
-import type { ConsumerOptions } from './consumer/consumer-options.ts';
+import type { ConsumerOptions } from './consumer/state/consumer-options.ts';
 import { Producer } from './producer/producer.ts';
 import type { ProducerOptions, Sendable } from './producer/producer-options.ts';
 import { ShareConsumer } from './share/share-consumer.ts';
 import type { ShareConsumerOptions } from './share/share-options.ts';
+import { ZooKeeperConsumer, type ZooKeeperConsumerOptions } from './zookeeper-based/zookeeper-consumer.ts';
+import { ZooKeeperProducer, type ZooKeeperProducerOptions } from './zookeeper-based/zookeeper-producer.ts';
 
 export { ConfigError } from '../../base/config-keys/config-error.ts';
 export { createNodeEnv } from '../../env/node/create-node-env.ts';
@@ -23,7 +23,6 @@ export type {
 } from './admin/acls.ts';
 export type { AdminOptions } from './admin/admin.ts';
 export { Admin } from './admin/admin.ts';
-export type { CallOptions } from './admin/call-options.ts';
 export type {
   ClusterBroker,
   ClusterDescription,
@@ -151,14 +150,23 @@ export type {
   TransactionDescription,
   TransactionListing,
 } from './admin/transactions.ts';
-export type { ClassicSessionOptions } from './classic/classic-session.ts';
-export type { ClassicMessage, MessageStream } from './classic/message-stream.ts';
-export type { ZooKeeperConsumerOptions } from './classic/zookeeper-consumer.ts';
-export { ZooKeeperConsumer } from './classic/zookeeper-consumer.ts';
-export type { ClassicRecord, ClassicReport, ZooKeeperProducerOptions } from './classic/zookeeper-producer.ts';
-export { ZooKeeperProducer } from './classic/zookeeper-producer.ts';
 export type { BrokerNode, PartitionInfo, TopicInfo, TopicPartition } from './cluster/cluster-metadata.ts';
 export type { ClusterOptions } from './cluster/cluster-options.ts';
+export type { CallOptions } from './common/call-options.ts';
+export type { ClientErrorCode } from './common/kafka-error.ts';
+export { BrokerError, isKafkaError, isRetriable, KafkaError } from './common/kafka-error.ts';
+export type {
+  AsyncDeserializer,
+  AsyncSerde,
+  AsyncSerializer,
+  DeserializeContext,
+  Deserializer,
+  Serde,
+  SerdeContext,
+  SerializeContext,
+  Serializer,
+} from './common/serde.ts';
+export { bytesSerde, float64Serde, int32Serde, int64Serde, jsonSerde, stringSerde } from './common/serde.ts';
 export type { AdminConfig } from './config/admin-config.ts';
 export type { ClientConfig, ClientProperties, ConfigNote } from './config/client-config.ts';
 export type { ConsumerConfig } from './config/consumer-config.ts';
@@ -166,37 +174,6 @@ export type { ProducerConfig } from './config/producer-config.ts';
 export type { CloseOptions as ConsumerCloseOptions } from './consumer/close-options.ts';
 export type { PollOptions } from './consumer/consumer.ts';
 export { Consumer } from './consumer/consumer.ts';
-export type { ConsumerMetrics, PartitionMetrics } from './consumer/consumer-metrics.ts';
-export type {
-  CommittedPosition,
-  FoundOffset,
-  GroupMetadata,
-  OffsetToCommit,
-} from './consumer/consumer-offsets.ts';
-export type {
-  ConsumerOptions,
-  IsolationLevel,
-  OffsetReset,
-  RebalanceListener,
-} from './consumer/consumer-options.ts';
-export type {
-  ConsumerBatch,
-  ConsumerRecord,
-  ConsumerRecordHeader,
-  ReceivedBatch,
-  ReceivedRecord,
-  UnparsableAction,
-  UnparsablePolicy,
-  UnparsedRecord,
-} from './consumer/consumer-record.ts';
-export { headerOf } from './consumer/consumer-record.ts';
-export type {
-  CommitTrace,
-  ConsumerTraceAttributes,
-  ProcessTrace,
-  RebalanceTrace,
-  ReceiveTrace,
-} from './consumer/consumer-traces.ts';
 export type {
   AssignablePartition,
   Assignor,
@@ -206,10 +183,41 @@ export type {
   RebalanceProtocol,
 } from './consumer/group/assignors/assignor.ts';
 export type { AssignorName } from './consumer/group/assignors/known-assignors.ts';
-export type { HeartbeatListener, HeartbeatSilence } from './consumer/group/heartbeat-listener.ts';
 export type { PauseOptions } from './consumer/pauses.ts';
-export { SubscriptionPattern } from './consumer/subscription-pattern.ts';
-export { deadLetters } from './handlers/dead-letters.ts';
+export type { ConsumerMetrics, PartitionMetrics } from './consumer/state/consumer-metrics.ts';
+export type {
+  CommittedPosition,
+  FoundOffset,
+  GroupMetadata,
+  OffsetToCommit,
+} from './consumer/state/consumer-offsets.ts';
+export type {
+  ConsumerOptions,
+  IsolationLevel,
+  OffsetReset,
+  RebalanceListener,
+} from './consumer/state/consumer-options.ts';
+export type {
+  ConsumerBatch,
+  ConsumerRecord,
+  ConsumerRecordHeader,
+  ReceivedBatch,
+  ReceivedRecord,
+  UnparsableAction,
+  UnparsablePolicy,
+  UnparsedRecord,
+} from './consumer/state/consumer-record.ts';
+export { headerOf } from './consumer/state/consumer-record.ts';
+export type {
+  CommitTrace,
+  ConsumerTraceAttributes,
+  ProcessTrace,
+  RebalanceTrace,
+  ReceiveTrace,
+} from './consumer/state/consumer-traces.ts';
+export type { HeartbeatListener, HeartbeatSilence } from './consumer/state/heartbeat-listener.ts';
+export { SubscriptionPattern } from './consumer/state/subscription-pattern.ts';
+export { deadLetters } from './dead-letters.ts';
 export type {
   BatchHandler,
   BatchOptions,
@@ -226,8 +234,6 @@ export type {
   TransformHandler,
   TransformOptions,
 } from './handlers/handler-types.ts';
-export type { ClientErrorCode } from './kafka-error.ts';
-export { BrokerError, isKafkaError, isRetriable, KafkaError } from './kafka-error.ts';
 export { AuthenticationError, type AuthenticationErrorCode } from './network/authentication-error.ts';
 export type { NetworkErrorKind } from './network/network-error.ts';
 export { NetworkError } from './network/network-error.ts';
@@ -235,33 +241,26 @@ export { parseAdminConfig, parseConsumerConfig, parseProducerConfig } from './no
 export type { ProducerInterceptor } from './producer/interceptors.ts';
 export type { PartitionChoice, Partitioner, PartitionerName } from './producer/partitioners.ts';
 export { partitionOfKey } from './producer/partitioners.ts';
-export type { HeaderInput, HeadersInput, HeaderValue, RecordMetadata } from './producer/prepared-record.ts';
 export type { CloseOptions, SendOptions } from './producer/producer.ts';
 export { Producer } from './producer/producer.ts';
 export type { ProducerMetricsSnapshot } from './producer/producer-metrics.ts';
 export type { ProducerOptions, Sendable } from './producer/producer-options.ts';
-export type { ProducerRecord } from './producer/producer-record.ts';
 export type { SendTrace, TraceAttributes } from './producer/send-trace.ts';
 export { SEND_CHANNEL } from './producer/send-trace.ts';
-export type { GroupMembership, TransactionOffset } from './producer/transaction-offsets.ts';
+export type {
+  HeaderInput,
+  HeadersInput,
+  HeaderValue,
+  RecordMetadata,
+} from './producer/state/prepared-record.ts';
+export type { ProducerRecord } from './producer/state/producer-record.ts';
+export type { GroupMembership, TransactionOffset } from './producer/state/transaction-offsets.ts';
 export type { SecurityConfig } from './security/security-config.ts';
 export type {
   ClientSecurity,
   OAuthBearerToken,
   SaslOptions,
 } from './security/security-options.ts';
-export type {
-  AsyncDeserializer,
-  AsyncSerde,
-  AsyncSerializer,
-  DeserializeContext,
-  Deserializer,
-  Serde,
-  SerdeContext,
-  SerializeContext,
-  Serializer,
-} from './serde.ts';
-export { bytesSerde, float64Serde, int32Serde, int64Serde, jsonSerde, stringSerde } from './serde.ts';
 export type { AcknowledgeType } from './share/acknowledge-type.ts';
 export type { RecordPosition } from './share/leases.ts';
 export type { ShareCommitOptions, ShareConsumerMetrics, SharePollOptions } from './share/share-consumer.ts';
@@ -270,6 +269,16 @@ export type { AcknowledgementResult, ShareConsumerOptions } from './share/share-
 export type { AcknowledgeTrace, AcquireTrace, ShareTraceAttributes } from './share/share-traces.ts';
 export { type Tracing, traceWithOpenTelemetry } from './tracing/open-telemetry.ts';
 export type { OpenTelemetryApi } from './tracing/open-telemetry-api.ts';
+export type { ClassicSessionOptions } from './zookeeper-based/classic-session.ts';
+export type { ClassicMessage, MessageStream } from './zookeeper-based/message-stream.ts';
+export type { ZooKeeperConsumerOptions } from './zookeeper-based/zookeeper-consumer.ts';
+export { ZooKeeperConsumer } from './zookeeper-based/zookeeper-consumer.ts';
+export type {
+  ClassicRecord,
+  ClassicReport,
+  ZooKeeperProducerOptions,
+} from './zookeeper-based/zookeeper-producer.ts';
+export { ZooKeeperProducer } from './zookeeper-based/zookeeper-producer.ts';
 
 /** An admin client of this process. It connects with its first call. */
 export function createAdmin(options: AdminOptions): Admin {

@@ -4,8 +4,8 @@ import {
   DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
   decompress,
 } from '../../wire/kafka/records/compression.ts';
-import { CompressionTypes } from './constants.ts';
 import type { CompressionCodecsTable } from './types/common.ts';
+import { CompressionTypes } from './types/constants.ts';
 
 /** A codec in the form that kafkajs's have. */
 function codecOf(type: Exclude<CompressionTypes, 0>) {

@@ -1,7 +1,7 @@
 import type { Env } from '../../env/env.ts';
 import type { Connection, ConnectOptions, Net } from '../../env/net.ts';
-import { KafkaJSNonRetriableError } from './errors.ts';
 import type { KafkaConfig } from './types/common.ts';
+import { KafkaJSNonRetriableError } from './types/errors.ts';
 
 /** What a `Kafka` has of a real process besides its environment. A simulated machine has none of it. */
 export interface KafkaHost {

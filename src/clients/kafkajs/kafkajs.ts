@@ -3,16 +3,18 @@ import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { connectForeignSocket } from '../../env/node/foreign-socket.ts';
 import { environmentVariable, nodeConsole } from '../../env/node/node-console.ts';
 import { nodeRandom } from '../../env/node/node-random.ts';
-import { cooperativeSticky } from './cooperative-assigner.ts';
+import { cooperativeSticky } from './common/cooperative-assigner.ts';
+import { createPartitioners } from './common/partitioners.ts';
+import { roundRobin } from './common/round-robin-assigner.ts';
 import { CompatKafka } from './kafka.ts';
 import { jsonLines } from './logger.ts';
-import { createPartitioners } from './partitioners.ts';
-import { roundRobin } from './round-robin-assigner.ts';
 import type { KafkaConfig } from './types/common.ts';
 import type { PartitionAssigner } from './types/consumer.ts';
 
-export { AssignerProtocol } from './assigner-protocol.ts';
 export { CompressionCodecs } from './codecs.ts';
+export { AssignerProtocol } from './common/assigner-protocol.ts';
+export type * from './types/admin.ts';
+export type * from './types/common.ts';
 export {
   AclOperationTypes,
   AclPermissionTypes,
@@ -22,11 +24,9 @@ export {
   ConfigSource,
   logLevel,
   ResourcePatternTypes,
-} from './constants.ts';
-export * from './errors.ts';
-export type * from './types/admin.ts';
-export type * from './types/common.ts';
+} from './types/constants.ts';
 export type * from './types/consumer.ts';
+export * from './types/errors.ts';
 export type * from './types/groups.ts';
 export type * from './types/logging.ts';
 export type * from './types/producer.ts';

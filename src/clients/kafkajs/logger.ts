@@ -1,6 +1,6 @@
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
-import { logLevel } from './constants.ts';
+import { logLevel } from './types/constants.ts';
 import type { Logger, logCreator } from './types/logging.ts';
 
 /**

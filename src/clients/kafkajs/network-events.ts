@@ -1,5 +1,5 @@
 import type { RequestObserver } from '../kafka/network/request-observer.ts';
-import type { Instrumentation } from './instrumentation.ts';
+import type { Instrumentation } from './common/instrumentation.ts';
 
 interface NetworkEvents {
   readonly [key: string]: string;

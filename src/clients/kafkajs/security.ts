@@ -1,6 +1,6 @@
 /** `ssl` and `sasl` of kafkajs, with its errors in its words. */
 import type { Env } from '../../env/env.ts';
-import type { ClientLogin } from '../../security/sasl/exchange.ts';
+import type { ClientLogin } from '../../security/sasl/common/exchange.ts';
 import { bearerClient, tokenProblem } from '../../security/sasl/oauth/bearer.ts';
 import { plainLogin } from '../../security/sasl/plain.ts';
 import { scramLogin } from '../../security/sasl/scram.ts';
@@ -9,9 +9,9 @@ import type { LeadingLogin, SaslExchange } from '../kafka/network/broker-securit
 import { runExchange } from '../kafka/network/sasl-session.ts';
 import type { SecurityConfig } from '../kafka/security/security-config.ts';
 import { tlsOf } from '../kafka/security/typed-security.ts';
-import { toKafkaJSError } from './error-types.ts';
-import { KafkaJSSASLAuthenticationError } from './errors.ts';
+import { toKafkaJSError } from './common/error-types.ts';
 import type { KafkaConfig } from './types/common.ts';
+import { KafkaJSSASLAuthenticationError } from './types/errors.ts';
 import type { Logger } from './types/logging.ts';
 import type { Mechanism, OauthbearerProviderResponse, SaslAuthenticateArgs } from './types/sasl.ts';
 

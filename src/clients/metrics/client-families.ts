@@ -1,9 +1,9 @@
 /** The names that jmx_exporter without rules gives the MBeans of Java's clients: domain, type, attribute. */
 import type { Sample } from '../../metrics/families.ts';
-import type { ConsumerMetrics, PartitionMetrics } from '../kafka/consumer/consumer-metrics.ts';
+import type { ConsumerMetrics, PartitionMetrics } from '../kafka/consumer/state/consumer-metrics.ts';
 import type { ProducerMetricsSnapshot } from '../kafka/producer/producer-metrics.ts';
 import type { ShareConsumerMetrics } from '../kafka/share/share-consumer.ts';
-import type { ZooKeeperClientMetrics } from '../zookeeper/session-counts.ts';
+import type { ZooKeeperClientMetrics } from '../zookeeper/core/session-counts.ts';
 
 /** A family, and how its values come of what a client tells. Names that end in `_total` are counters. */
 export type ClientFamily<M> = readonly [name: string, help: string, read: (metrics: M) => number | Sample[]];

@@ -4,8 +4,8 @@ import type { MetricFamily, MetricSource, Sample } from '../../metrics/families.
 import { Consumer } from '../kafka/consumer/consumer.ts';
 import { Producer } from '../kafka/producer/producer.ts';
 import { ShareConsumer } from '../kafka/share/share-consumer.ts';
-import { measuredConsumers, measuredProducers } from '../kafkajs/measured.ts';
-import { ZooKeeperClient } from '../zookeeper/zookeeper-client.ts';
+import { measuredConsumers, measuredProducers } from '../kafkajs/common/measured.ts';
+import { ZooKeeperClient } from '../zookeeper/core/zookeeper-client.ts';
 import {
   type ClientFamily,
   OF_CONSUMERS,

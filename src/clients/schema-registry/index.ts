@@ -4,10 +4,10 @@ import type { SchemaRegistryOptions } from './options.ts';
 import { SchemaRegistry } from './schema-registry.ts';
 
 export type { SslOptions } from '../../security/tls/ssl-options.ts';
-export type { SchemaDefinition, SchemaReference, SchemaType, SubjectVersion } from './definitions.ts';
+export type { SchemaDefinition, SchemaReference, SchemaType, SubjectVersion } from './common/definitions.ts';
+export type { SchemaRegistryErrorCode } from './common/registry-error.ts';
+export { SchemaRegistryError } from './common/registry-error.ts';
 export type { SchemaRegistryOptions } from './options.ts';
-export type { SchemaRegistryErrorCode } from './registry-error.ts';
-export { SchemaRegistryError } from './registry-error.ts';
 export type { Decoded, DecodedJson, DecodeOptions, EncodeOptions, Schema } from './schema.ts';
 export type { SchemaChoice } from './schema-registry.ts';
 export { SchemaRegistry } from './schema-registry.ts';

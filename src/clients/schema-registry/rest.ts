@@ -7,9 +7,9 @@ import type { Env } from '../../env/env.ts';
 import { TlsError, tlsContext } from '../../env/tls.ts';
 import type { HttpAnswer } from '../../http/http-answer.ts';
 import { exchange, type Route } from '../../http/http-client.ts';
-import { isObject } from './definitions.ts';
+import { isObject } from './common/definitions.ts';
+import { reasonOf, SchemaRegistryError, type SchemaRegistryErrorCode } from './common/registry-error.ts';
 import { fitsHeader, invalid, type Settings } from './options.ts';
-import { reasonOf, SchemaRegistryError, type SchemaRegistryErrorCode } from './registry-error.ts';
 
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
 /** Records that name a thousand ids must not open a thousand connections. */

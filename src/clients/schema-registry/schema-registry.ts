@@ -12,10 +12,10 @@ import {
   type SubjectVersion,
   schemaIn,
   versionIn,
-} from './definitions.ts';
-import type { Compile, Format, Source } from './format.ts';
+} from './common/definitions.ts';
+import type { Compile, Format, Source } from './common/format.ts';
+import { failure } from './common/registry-error.ts';
 import { invalid, type SchemaRegistryOptions, settingsOf } from './options.ts';
-import { failure } from './registry-error.ts';
 import { Rest } from './rest.ts';
 import { type Decoded, type DecodedJson, type DecodeOptions, type EncodeOptions, Schema } from './schema.ts';
 import { idNamedBy } from './wire-format.ts';

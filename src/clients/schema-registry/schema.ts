@@ -1,8 +1,8 @@
 import type { ByteReader } from '../../base/byte-reader.ts';
 import type { ByteWriter } from '../../base/byte-writer.ts';
-import type { SchemaReference, SchemaType, StoredSchema } from './definitions.ts';
-import type { Format } from './format.ts';
-import { failure } from './registry-error.ts';
+import type { SchemaReference, SchemaType, StoredSchema } from './common/definitions.ts';
+import type { Format } from './common/format.ts';
+import { failure } from './common/registry-error.ts';
 import { readerBehindHead, schemaIdOf, writerBehindHead } from './wire-format.ts';
 
 export interface EncodeOptions {

@@ -1,6 +1,6 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
-import { SchemaRegistryError } from './registry-error.ts';
+import { SchemaRegistryError } from './common/registry-error.ts';
 
 /** A zero, and the id in four bytes. */
 const HEAD_BYTES = 5;

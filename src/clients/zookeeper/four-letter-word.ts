@@ -1,6 +1,6 @@
 import type { Env } from '../../env/env.ts';
 import { TlsError } from '../../env/tls.ts';
-import { openConnection, type ZooKeeperSecurity } from './security.ts';
+import { openConnection, type ZooKeeperSecurity } from './core/security.ts';
 
 const LIMIT_MS = 5000;
 /** How a port with TLS begins its answer to what is none. */

@@ -1,15 +1,15 @@
 /** `streamkeeper/zookeeper-client`: the client of a ZooKeeper ensemble and the recipes built upon it. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import type { ZooKeeperClientOptions } from './client-options.ts';
-import type { ZooKeeperSecurity } from './security.ts';
+import type { ZooKeeperClientOptions } from './core/client-options.ts';
+import type { ZooKeeperSecurity } from './core/security.ts';
+import { ZooKeeperClient } from './core/zookeeper-client.ts';
 import { keepSessions, type SessionsOptions, type SessionWork } from './sessions.ts';
-import { ZooKeeperClient } from './zookeeper-client.ts';
 
 export type { SslOptions } from '../../security/tls/ssl-options.ts';
 export type { ACL as NodeAcl } from '../../wire/zookeeper/data.ts';
-export type { DataInput } from './arguments.ts';
-export type { ZooKeeperClientOptions } from './client-options.ts';
-export { ConnectStringError } from './connect-string.ts';
+export type { DataInput } from './core/arguments.ts';
+export type { ZooKeeperClientOptions } from './core/client-options.ts';
+export { ConnectStringError } from './core/connect-string.ts';
 export type {
   CreateModeName,
   CreateOptions,
@@ -17,8 +17,18 @@ export type {
   MultiOperationResult,
   MultiReadOperation,
   MultiReadResult,
-} from './multi-operations.ts';
-export { OPEN_ACL } from './multi-operations.ts';
+} from './core/multi-operations.ts';
+export { OPEN_ACL } from './core/multi-operations.ts';
+export { createProtected, deleteForSure, withRetries } from './core/retry.ts';
+export type { ZooKeeperSecurity } from './core/security.ts';
+export type { Auth, SessionEvent, SessionState } from './core/session.ts';
+export type { Watch, WatchEvent, WatchEventType, WatcherTypeName } from './core/watches.ts';
+export type {
+  NodeData,
+  ZooKeeperOperations,
+} from './core/zookeeper-client.ts';
+export { ZooKeeperClient } from './core/zookeeper-client.ts';
+export { isZooKeeperError, ZooKeeperError } from './core/zookeeper-error.ts';
 export type { Quota, QuotaLimits, StatsTrack } from './quotas.ts';
 export { deleteQuota, getQuota, QuotaConflictError, setQuota } from './quotas.ts';
 export { Barrier } from './recipes/barrier.ts';
@@ -47,19 +57,9 @@ export type { SetPartitionerOptions } from './recipes/set-partitioner.ts';
 export { SetPartitioner } from './recipes/set-partitioner.ts';
 export { TreeCache } from './recipes/tree-cache.ts';
 export type { TakenItem } from './recipes/work-items.ts';
-export { createProtected, deleteForSure, withRetries } from './retry.ts';
-export type { ZooKeeperSecurity } from './security.ts';
-export type { Auth, SessionEvent, SessionState } from './session.ts';
 export type { SessionsOptions, SessionWork } from './sessions.ts';
 export { keepSessions } from './sessions.ts';
 export { deleteSubtree, listSubtree, visitSubtree } from './subtree.ts';
-export type { Watch, WatchEvent, WatchEventType, WatcherTypeName } from './watches.ts';
-export type {
-  NodeData,
-  ZooKeeperOperations,
-} from './zookeeper-client.ts';
-export { ZooKeeperClient } from './zookeeper-client.ts';
-export { isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
 
 /**
  * For the option `security`: reads what the properties of Java's client name, such as `zookeeper.client.secure`,
@@ -81,4 +81,4 @@ export function connectZooKeeper(options: ZooKeeperClientOptions): Promise<ZooKe
 export function withSessions(options: SessionsOptions, work: SessionWork): Promise<void> {
   return keepSessions(createNodeEnv({ logLevel: 'warn' }), options, work);
 }
-export type { ZooKeeperClientMetrics } from './session-counts.ts';
+export type { ZooKeeperClientMetrics } from './core/session-counts.ts';

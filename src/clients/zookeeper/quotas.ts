@@ -8,9 +8,9 @@ import {
   type StatsTrack,
   usagePath,
 } from '../../wire/zookeeper/quota.ts';
+import type { ZooKeeperClient } from './core/zookeeper-client.ts';
+import { isZooKeeperError } from './core/zookeeper-error.ts';
 import { visitSubtree } from './subtree.ts';
-import type { ZooKeeperClient } from './zookeeper-client.ts';
-import { isZooKeeperError } from './zookeeper-error.ts';
 
 export type { StatsTrack } from '../../wire/zookeeper/quota.ts';
 

@@ -4,7 +4,7 @@ import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
 import { statAsync } from '../../env/off-thread.ts';
 import { TlsError } from '../../env/tls.ts';
-import type { UserAndPassword } from '../../security/sasl/exchange.ts';
+import type { UserAndPassword } from '../../security/sasl/common/exchange.ts';
 import { JAAS_FILE_PROPERTY, readJaasFile } from '../../security/sasl/jaas/jaas-file.ts';
 import { userAndPasswordOf } from '../../security/sasl/jaas/login-modules.ts';
 import { withJdkSettings } from '../../security/tls/jdk-settings.ts';
@@ -16,7 +16,7 @@ import {
   hostOrAddressHandshake,
   loginOf,
   type ZooKeeperSecurity,
-} from './security.ts';
+} from './core/security.ts';
 
 type Properties = ReadonlyMap<string, string>;
 

@@ -2,12 +2,12 @@ import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { pause } from '../../base/pause.ts';
 import { watchfulSignal } from '../../base/watchful-signal.ts';
 import type { Env } from '../../env/env.ts';
-import type { ZooKeeperClientOptions } from './client-options.ts';
+import type { ZooKeeperClientOptions } from './core/client-options.ts';
+import { isRetriable, withQuorum } from './core/retry.ts';
+import { SessionTrust } from './core/session-trust.ts';
+import { ZooKeeperClient } from './core/zookeeper-client.ts';
+import { endsSession, isZooKeeperError, ZooKeeperError } from './core/zookeeper-error.ts';
 import { RecipeError } from './recipes/recipe-error.ts';
-import { isRetriable, withQuorum } from './retry.ts';
-import { SessionTrust } from './session-trust.ts';
-import { ZooKeeperClient } from './zookeeper-client.ts';
-import { endsSession, isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
 
 export interface SessionsOptions
   extends Omit<ZooKeeperClientOptions, 'session' | 'readOnly' | 'connectTimeoutMs'> {

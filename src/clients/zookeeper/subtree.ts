@@ -1,5 +1,5 @@
-import type { ZooKeeperClient } from './zookeeper-client.ts';
-import { isZooKeeperError } from './zookeeper-error.ts';
+import type { ZooKeeperClient } from './core/zookeeper-client.ts';
+import { isZooKeeperError } from './core/zookeeper-error.ts';
 
 /** Requests that a walk or a removal has under way at a time. */
 const PIPELINE = 10;

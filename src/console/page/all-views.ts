@@ -5,7 +5,7 @@ import { overviewViews } from './areas/overview/views.ts';
 import { topicView } from './areas/topics/topic.tsx';
 import { topicsView } from './areas/topics/topics.tsx';
 import { znodesView } from './areas/znodes/znodes.tsx';
-import type { View } from './view.ts';
+import type { View } from './common/view.ts';
 
 /** In the order of the menu. */
 export const allViews: readonly View[] = [

@@ -1,8 +1,8 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { useRead } from './common/hooks.ts';
+import { language, setLanguage, texts } from './common/language.ts';
+import { currentToken, keepToken, TOKEN_REFUSED } from './common/token.ts';
 import { Frame } from './frame.tsx';
-import { useRead } from './hooks.ts';
-import { language, setLanguage, texts } from './language.ts';
-import { currentToken, keepToken, TOKEN_REFUSED } from './token.ts';
 import { Field } from './ui/forms.tsx';
 import { Loaded } from './ui/notices.tsx';
 

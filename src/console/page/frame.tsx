@@ -1,14 +1,14 @@
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks';
 import type { About } from '../api/about.ts';
-import { type Address, href, useAddress } from './address.ts';
 import { allViews } from './all-views.ts';
-import { failureOf } from './calls.ts';
-import { AboutContext } from './hooks.ts';
-import { texts } from './language.ts';
+import { type Address, href, useAddress } from './common/address.ts';
+import { failureOf } from './common/calls.ts';
+import { AboutContext } from './common/hooks.ts';
+import { texts } from './common/language.ts';
+import type { View } from './common/view.ts';
 import { currentTheme, setTheme, THEMES } from './theme.ts';
 import { Heading } from './ui/layout.tsx';
 import { Trouble } from './ui/notices.tsx';
-import type { View } from './view.ts';
 
 const t = texts({
   otherLanguage: ['中文', 'English'],

@@ -1,7 +1,7 @@
 import { render } from 'preact';
 import { App } from './app.tsx';
+import { takeTokenFromAddress } from './common/token.ts';
 import { showTheme } from './theme.ts';
-import { takeTokenFromAddress } from './token.ts';
 
 takeTokenFromAddress();
 // A new address pasted into a tab that shows the console loads no page.

@@ -7,7 +7,7 @@ import { overviewHandlers } from './areas/overview.ts';
 import { recordsHandlers } from './areas/records.ts';
 import { topicHandlers } from './areas/topics.ts';
 import { znodeHandlers } from './areas/znodes.ts';
-import type { AreaParts, Handlers } from './handlers.ts';
+import type { AreaParts, Handlers } from './common/handlers.ts';
 
 export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
   return {

@@ -5,13 +5,13 @@ import type { HttpRequest, HttpResponse } from '../../http/http-server.ts';
 import { allCalls } from '../api/all-calls.ts';
 import type { Call, Calls } from '../api/call.ts';
 import { allHandlers } from './all-handlers.ts';
-import { Clusters } from './clusters.ts';
-import { ConsoleError, failureOf, told } from './console-error.ts';
-import type { ConsoleOptions } from './console-options.ts';
+import { Clusters } from './common/clusters.ts';
+import { ConsoleError, failureOf, told } from './common/console-error.ts';
+import type { ConsoleOptions } from './common/console-options.ts';
+import type { AreaParts, Download } from './common/handlers.ts';
+import { parseInput } from './common/json-input.ts';
 import { Downloads } from './downloads.ts';
-import type { AreaParts, Download } from './handlers.ts';
 import { json } from './json-answer.ts';
-import { parseInput } from './json-input.ts';
 
 /** A record or a node of some megabytes, in Base64. */
 const MOST_BODY_BYTES = 16 * 1024 * 1024;

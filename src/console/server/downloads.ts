@@ -1,7 +1,7 @@
 import type { Env } from '../../env/env.ts';
 import type { HttpResponse } from '../../http/http-server.ts';
-import { ConsoleError } from './console-error.ts';
-import type { Download } from './handlers.ts';
+import { ConsoleError } from './common/console-error.ts';
+import type { Download } from './common/handlers.ts';
 
 const GOOD_FOR_MS = 60_000;
 const MOST_WAITING = 16;

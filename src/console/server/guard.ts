@@ -2,7 +2,7 @@ import { isLoopback } from '../../base/loopback.ts';
 import type { Env } from '../../env/env.ts';
 import { hasBearerToken } from '../../http/bearer-token.ts';
 import type { HttpRequest } from '../../http/http-server.ts';
-import { ConsoleError } from './console-error.ts';
+import { ConsoleError } from './common/console-error.ts';
 
 /** Not 8080, which users' own programs and ZooKeeper's AdminServer take. */
 export const DEFAULT_CONSOLE_PORT = 9480;

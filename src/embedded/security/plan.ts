@@ -1,8 +1,8 @@
 /** From the options of security to what they mean, or to a `StartError` before anything is started. */
 import { closestWord } from '../../base/closest-word.ts';
 import { shortened } from '../../base/shortened.ts';
-import { internalTopics, type StoredAcl, storedAclOf } from '../../kafka/server/provision.ts';
-import { StartError } from '../start-error.ts';
+import { internalTopics, type StoredAcl, storedAclOf } from '../../kafka/server/startup/provision.ts';
+import { StartError } from '../common/start-error.ts';
 import type { InitialAcl, Mechanism, SecureProtocol, SecurityOptions } from './security-types.ts';
 
 export const ADMIN = 'admin';

@@ -1,10 +1,10 @@
 /** What earlier starts have put into ZooKeeper, as the mark of a secured data directory has it. It holds no secret. */
 import { parseJson } from '../../base/json.ts';
 import type { Disk } from '../../env/disk.ts';
-import { type StoredAcl, storedAclOf } from '../../kafka/server/provision.ts';
+import { type StoredAcl, storedAclOf } from '../../kafka/server/startup/provision.ts';
 import { textOfFile } from '../../storage/text-file.ts';
-import { markPath } from '../secured-mark.ts';
-import { StartError } from '../start-error.ts';
+import { markPath } from '../common/secured-mark.ts';
+import { StartError } from '../common/start-error.ts';
 import { USER_NAME } from './plan.ts';
 import { writePrivateFile } from './security-files.ts';
 

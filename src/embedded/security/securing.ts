@@ -1,12 +1,12 @@
 /** The part that security has in a start, step by step. To be imported late: it loads all that makes certificates. */
 import { join, resolve, sep } from 'node:path';
-import { handshakeOf, loginOf } from '../../clients/zookeeper/security.ts';
+import { handshakeOf, loginOf } from '../../clients/zookeeper/core/security.ts';
 import type { Env } from '../../env/env.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
 import type { BrokerOptions } from '../../kafka/server/broker.ts';
-import { changeAcls, type ProvisionParts, setScramPassword } from '../../kafka/server/provision.ts';
-import type { SecurityConfig } from '../../zookeeper/server/security/security-config.ts';
-import { StartError } from '../start-error.ts';
+import { changeAcls, type ProvisionParts, setScramPassword } from '../../kafka/server/startup/provision.ts';
+import type { SecurityConfig } from '../../zookeeper/server/config/security-config.ts';
+import { StartError } from '../common/start-error.ts';
 import { ADMIN, BROKER, listOf, type Plan, planOf, refuseUnknown } from './plan.ts';
 import { NOTHING_PROVIDED, type Provided, readProvided, writeProvided } from './provided.ts';
 import { certificateOf, metricsTokenOf, type Secrets, secretsFor, serverIdentity } from './secrets.ts';

@@ -8,7 +8,7 @@ import { pkcs12KeyStore, pkcs12TrustStore } from '../../security/tls/write-pkcs1
 import { propertyLine } from '../../storage/properties.ts';
 import { replaceFile } from '../../storage/replace-file.ts';
 import { textOfFile } from '../../storage/text-file.ts';
-import { StartError } from '../start-error.ts';
+import { StartError } from '../common/start-error.ts';
 import { metricsTokenOf, parseSecrets, type Secrets, type UserSecrets } from './secrets.ts';
 import type { ClusterSecurity, UserAccess } from './security-types.ts';
 import { quoted } from './user-access.ts';

@@ -1,8 +1,8 @@
 /** What secures the broker and ZooKeeper. */
 import type { TlsIdentity } from '../../env/tls.ts';
-import { ACL_AUTHORIZER } from '../../kafka/server/config/authorizer-config.ts';
-import type { SecurityConfig } from '../../zookeeper/server/security/security-config.ts';
-import { StartError } from '../start-error.ts';
+import { ACL_AUTHORIZER } from '../../kafka/config/authorizer-config.ts';
+import type { SecurityConfig } from '../../zookeeper/server/config/security-config.ts';
+import { StartError } from '../common/start-error.ts';
 import { ADMIN, BROKER } from './plan.ts';
 import { certificateOf, type Secrets } from './secrets.ts';
 import { jaasEntry, quoted } from './user-access.ts';

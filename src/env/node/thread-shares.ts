@@ -1,6 +1,6 @@
 import { resolve, sep } from 'node:path';
+import { Lanes } from '../../base/concurrency-limiter.ts';
 import { getOrPut } from '../../base/get-or-put.ts';
-import { Lanes } from '../../base/lanes.ts';
 
 /** Of libuv's pool, unless `UV_THREADPOOL_SIZE` says otherwise, as the launchers of the servers have it do. */
 const USUAL_THREADS = 4;

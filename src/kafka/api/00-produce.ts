@@ -17,9 +17,9 @@ import { isInternalTopic } from '../metadata/topic-name.ts';
 import type { PartitionAppend, PartitionAppended } from '../replica/delayed-produce.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { RecordsRejectedError, rejected } from '../replica/validate-records.ts';
-import { closeConnection, type Handler, handler, noResponse, type RequestContext } from './handler.ts';
-import { LeaderHints } from './leader-hints.ts';
-import type { TransactionGate } from './transaction-gate.ts';
+import { closeConnection, type Handler, handler, noResponse, type RequestContext } from './common/handler.ts';
+import { LeaderHints } from './common/leader-hints.ts';
+import type { TransactionGate } from './common/transaction-gate.ts';
 
 export interface ProduceDependencies {
   readonly replicas: Pick<ReplicaManager, 'append'>;

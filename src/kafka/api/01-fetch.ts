@@ -1,7 +1,7 @@
 import { getOrPut } from '../../base/get-or-put.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
-import { Pace } from '../../base/pace.ts';
 import type { Steps } from '../../base/steps.ts';
+import { Pace } from '../../base/time-slicer.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../wire/kafka/messages/01-fetch.ts';
@@ -11,14 +11,14 @@ import { UnsupportedCompressionError } from '../../wire/kafka/records/errors.ts'
 import type { LegacyMagic } from '../../wire/kafka/records/legacy.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import { may, mayOnCluster } from '../authorizer/access.ts';
-import type { ReadIsolation } from '../log/log-types.ts';
+import type { ReadIsolation } from '../log/common/log-types.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type FetchParams, failedFetch, type PartitionFetched } from '../replica/fetch.ts';
 import type { FetchContext, FetchSessions, SessionPartition } from '../replica/fetch-session.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicSettings } from '../replica/topic-settings.ts';
-import { type Handler, handler, type RequestContext } from './handler.ts';
-import { LeaderHints } from './leader-hints.ts';
+import { type Handler, handler, type RequestContext } from './common/handler.ts';
+import { LeaderHints } from './common/leader-hints.ts';
 import { bodyBytes } from './quotas/body-bytes.ts';
 
 export interface FetchDependencies {

@@ -3,13 +3,13 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import { byAccess } from '../authorizer/access.ts';
-import { LogError } from '../log/log-error.ts';
-import { ListOffsetsTimestamp } from '../log/log-types.ts';
+import { LogError } from '../log/common/log-error.ts';
+import { ListOffsetsTimestamp } from '../log/common/log-types.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
-import { isRefused } from '../replica/partition.ts';
+import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import { type Handler, handler } from './handler.ts';
-import { refusedTopics } from './refused-topics.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { refusedTopics } from './common/refused-topics.ts';
 
 type Request = Infer<typeof ListOffsetsRequest>;
 type PartitionRequest = Request['topics'][number]['partitions'][number];

@@ -3,9 +3,9 @@ import { LeaderAndIsrRequest, LeaderAndIsrResponse } from '../../wire/kafka/mess
 import { mayOnCluster } from '../authorizer/access.ts';
 import { decodeLeaderAndIsr, encodeLeaderAndIsrResult } from '../metadata/command-codec.ts';
 import type { CommandResult, CommandTarget } from '../metadata/controller-commands.ts';
-import type { CommandOrder } from './command-order.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
-import { refusedCommand } from './refused-command.ts';
+import type { CommandOrder } from './common/command-order.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
+import { refusedCommand } from './common/refused-command.ts';
 
 /** LeaderAndIsr: the controller says what this broker leads and follows. */
 export function leaderAndIsrHandler({

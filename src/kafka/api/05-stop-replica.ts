@@ -3,9 +3,9 @@ import { StopReplicaRequest, StopReplicaResponse } from '../../wire/kafka/messag
 import { mayOnCluster } from '../authorizer/access.ts';
 import { decodeStopReplica, encodeStopReplicaResult } from '../metadata/command-codec.ts';
 import type { CommandTarget } from '../metadata/controller-commands.ts';
-import type { CommandOrder } from './command-order.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
-import { refusedCommand } from './refused-command.ts';
+import type { CommandOrder } from './common/command-order.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
+import { refusedCommand } from './common/refused-command.ts';
 
 /** StopReplica: the controller takes replicas from this broker, with or without their logs. */
 export function stopReplicaHandler({

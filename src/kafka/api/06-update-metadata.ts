@@ -6,8 +6,8 @@ import {
 import { mayOnCluster } from '../authorizer/access.ts';
 import { decodeUpdateMetadata } from '../metadata/command-codec.ts';
 import type { CommandTarget } from '../metadata/controller-commands.ts';
-import type { CommandOrder } from './command-order.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
+import type { CommandOrder } from './common/command-order.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 /** UpdateMetadata: the controller says which brokers live and how partitions stand, for clients to ask. */
 export function updateMetadataHandler({

@@ -5,7 +5,7 @@ import {
 } from '../../wire/kafka/messages/07-controlled-shutdown.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** ControlledShutdown: a broker that is about to stop asks the controller to move its leaderships away. */
 export function controlledShutdownHandler(parts: {

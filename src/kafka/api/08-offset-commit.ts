@@ -3,11 +3,11 @@ import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetCommitRequest, OffsetCommitResponse } from '../../wire/kafka/messages/08-offset-commit.ts';
 import { may } from '../authorizer/access.ts';
-import type { OffsetToCommit } from '../coordinator/group/results.ts';
-import { commitExisting } from './commit-existing.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
-import { refusedTopics } from './refused-topics.ts';
+import type { OffsetToCommit } from '../coordinator/group/state/results.ts';
+import { commitExisting } from './common/commit-existing.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { refusedTopics } from './common/refused-topics.ts';
 
 /** Where offsets of version 0 live: `/consumers/<group>/offsets/<topic>/<partition>` in ZooKeeper. */
 export interface ZooKeeperOffsetWriter {

@@ -9,9 +9,9 @@ import type {
   FetchingMember,
   OffsetFetchResult,
   TopicPartitions,
-} from '../coordinator/group/results.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler, type RequestContext } from './handler.ts';
+} from '../coordinator/group/state/results.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler, type RequestContext } from './common/handler.ts';
 
 /** Where offsets of version 0 live. */
 export interface ZooKeeperOffsetReader {

@@ -7,7 +7,7 @@ import { may, mayOnCluster } from '../authorizer/access.ts';
 import { parseShareKey, type ShareKey } from '../coordinator/share/state-requests.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import { shareGroupStateTopic } from '../metadata/topic-name.ts';
-import { type Handler, handler, type RequestContext } from './handler.ts';
+import { type Handler, handler, type RequestContext } from './common/handler.ts';
 
 /** Kinds of coordinators (`CoordinatorType`). */
 const GROUP = 0;

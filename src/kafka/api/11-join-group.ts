@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { JoinGroupRequest, JoinGroupResponse } from '../../wire/kafka/messages/11-join-group.ts';
 import { may } from '../authorizer/access.ts';
-import { joinError } from '../coordinator/group/results.ts';
-import { type GroupApi, javaHostText } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { joinError } from '../coordinator/group/state/results.ts';
+import { type GroupApi, javaHostText } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** JoinGroup: answered when the rebalance has all its members, or at once with an error. */
 export function joinGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {

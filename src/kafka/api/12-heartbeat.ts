@@ -1,8 +1,8 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { HeartbeatRequest, HeartbeatResponse } from '../../wire/kafka/messages/12-heartbeat.ts';
 import { may } from '../authorizer/access.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 export function heartbeatHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({

@@ -1,8 +1,8 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { LeaveGroupRequest, LeaveGroupResponse } from '../../wire/kafka/messages/13-leave-group.ts';
 import { may } from '../authorizer/access.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** LeaveGroup: one member before version 3, several since, static ones by their instance id too. */
 export function leaveGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {

@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { SyncGroupRequest, SyncGroupResponse } from '../../wire/kafka/messages/14-sync-group.ts';
 import { may } from '../authorizer/access.ts';
-import { syncError } from '../coordinator/group/results.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { syncError } from '../coordinator/group/state/results.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** SyncGroup: answered when the leader's assignment is committed. */
 export function syncGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {

@@ -4,10 +4,10 @@ import {
   DescribeGroupsResponse,
 } from '../../wire/kafka/messages/15-describe-groups.ts';
 import { type Asker, byAccess } from '../authorizer/access.ts';
-import type { DescribedGroup } from '../coordinator/group/results.ts';
-import { authorizedOperations } from './authorized-operations.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import type { DescribedGroup } from '../coordinator/group/state/results.ts';
+import { authorizedOperations } from './common/authorized-operations.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 export function describeGroupsHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({

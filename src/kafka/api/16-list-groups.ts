@@ -1,7 +1,7 @@
 import { ListGroupsRequest, ListGroupsResponse } from '../../wire/kafka/messages/16-list-groups.ts';
 import { may, mayOnCluster } from '../authorizer/access.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** ListGroups: the groups that this broker coordinates, by state (version 4) and type (version 5). */
 export function listGroupsHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {

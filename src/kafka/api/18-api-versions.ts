@@ -1,8 +1,8 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../wire/kafka/messages/18-api-versions.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
-import type { FinalizedFeatures } from './finalized-features.ts';
-import { type ConnectionInfo, type Handler, handler } from './handler.ts';
+import type { FinalizedFeatures } from './common/finalized-features.ts';
+import { type ConnectionInfo, type Handler, handler } from './common/handler.ts';
 
 /** What the table of handlers tells about itself. */
 export interface ServedVersions {

@@ -5,8 +5,8 @@ import { CreateTopicsRequest, CreateTopicsResponse } from '../../wire/kafka/mess
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import { may, mayOnCluster } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { type ApiError, apiError, isApiError, noError } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { type ApiError, apiError, isApiError, noError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import { mutationPermit } from './quotas/mutation-permit.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
 import { hasLeaders } from './topics/has-leaders.ts';

@@ -1,13 +1,13 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteRecordsRequest, DeleteRecordsResponse } from '../../wire/kafka/messages/21-delete-records.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { may } from '../authorizer/access.ts';
-import type { TopicPartition } from '../log/topic-partition.ts';
 import { isInternalTopic } from '../metadata/topic-name.ts';
 import type { PartitionDelete, PartitionDeleted } from '../replica/delayed-delete.ts';
-import { isRefused } from '../replica/partition.ts';
+import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** One partition of a request, with what becomes of it. */
 interface Entry extends PartitionDelete {

@@ -5,9 +5,9 @@ import {
 } from '../../wire/kafka/messages/22-init-producer-id.ts';
 import { type Asker, may, mayOnCluster, mayOnSome } from '../authorizer/access.ts';
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts';
-import { fencedAs } from './fenced-as.ts';
-import { type Handler, handler } from './handler.ts';
-import type { ProducerIdManager } from './producer-id-manager.ts';
+import { fencedAs } from './common/fenced-as.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { ProducerIdManager } from './common/producer-id-manager.ts';
 
 /** From here on clients know that another producer has taken their place. */
 const FENCED_VERSION = 4;

@@ -4,9 +4,9 @@ import {
   OffsetForLeaderEpochResponse,
 } from '../../wire/kafka/messages/23-offset-for-leader-epoch.ts';
 import { may, mayOnCluster } from '../authorizer/access.ts';
-import { isRefused } from '../replica/partition.ts';
+import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** OffsetForLeaderEpoch: where a leader epoch ends in this log; -1 for an epoch that it does not know. */
 export function offsetForLeaderEpochHandler({

@@ -7,9 +7,9 @@ import {
 import { type Asker, may, mayOnCluster } from '../authorizer/access.ts';
 import type { ProtocolRequest, TransactionRequest } from '../coordinator/transaction/verdicts.ts';
 import { isInternalTopic } from '../metadata/topic-name.ts';
-import { fencedAs } from './fenced-as.ts';
-import { type Handler, handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import { fencedAs } from './common/fenced-as.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
 /** From here on brokers ask, for several transactions. */
 const BATCH_VERSION = 4;

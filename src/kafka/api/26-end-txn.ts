@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { EndTxnRequest, EndTxnResponse } from '../../wire/kafka/messages/26-end-txn.ts';
 import { may } from '../authorizer/access.ts';
-import { fencedAs } from './fenced-as.ts';
-import { type Handler, handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import { fencedAs } from './common/fenced-as.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
 const FENCED_VERSION = 2;
 /** From here on an end brings the next epoch (KIP-890). */

@@ -3,11 +3,11 @@ import {
   WriteTxnMarkersRequest,
   WriteTxnMarkersResponse,
 } from '../../wire/kafka/messages/27-write-txn-markers.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { TransactionEnd } from '../coordinator/shard.ts';
 import type { TransactionProtocol } from '../coordinator/transaction/transaction.ts';
-import { type TopicPartition, topicPartitionKey } from '../log/topic-partition.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 export interface MarkedEnd extends TransactionEnd {
   readonly protocol: TransactionProtocol;

@@ -5,14 +5,14 @@ import {
 } from '../../wire/kafka/messages/28-txn-offset-commit.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
 import { may } from '../authorizer/access.ts';
-import { offsetWriteError } from '../coordinator/group/append-errors.ts';
-import type { OffsetToCommit } from '../coordinator/group/results.ts';
+import { offsetWriteError } from '../coordinator/group/state/append-errors.ts';
+import type { OffsetToCommit } from '../coordinator/group/state/results.ts';
 import { groupMetadataTopic } from '../metadata/topic-name.ts';
-import { commitExisting } from './commit-existing.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
-import { refusedTopics } from './refused-topics.ts';
-import type { TransactionGate } from './transaction-gate.ts';
+import { commitExisting } from './common/commit-existing.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { refusedTopics } from './common/refused-topics.ts';
+import type { TransactionGate } from './common/transaction-gate.ts';
 
 /** From here on producers know that a coordinator may be loading. */
 const LOADING_VERSION = 2;

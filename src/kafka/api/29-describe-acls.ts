@@ -2,9 +2,9 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DescribeAclsRequest, DescribeAclsResponse } from '../../wire/kafka/messages/29-describe-acls.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { AclAdmin } from '../authorizer/acl-admin.ts';
-import { entryFields, filterOf, hasUnknown, patternFields } from './acl-request.ts';
-import { type ApiError, apiError, lacksOnCluster } from './api-error.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
+import { entryFields, filterOf, hasUnknown, patternFields } from './common/acl-request.ts';
+import { type ApiError, apiError, lacksOnCluster } from './common/api-error.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 /** DescribeAcls: those that match a filter. `acls` is undefined without an authorizer. */
 export function describeAclsHandler(acls: Pick<AclAdmin, 'describe'> | undefined): Handler {

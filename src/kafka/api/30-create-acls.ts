@@ -11,9 +11,9 @@ import { CreateAclsRequest, CreateAclsResponse } from '../../wire/kafka/messages
 import type { Infer } from '../../wire/kafka/schema/index.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { AclAdmin } from '../authorizer/acl-admin.ts';
-import { NO_AUTHORIZER, UNKNOWN_CODE } from './acl-request.ts';
-import { type ApiError, apiError, lacksOnCluster } from './api-error.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
+import { NO_AUTHORIZER, UNKNOWN_CODE } from './common/acl-request.ts';
+import { type ApiError, apiError, lacksOnCluster } from './common/api-error.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 type Creation = Infer<typeof CreateAclsRequest>['creations'][number];
 

@@ -1,9 +1,9 @@
 import { DeleteAclsRequest, DeleteAclsResponse } from '../../wire/kafka/messages/31-delete-acls.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { AclAdmin } from '../authorizer/acl-admin.ts';
-import { entryFields, filterOf, hasUnknown, NO_AUTHORIZER, patternFields } from './acl-request.ts';
-import { type ApiError, lacksOnCluster, noError } from './api-error.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
+import { entryFields, filterOf, hasUnknown, NO_AUTHORIZER, patternFields } from './common/acl-request.ts';
+import { type ApiError, lacksOnCluster, noError } from './common/api-error.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 /** DeleteAcls: removes those that match filters, and names them. `acls` is undefined without an authorizer. */
 export function deleteAclsHandler(acls: Pick<AclAdmin, 'delete'> | undefined): Handler {

@@ -4,11 +4,11 @@ import {
   DescribeConfigsResponse,
 } from '../../wire/kafka/messages/32-describe-configs.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
-import { isApiError, withText } from './api-error.ts';
+import { isApiError, withText } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import { configDenial } from './configs/config-access.ts';
 import type { ConfigAdmin } from './configs/config-admin.ts';
 import type { ConfigEntry } from './configs/config-rules.ts';
-import { type Handler, handler } from './handler.ts';
 
 type Result = Draft<typeof DescribeConfigsResponse>['results'][number];
 

@@ -5,7 +5,7 @@ import {
 } from '../../wire/kafka/messages/34-alter-replica-log-dirs.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { LogDirMoves } from '../replica/log-dir-moves.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** AlterReplicaLogDirs: has replicas moved to other log directories of this broker; answered when that has begun. */
 export function alterReplicaLogDirsHandler({ moves }: { moves: Pick<LogDirMoves, 'move'> }): Handler {

@@ -7,7 +7,7 @@ import type { Infer } from '../../wire/kafka/schema/index.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { LogDirDescription, LogManager } from '../log/log-manager.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** The log that is copied is not here, or offline. */
 const UNKNOWN_LAG = -1;

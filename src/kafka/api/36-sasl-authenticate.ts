@@ -3,7 +3,7 @@ import {
   SaslAuthenticateRequest,
   SaslAuthenticateResponse,
 } from '../../wire/kafka/messages/36-sasl-authenticate.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** SaslAuthenticate on a connection that has nothing to authenticate, or has done so already. */
 export function saslAuthenticateHandler(): Handler {

@@ -4,7 +4,7 @@ import {
   CreateDelegationTokenResponse,
 } from '../../wire/kafka/messages/38-create-delegation-token.ts';
 import { type Asker, may } from '../authorizer/access.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 import {
   ANONYMOUS,
   mayAskForTokens,
@@ -12,7 +12,7 @@ import {
   principalFields,
   principalOf,
   type Tokens,
-} from './token-request.ts';
+} from './common/token-request.ts';
 
 const NO_TOKEN = {
   issueTimestampMs: -1,

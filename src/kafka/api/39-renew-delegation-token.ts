@@ -2,8 +2,8 @@ import {
   RenewDelegationTokenRequest,
   RenewDelegationTokenResponse,
 } from '../../wire/kafka/messages/39-renew-delegation-token.ts';
-import { type Handler, handler } from './handler.ts';
-import { changedExpiry, type Tokens } from './token-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { changedExpiry, type Tokens } from './common/token-request.ts';
 
 /** RenewDelegationToken: for its owner and its renewers. */
 export function renewDelegationTokenHandler(tokens: Tokens): Handler {

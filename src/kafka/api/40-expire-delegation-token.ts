@@ -2,8 +2,8 @@ import {
   ExpireDelegationTokenRequest,
   ExpireDelegationTokenResponse,
 } from '../../wire/kafka/messages/40-expire-delegation-token.ts';
-import { type Handler, handler } from './handler.ts';
-import { changedExpiry, type Tokens } from './token-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { changedExpiry, type Tokens } from './common/token-request.ts';
 
 /** ExpireDelegationToken: for its owner and its renewers. */
 export function expireDelegationTokenHandler(tokens: Tokens): Handler {

@@ -5,8 +5,14 @@ import {
 } from '../../wire/kafka/messages/41-describe-delegation-token.ts';
 import { may } from '../authorizer/access.ts';
 import type { Token } from '../tokens/token-cache.ts';
-import { type Handler, handler, type RequestContext } from './handler.ts';
-import { mayAskForTokens, ownerFields, principalFields, principalOf, type Tokens } from './token-request.ts';
+import { type Handler, handler, type RequestContext } from './common/handler.ts';
+import {
+  mayAskForTokens,
+  ownerFields,
+  principalFields,
+  principalOf,
+  type Tokens,
+} from './common/token-request.ts';
 
 /** DescribeDelegationToken: with their secrets, so that who may describe a token can log in by it. */
 export function describeDelegationTokenHandler(tokens: Tokens): Handler {

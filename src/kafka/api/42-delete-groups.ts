@@ -1,8 +1,8 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../wire/kafka/messages/42-delete-groups.ts';
 import { byAccess } from '../authorizer/access.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 export function deleteGroupsHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({

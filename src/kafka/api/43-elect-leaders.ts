@@ -7,9 +7,9 @@ import type { Controller } from '../controller/controller.ts';
 import type { ElectionOutcome } from '../controller/leader-elections.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { apiError } from './api-error.ts';
-import { byTopic } from './by-topic.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
+import { apiError } from './common/api-error.ts';
+import { byTopic } from './common/by-topic.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
 
 const PREFERRED = 0;

@@ -6,9 +6,9 @@ import {
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ReassignmentRequest } from '../controller/reassignments.ts';
-import { apiError, lacksOnCluster } from './api-error.ts';
-import { byTopic } from './by-topic.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError, lacksOnCluster } from './common/api-error.ts';
+import { byTopic } from './common/by-topic.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** AlterPartitionReassignments: moves replicas to other brokers, or cancels moves (KIP-455). */
 export function alterPartitionReassignmentsHandler(parts: {

@@ -5,9 +5,9 @@ import {
 } from '../../wire/kafka/messages/46-list-partition-reassignments.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
-import { apiError, lacksOnCluster } from './api-error.ts';
-import { byTopic } from './by-topic.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError, lacksOnCluster } from './common/api-error.ts';
+import { byTopic } from './common/by-topic.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 const NO_MOVE = { replicas: [], addingReplicas: [], removingReplicas: [] };
 

@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../wire/kafka/messages/47-offset-delete.ts';
 import { byAccess, may } from '../authorizer/access.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
-import { refusedTopics } from './refused-topics.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { refusedTopics } from './common/refused-topics.ts';
 
 /** OffsetDelete (KIP-496): not of topics that the group reads. */
 export function offsetDeleteHandler({ coordinator, image }: GroupApi): Handler {

@@ -4,8 +4,8 @@ import {
   DescribeClientQuotasResponse,
 } from '../../wire/kafka/messages/48-describe-client-quotas.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
-import { apiError, isApiError } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError, isApiError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import type { ClientQuotaAdmin } from './quotas/client-quota-admin.ts';
 import { readFilter } from './quotas/quota-filter.ts';
 

@@ -5,8 +5,8 @@ import {
 } from '../../wire/kafka/messages/49-alter-client-quotas.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
-import { withText } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { withText } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import type { ClientQuotaAdmin } from './quotas/client-quota-admin.ts';
 
 type Entry = Draft<typeof AlterClientQuotasResponse>['entries'][number];

@@ -4,8 +4,8 @@ import {
   DescribeUserScramCredentialsResponse,
 } from '../../wire/kafka/messages/50-describe-user-scram-credentials.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
-import { apiError } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import type { ScramAdmin } from './scram/scram-admin.ts';
 
 /** DescribeUserScramCredentials: which mechanisms users have credentials for, with how many iterations (KIP-554). */

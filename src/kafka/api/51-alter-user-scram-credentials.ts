@@ -4,8 +4,8 @@ import {
   AlterUserScramCredentialsResponse,
 } from '../../wire/kafka/messages/51-alter-user-scram-credentials.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
-import { apiError } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import type { ScramAdmin } from './scram/scram-admin.ts';
 
 export interface AlterUserScramCredentialsParts {

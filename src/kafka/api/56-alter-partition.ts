@@ -6,7 +6,7 @@ import {
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import { decodeAlterPartition, encodeAlterPartitionResult } from '../metadata/alter-partition.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** AlterPartition: a leader asks the controller to change ISRs. */
 export function alterPartitionHandler(parts: { controller: Pick<Controller, 'alterPartition'> }): Handler {

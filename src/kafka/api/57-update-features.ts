@@ -6,8 +6,8 @@ import {
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { FeatureChange } from '../controller/feature-updates.ts';
-import { apiError, noError } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError, noError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 export interface UpdateFeaturesParts {
   readonly controller: Pick<Controller, 'updateFeatures' | 'isActive'>;

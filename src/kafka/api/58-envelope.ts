@@ -1,5 +1,5 @@
 import { EnvelopeRequest, EnvelopeResponse } from '../../wire/kafka/messages/58-envelope.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 /**
  * Envelope, by which KRaft's brokers forward requests to the controller. In ZooKeeper mode nobody forwards: who sends one

@@ -4,8 +4,8 @@ import {
   DescribeClusterResponse,
 } from '../../wire/kafka/messages/60-describe-cluster.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { clusterOperations } from './authorized-operations.ts';
-import { type Handler, handler } from './handler.ts';
+import { clusterOperations } from './common/authorized-operations.ts';
+import { type Handler, handler } from './common/handler.ts';
 import { reachableBrokers } from './topics/topic-metadata.ts';
 
 /** Kinds of endpoints that a client may want to reach (KIP-919). */

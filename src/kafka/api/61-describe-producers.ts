@@ -3,14 +3,14 @@ import {
   DescribeProducersRequest,
   DescribeProducersResponse,
 } from '../../wire/kafka/messages/61-describe-producers.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { type Asker, may } from '../authorizer/access.ts';
-import type { TopicPartition } from '../log/topic-partition.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { topicNameError } from '../metadata/topic-name.ts';
-import { isRefused } from '../replica/partition.ts';
+import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import { type ApiError, apiError, noError, withText } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { type ApiError, apiError, noError, withText } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 export interface DescribeProducersParts {
   metadata: MetadataCache;

@@ -5,8 +5,8 @@ import {
 } from '../../wire/kafka/messages/65-describe-transactions.ts';
 import { type Asker, may } from '../authorizer/access.ts';
 import type { DescribedTransaction } from '../coordinator/transaction/transaction-coordinator.ts';
-import { type Handler, handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
 /** DescribeTransactions: what is going on under transactional ids. */
 export function describeTransactionsHandler({ coordinator }: Pick<TransactionApi, 'coordinator'>): Handler {

@@ -3,8 +3,8 @@ import {
   ListTransactionsResponse,
 } from '../../wire/kafka/messages/66-list-transactions.ts';
 import { byAccess } from '../authorizer/access.ts';
-import { type Handler, handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
 /** ListTransactions: the transactional ids that are kept here. */
 export function listTransactionsHandler({ coordinator }: Pick<TransactionApi, 'coordinator'>): Handler {

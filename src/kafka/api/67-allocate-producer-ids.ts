@@ -5,7 +5,7 @@ import {
 } from '../../wire/kafka/messages/67-allocate-producer-ids.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** AllocateProducerIds: the controller gives a broker a block of producer ids (KIP-730). */
 export function allocateProducerIdsHandler(parts: {

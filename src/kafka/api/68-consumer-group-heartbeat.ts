@@ -4,10 +4,10 @@ import {
   ConsumerGroupHeartbeatResponse,
 } from '../../wire/kafka/messages/68-consumer-group-heartbeat.ts';
 import { type Asker, may } from '../authorizer/access.ts';
-import { Refusal, type Sight } from '../coordinator/group/epoch/requests.ts';
-import { heartbeatDenial, heartbeatResponse, senderOf } from './epoch-groups.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { Refusal, type Sight } from '../coordinator/group/modern/requests.ts';
+import { heartbeatDenial, heartbeatResponse, senderOf } from './common/epoch-groups.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** ConsumerGroupHeartbeat (KIP-848). Where such groups are switched off: version 0, refused, as Apache 3.9 in ZooKeeper mode. */
 export function consumerGroupHeartbeatHandler({ coordinator: { epochs } }: GroupApi): Handler {

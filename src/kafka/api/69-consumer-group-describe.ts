@@ -2,9 +2,9 @@ import {
   ConsumerGroupDescribeRequest,
   ConsumerGroupDescribeResponse,
 } from '../../wire/kafka/messages/69-consumer-group-describe.ts';
-import { describeEpochGroups, namedPartitions } from './epoch-groups.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { describeEpochGroups, namedPartitions } from './common/epoch-groups.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;

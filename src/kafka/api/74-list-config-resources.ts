@@ -5,8 +5,8 @@ import {
 } from '../../wire/kafka/messages/74-list-config-resources.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
+import { type Handler, handler } from './common/handler.ts';
 import { ResourceType } from './configs/config-rules.ts';
-import { type Handler, handler } from './handler.ts';
 
 interface Parts {
   readonly metadata: MetadataCache;

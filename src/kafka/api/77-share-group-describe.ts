@@ -2,9 +2,9 @@ import {
   ShareGroupDescribeRequest,
   ShareGroupDescribeResponse,
 } from '../../wire/kafka/messages/77-share-group-describe.ts';
-import { describeEpochGroups } from './epoch-groups.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { describeEpochGroups } from './common/epoch-groups.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** ShareGroupDescribe (KIP-932). Version 0 was an unstable one of 3.9. */
 export function shareGroupDescribeHandler(api: GroupApi): Handler {

@@ -6,8 +6,7 @@ import { NO_PROBLEM, type Problem } from '../share/acknowledgements.ts';
 import { type Fetched, ShareFetch } from '../share/share-fetch.ts';
 import { type Delivery, NO_DELIVERY } from '../share/share-partition.ts';
 import { CLOSING_EPOCH, OPENING_EPOCH, type ShareSession } from '../share/share-sessions.ts';
-import { type ConnectionInfo, type Handler, handler, type RequestContext } from './handler.ts';
-import { bodyBytes } from './quotas/body-bytes.ts';
+import { type ConnectionInfo, type Handler, handler, type RequestContext } from './common/handler.ts';
 import {
   type Acknowledged,
   acknowledge,
@@ -19,7 +18,8 @@ import {
   refused,
   ShareAnswer,
   type ShareDeliveryApi,
-} from './share-request.ts';
+} from './common/share-request.ts';
+import { bodyBytes } from './quotas/body-bytes.ts';
 
 type Request = Infer<typeof ShareFetchRequest>;
 type Response = Draft<typeof ShareFetchResponse>;

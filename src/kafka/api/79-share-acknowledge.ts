@@ -5,7 +5,7 @@ import {
 } from '../../wire/kafka/messages/79-share-acknowledge.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
 import { CLOSING_EPOCH, OPENING_EPOCH } from '../share/share-sessions.ts';
-import { type Handler, handler } from './handler.ts';
+import { type Handler, handler } from './common/handler.ts';
 import {
   acknowledge,
   barrierFor,
@@ -15,7 +15,7 @@ import {
   refused,
   ShareAnswer,
   type ShareDeliveryApi,
-} from './share-request.ts';
+} from './common/share-request.ts';
 
 type PartitionAnswer = Draft<typeof ShareAcknowledgeResponse>['responses'][number]['partitions'][number];
 

@@ -3,8 +3,8 @@ import {
   InitializeShareGroupStateResponse,
 } from '../../wire/kafka/messages/83-initialize-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
-import { type Handler, handler } from './handler.ts';
-import { answerEach } from './share-state-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { answerEach } from './common/share-state-request.ts';
 
 /** InitializeShareGroupState: a group's coordinator has share partitions begin anew. */
 export function initializeShareGroupStateHandler(coordinator: StateKeeper): Handler {

@@ -3,8 +3,8 @@ import {
   ReadShareGroupStateResponse,
 } from '../../wire/kafka/messages/84-read-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
-import { type Handler, handler } from './handler.ts';
-import { answerEach } from './share-state-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { answerEach } from './common/share-state-request.ts';
 
 /** ReadShareGroupState: a leader takes the state of share partitions over. */
 export function readShareGroupStateHandler(coordinator: StateKeeper): Handler {

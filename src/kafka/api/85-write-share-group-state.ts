@@ -3,8 +3,8 @@ import {
   WriteShareGroupStateResponse,
 } from '../../wire/kafka/messages/85-write-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
-import { type Handler, handler } from './handler.ts';
-import { answerEach } from './share-state-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { answerEach } from './common/share-state-request.ts';
 
 /** WriteShareGroupState: a leader tells what has become of records. */
 export function writeShareGroupStateHandler(coordinator: StateKeeper): Handler {

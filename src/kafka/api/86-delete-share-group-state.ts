@@ -3,8 +3,8 @@ import {
   DeleteShareGroupStateResponse,
 } from '../../wire/kafka/messages/86-delete-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
-import { type Handler, handler } from './handler.ts';
-import { answerEach } from './share-state-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { answerEach } from './common/share-state-request.ts';
 
 /** DeleteShareGroupState: a group's coordinator has share partitions forgotten. */
 export function deleteShareGroupStateHandler(coordinator: StateKeeper): Handler {

@@ -3,8 +3,8 @@ import {
   ReadShareGroupStateSummaryResponse,
 } from '../../wire/kafka/messages/87-read-share-group-state-summary.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
-import { type Handler, handler } from './handler.ts';
-import { answerEach } from './share-state-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { answerEach } from './common/share-state-request.ts';
 
 /** ReadShareGroupStateSummary: how far share partitions have come. */
 export function readShareGroupStateSummaryHandler(coordinator: StateKeeper): Handler {

@@ -6,13 +6,13 @@ import {
 } from '../../wire/kafka/messages/90-describe-share-group-offsets.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
 import { type Asker, byAccess, may } from '../authorizer/access.ts';
-import { Refusal } from '../coordinator/group/epoch/requests.ts';
+import { Refusal } from '../coordinator/group/modern/requests.ts';
 import type { ShareStateSummary } from '../coordinator/share/share-states.ts';
 import { zeroUuid } from '../metadata/model.ts';
-import { withText } from './api-error.ts';
-import { errorFields } from './epoch-groups.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { withText } from './common/api-error.ts';
+import { errorFields } from './common/epoch-groups.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 type AskedGroup = Infer<typeof DescribeShareGroupOffsetsRequest>['groups'][number];
 

@@ -4,13 +4,13 @@ import {
   AlterShareGroupOffsetsResponse,
 } from '../../wire/kafka/messages/91-alter-share-group-offsets.ts';
 import { may } from '../authorizer/access.ts';
-import { Refusal } from '../coordinator/group/epoch/requests.ts';
-import type { ShareStart } from '../coordinator/group/epoch/share-offsets.ts';
+import { Refusal } from '../coordinator/group/modern/requests.ts';
+import type { ShareStart } from '../coordinator/group/modern/share-offsets.ts';
 import { zeroUuid } from '../metadata/model.ts';
-import { withText } from './api-error.ts';
-import { errorFields } from './epoch-groups.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { withText } from './common/api-error.ts';
+import { errorFields } from './common/epoch-groups.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 const NO_SUCH_PARTITION = new Refusal(
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

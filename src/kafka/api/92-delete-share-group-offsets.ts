@@ -4,12 +4,12 @@ import {
   DeleteShareGroupOffsetsResponse,
 } from '../../wire/kafka/messages/92-delete-share-group-offsets.ts';
 import { byAccess, may } from '../authorizer/access.ts';
-import { Refusal } from '../coordinator/group/epoch/requests.ts';
+import { Refusal } from '../coordinator/group/modern/requests.ts';
 import { zeroUuid } from '../metadata/model.ts';
-import { withText } from './api-error.ts';
-import { errorFields } from './epoch-groups.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { withText } from './common/api-error.ts';
+import { errorFields } from './common/epoch-groups.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 const NOTHING_THERE = new Refusal(
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

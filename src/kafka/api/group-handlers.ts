@@ -17,7 +17,7 @@ import { shareGroupDescribeHandler } from './77-share-group-describe.ts';
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts';
 import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts';
 import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts';
-import type { Handler } from './handler.ts';
+import type { Handler } from './common/handler.ts';
 
 export type GroupHandlersApi = OffsetCommitApi &
   OffsetFetchApi &

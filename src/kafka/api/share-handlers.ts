@@ -6,8 +6,8 @@ import { readShareGroupStateHandler } from './84-read-share-group-state.ts';
 import { writeShareGroupStateHandler } from './85-write-share-group-state.ts';
 import { deleteShareGroupStateHandler } from './86-delete-share-group-state.ts';
 import { readShareGroupStateSummaryHandler } from './87-read-share-group-state-summary.ts';
-import type { Handler } from './handler.ts';
-import type { ShareDeliveryApi } from './share-request.ts';
+import type { Handler } from './common/handler.ts';
+import type { ShareDeliveryApi } from './common/share-request.ts';
 
 /** The handlers of delivery to share groups and of its state; their members are the group coordinator's. */
 export function shareHandlers(delivery: ShareDeliveryApi, coordinator: StateKeeper): Handler[] {

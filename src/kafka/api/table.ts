@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
 import { apiVersionsHandler, type VersionsAnswer, versionsAnswer } from './18-api-versions.ts';
-import { type FinalizedFeatures, noFeatures } from './finalized-features.ts';
-import type { Handler } from './handler.ts';
+import { type FinalizedFeatures, noFeatures } from './common/finalized-features.ts';
+import type { Handler } from './common/handler.ts';
 
 const API_KEYS = Object.values(ApiKey);
 

@@ -4,8 +4,8 @@ import { endTxnHandler } from './26-end-txn.ts';
 import { type EndWriter, writeTxnMarkersHandler } from './27-write-txn-markers.ts';
 import { describeTransactionsHandler } from './65-describe-transactions.ts';
 import { listTransactionsHandler } from './66-list-transactions.ts';
-import type { Handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import type { Handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
 /** The handlers of transactions, but for the ids of producers and the offsets of groups. */
 export function transactionHandlers(api: TransactionApi & { readonly ends: EndWriter }): Handler[] {

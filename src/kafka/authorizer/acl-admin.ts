@@ -1,5 +1,5 @@
+import { Lanes, mapInLanes } from '../../base/concurrency-limiter.ts';
 import { getOrPut } from '../../base/get-or-put.ts';
-import { Lanes, mapInLanes } from '../../base/lanes.ts';
 import { shortened } from '../../base/shortened.ts';
 import type { Env } from '../../env/env.ts';
 import {

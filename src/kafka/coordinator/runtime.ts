@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
-import type { Pace } from '../../base/pace.ts';
+import type { Pace } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timer, Timers } from '../../env/timers.ts';

@@ -1,4 +1,4 @@
-import type { Pace } from '../../base/pace.ts';
+import type { Pace } from '../../base/time-slicer.ts';
 import type { TimerTable } from './timer-table.ts';
 
 /** Where a record came from, for replaying it. */

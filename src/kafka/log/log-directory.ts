@@ -1,25 +1,25 @@
 import { basename } from 'node:path';
-import { Gathered } from '../../base/gathered.ts';
-import { mapInLanes } from '../../base/lanes.ts';
+import { Gathered } from '../../base/coalesced-task.ts';
+import { mapInLanes } from '../../base/concurrency-limiter.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
 import { releaseLock } from '../../storage/release-lock.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import {
   hasCleanShutdownFile,
   removeCleanShutdownFile,
   writeCleanShutdownFile,
 } from './clean-shutdown-file.ts';
-import { type ParsedDirectoryName, parseDirectoryName } from './directory-names.ts';
-import { runAsync, runBlocking } from './file-io.ts';
-import { completeRename } from './file-renames.ts';
+import { type ParsedDirectoryName, parseDirectoryName } from './common/directory-names.ts';
+import { runAsync, runBlocking } from './common/file-io.ts';
+import { completeRename } from './common/file-renames.ts';
+import type { LogConfig } from './common/log-config.ts';
+import { isDiskError, LogError, storageError } from './common/log-error.ts';
 import { LoadProgress } from './load-progress.ts';
-import type { LogConfig } from './log-config.ts';
-import type { LogContext } from './log-context.ts';
-import { isDiskError, LogError, storageError } from './log-error.ts';
+import type { LogContext } from './local/log-context.ts';
 import { OffsetCheckpoint, type PartitionOffset } from './offset-checkpoint.ts';
 import { openLog } from './open-log.ts';
-import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
 /** Longest time that loading keeps everything else waiting. */

@@ -1,8 +1,8 @@
-import { Pace } from '../../base/pace.ts';
+import { Pace } from '../../base/time-slicer.ts';
 import type { Env } from '../../env/env.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timer } from '../../env/timers.ts';
-import { LogError } from './log-error.ts';
+import { LogError } from './common/log-error.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
 /** What a look at a log takes, in microseconds, and the removal of a segment. */

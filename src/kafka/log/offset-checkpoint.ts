@@ -1,4 +1,4 @@
-import { Gathered } from '../../base/gathered.ts';
+import { Gathered } from '../../base/coalesced-task.ts';
 import type { Disk } from '../../env/disk.ts';
 import type { Log } from '../../env/log.ts';
 import {
@@ -8,7 +8,7 @@ import {
   parseCount,
 } from '../../storage/checkpoint-file.ts';
 import { replaceFileAside } from '../../storage/replace-file.ts';
-import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 
 export interface PartitionOffset {
   readonly topicPartition: TopicPartition;

@@ -1,15 +1,15 @@
 import type { Log } from '../../env/log.ts';
-import type { FileComputation } from './file-io.ts';
-import { LeaderEpochCache } from './leader-epoch-cache.ts';
-import { LeaderEpochFile } from './leader-epoch-file.ts';
-import type { LogConfig } from './log-config.ts';
-import type { LogContext } from './log-context.ts';
-import { LogError } from './log-error.ts';
-import { LogLoader } from './log-loader.ts';
-import { readPartitionMetadata, TopicIdOfLog } from './partition-metadata.ts';
-import { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
-import { ProducerStateManager } from './producer-state-manager.ts';
-import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import type { FileComputation } from './common/file-io.ts';
+import type { LogConfig } from './common/log-config.ts';
+import { LogError } from './common/log-error.ts';
+import { LeaderEpochCache } from './local/leader-epoch-cache.ts';
+import { LeaderEpochFile } from './local/leader-epoch-file.ts';
+import type { LogContext } from './local/log-context.ts';
+import { LogLoader } from './local/log-loader.ts';
+import { readPartitionMetadata, TopicIdOfLog } from './local/partition-metadata.ts';
+import { ProducerSnapshotFiles } from './producer/producer-snapshot-files.ts';
+import { ProducerStateManager } from './producer/producer-state-manager.ts';
 import { UnifiedLog } from './unified-log.ts';
 
 export interface OpenLogOptions {

@@ -1,26 +1,9 @@
 import type { Int64 } from '../../base/int64.ts';
 import type { Log } from '../../env/log.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { CleanableLog } from './cleaner/cleanable-log.ts';
-import { CutPlanner } from './cut-planner.ts';
-import { HotTail } from './hot-tail.ts';
-import type { LeaderEpochCache } from './leader-epoch-cache.ts';
-import { LocalLog } from './local-log.ts';
-import {
-  type AnalyzedAppend,
-  appendedInfo,
-  assignOffsets,
-  checkFollowsEnd,
-  checkReplicated,
-  checkSize,
-  duplicateInfo,
-  nothingAppended,
-} from './log-append.ts';
-import type { LogConfig } from './log-config.ts';
-import type { LogContext } from './log-context.ts';
-import { damageAsLogError, LogError, storageError } from './log-error.ts';
-import type { LoadedLog } from './log-loader.ts';
-import { LogOffsets } from './log-offsets.ts';
-import { LogReader } from './log-reader.ts';
+import type { LogConfig } from './common/log-config.ts';
+import { damageAsLogError, LogError, storageError } from './common/log-error.ts';
 import {
   type ActiveProducer,
   type AppendInfo,
@@ -32,16 +15,33 @@ import {
   offsetOnly,
   type ReadOptions,
   type TimestampAndOffset,
-} from './log-types.ts';
-import type { LogWrites } from './log-writes.ts';
-import { offsetForTimestamp, segmentStartsBefore } from './offset-search.ts';
-import type { TopicIdOfLog } from './partition-metadata.ts';
-import { checkProducers } from './producer-check.ts';
-import type { ProducerStateManager } from './producer-state-manager.ts';
-import { deletableSegments, type RetentionRule, retentionRules } from './retention.ts';
-import type { LogSegment } from './segment.ts';
-import type { TopicPartition } from './topic-partition.ts';
-import { Verifications, type Verified } from './verifications.ts';
+} from './common/log-types.ts';
+import { HotTail } from './local/hot-tail.ts';
+import type { LeaderEpochCache } from './local/leader-epoch-cache.ts';
+import { LocalLog } from './local/local-log.ts';
+import {
+  type AnalyzedAppend,
+  appendedInfo,
+  assignOffsets,
+  checkFollowsEnd,
+  checkReplicated,
+  checkSize,
+  duplicateInfo,
+  nothingAppended,
+} from './local/log-append.ts';
+import type { LogContext } from './local/log-context.ts';
+import type { LoadedLog } from './local/log-loader.ts';
+import { LogOffsets } from './local/log-offsets.ts';
+import { LogReader } from './local/log-reader.ts';
+import type { LogWrites } from './local/log-writes.ts';
+import { offsetForTimestamp, segmentStartsBefore } from './local/offset-search.ts';
+import type { TopicIdOfLog } from './local/partition-metadata.ts';
+import { deletableSegments, type RetentionRule, retentionRules } from './local/retention.ts';
+import { CutPlanner } from './local/truncation-planner.ts';
+import { checkProducers } from './producer/producer-check.ts';
+import type { ProducerStateManager } from './producer/producer-state-manager.ts';
+import { Verifications, type Verified } from './producer/verifications.ts';
+import type { LogSegment } from './segment/segment.ts';
 
 /** Each has four or five files to rename. */
 const QUICK_CUT_SEGMENTS = 20;

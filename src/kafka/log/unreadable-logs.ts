@@ -1,8 +1,8 @@
 import type { Env } from '../../env/env.ts';
-import { asideDirectoryName } from './directory-names.ts';
+import { topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { asideDirectoryName } from './common/directory-names.ts';
+import { storageError } from './common/log-error.ts';
 import type { LogDirectory, UnreadableLog } from './log-directory.ts';
-import { storageError } from './log-error.ts';
-import { topicPartitionKey } from './topic-partition.ts';
 
 /**
  * Logs that could not be loaded, though the disk is not to blame. They stay as they are for whoever mends them, and their

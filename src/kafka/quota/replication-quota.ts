@@ -1,4 +1,4 @@
-import type { TopicPartition } from '../log/topic-partition.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { SampledRate, type SampleWindows } from './sampled-rate.ts';
 
 /**

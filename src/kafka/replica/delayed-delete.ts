@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import type { TopicPartition } from '../log/topic-partition.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import type { PartitionSource } from './delayed-produce.ts';
-import { isRefused } from './partition.ts';
+import { isRefused } from './partition/partition.ts';
 import type { DelayedOperation } from './purgatory.ts';
 
 /** DeleteRecords of one partition; -1 means up to the high watermark. */

@@ -1,7 +1,7 @@
 import type { Int64 } from '../../base/int64.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import type { TopicPartition } from '../log/topic-partition.ts';
-import { isRefused, type Partition, type Refused } from './partition.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
+import { isRefused, type Partition, type Refused } from './partition/partition.ts';
 import type { DelayedOperation } from './purgatory.ts';
 import type { RecordErrorDetail } from './validate-records.ts';
 

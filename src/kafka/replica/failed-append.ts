@@ -1,5 +1,5 @@
 import { ErrorCode, type ErrorName } from '../../wire/kafka/errors.ts';
-import { LogError } from '../log/log-error.ts';
+import { LogError } from '../log/common/log-error.ts';
 import type { PartitionAppended } from './delayed-produce.ts';
 import { RecordsRejectedError } from './validate-records.ts';
 

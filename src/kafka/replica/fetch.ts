@@ -1,8 +1,9 @@
 import type { LateBytes } from '../../base/byte-writer.ts';
-import type { Pace } from '../../base/pace.ts';
+import type { Pace } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import { LogError } from '../log/log-error.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { LogError } from '../log/common/log-error.ts';
 import {
   type AbortedTransaction,
   isOffsetOnly,
@@ -11,11 +12,10 @@ import {
   offsetOnly,
   type ReadIsolation,
   type ReadOptions,
-} from '../log/log-types.ts';
-import type { ReadRoom } from '../log/read-room.ts';
-import { type TopicPartition, topicPartitionKey } from '../log/topic-partition.ts';
+} from '../log/common/log-types.ts';
+import type { ReadRoom } from '../log/common/read-memory-budget.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
-import { isRefused, type Partition, type Refused } from './partition.ts';
+import { isRefused, type Partition, type Refused } from './partition/partition.ts';
 import type { DelayedOperation, Purgatory } from './purgatory.ts';
 
 /** What a fetch asks of one partition. */

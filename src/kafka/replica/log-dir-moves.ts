@@ -1,17 +1,17 @@
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import { canHaveFuture } from '../log/directory-names.ts';
-import { LogError } from '../log/log-error.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { canHaveFuture } from '../log/common/directory-names.ts';
+import { LogError } from '../log/common/log-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
-import { type TopicPartition, topicPartitionKey } from '../log/topic-partition.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import type { ReplicaQuota } from '../quota/replication-quota.ts';
 import { truncationFor } from './fetcher/truncation.ts';
-import { appendReplicated } from './follower-append.ts';
-import type { ReplicationGuards } from './guards.ts';
-import { isRefused, type Partition, type Refused } from './partition.ts';
+import { appendReplicated } from './partition/follower-append.ts';
+import { isRefused, type Partition, type Refused } from './partition/partition.ts';
+import type { ReplicationGuards } from './partition/safety-checks.ts';
 
 export interface LogDirMovesOptions {
   readonly logManager: LogManager;

@@ -1,6 +1,6 @@
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { FetchingClient } from './fetch.ts';
-import type { Partition } from './partition.ts';
+import type { Partition } from './partition/partition.ts';
 
 /** `replica.selector.class`: which replica a consumer had better read from. */
 export type ReplicaSelection = 'leader' | 'rack-aware';

@@ -1,4 +1,4 @@
-import type { Pace } from '../../base/pace.ts';
+import type { Pace } from '../../base/time-slicer.ts';
 import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 

@@ -1,13 +1,13 @@
-import { Pace } from '../../base/pace.ts';
+import { Pace } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import { LogError } from '../log/log-error.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { LogError } from '../log/common/log-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
-import { type TopicPartition, topicPartitionKey } from '../log/topic-partition.ts';
-import type { TransactionalWrite } from '../log/verifications.ts';
+import type { TransactionalWrite } from '../log/producer/verifications.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type {
   CommandHeader,
@@ -18,6 +18,7 @@ import type {
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { ReplicaQuota } from '../quota/replication-quota.ts';
 import { Appends } from './appends.ts';
+import { type ReplicaListener, ReplicaOrders } from './controller-command-handler.ts';
 import { DelayedDelete, type PartitionDelete, type PartitionDeleted } from './delayed-delete.ts';
 import { DelayedProduce, type PartitionAppend, type PartitionAppended } from './delayed-produce.ts';
 import { failedAppend } from './failed-append.ts';
@@ -29,15 +30,14 @@ import {
   type PartitionFetched,
 } from './fetch.ts';
 import { Fetchers, type FetchersOptions, type FollowerLag, isElsewhere } from './fetcher/fetcher-manager.ts';
-import { REPLICATION_GUARDS, type ReplicationGuards } from './guards.ts';
-import type { IsrChanges } from './isr-changes.ts';
 import { LogDirMoves } from './log-dir-moves.ts';
-import { isRefused, Partition, type PartitionListener, type Refused } from './partition.ts';
-import type { PartitionContext } from './partition-context.ts';
+import type { IsrChanges } from './partition/isr-changes.ts';
+import { isRefused, Partition, type PartitionListener, type Refused } from './partition/partition.ts';
+import type { PartitionContext } from './partition/partition-context.ts';
+import { ReplicaCounts } from './partition/replica-counts.ts';
+import { REPLICATION_GUARDS, type ReplicationGuards } from './partition/safety-checks.ts';
 import { Purgatory } from './purgatory.ts';
 import { type ReplicaSelection, selectReadReplica } from './read-replica.ts';
-import { ReplicaCounts } from './replica-counts.ts';
-import { type ReplicaListener, ReplicaOrders } from './replica-orders.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
 export interface ReplicaManagerOptions {

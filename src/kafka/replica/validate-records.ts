@@ -2,6 +2,7 @@ import { addInt64, type Int64, subtractInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { Steps } from '../../base/steps.ts';
+import { DecompressionError, DecompressionLimitError } from '../../wire/kafka/compression/errors.ts';
 import type { ErrorName } from '../../wire/kafka/errors.ts';
 import {
   batchesIn,
@@ -13,17 +14,13 @@ import {
 } from '../../wire/kafka/records/batch.ts';
 import { RecordBatchBuilder } from '../../wire/kafka/records/builder.ts';
 import { AT_ONCE_BYTES, REPACKED_BYTES_PER_US } from '../../wire/kafka/records/compression-steps.ts';
-import {
-  DecompressionError,
-  DecompressionLimitError,
-} from '../../wire/kafka/records/decompression-errors.ts';
 import { CorruptBatchError, UnsupportedCompressionError } from '../../wire/kafka/records/errors.ts';
 import { LegacySetBuilder } from '../../wire/kafka/records/legacy.ts';
 import { readInSteps } from '../../wire/kafka/records/read-in-steps.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
 import { repack } from '../../wire/kafka/records/repack.ts';
 import { scanRecords } from '../../wire/kafka/records/scan-records.ts';
-import { describeDiskError, storageError } from '../log/log-error.ts';
+import { describeDiskError, storageError } from '../log/common/log-error.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
 /** One record of a batch that may not be appended. */

@@ -1,4 +1,4 @@
-import type { Pace } from '../../base/pace.ts';
+import type { Pace } from '../../base/time-slicer.ts';
 import { BatchField, COMPRESSION_MASK, LegacyField } from '../../wire/kafka/records/batch.ts';
 
 /** Smaller batches are soon validated, unless they are compressed. */

@@ -1,12 +1,12 @@
 import type { Env } from '../../env/env.ts';
+import { creationRates } from '../config/connection-limits.ts';
+import type { DynamicConfig } from '../dynamic-config/dynamic-config.ts';
+import type { EntityConfigs } from '../dynamic-config/entity-configs.ts';
+import { AcceptGate } from '../network/accept-gate.ts';
 import type { QuotaEntity } from '../quota/client-quota.ts';
 import { ClientQuotas } from '../quota/client-quotas.ts';
 import { ConnectionRates } from '../quota/connection-rates.ts';
 import { defaultEntity, desanitize, sanitize } from '../zk/znodes/entity-config.ts';
-import { AcceptGate } from './accept-gate.ts';
-import { creationRates } from './config/connection-limits.ts';
-import type { DynamicConfig } from './dynamic-config.ts';
-import type { EntityConfigs } from './entity-configs.ts';
 
 type Config = ReadonlyMap<string, string>;
 

@@ -1,6 +1,6 @@
+import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ControllerOptions } from '../controller/controller.ts';
-import type { BrokerConfig } from './config/broker-config.ts';
-import { interBrokerVersions } from './inter-broker-versions.ts';
+import { interBrokerVersions } from '../inter-broker/inter-broker-versions.ts';
 
 /** What the configuration says about the controller, as it was when the broker started. */
 export function controllerSettings(

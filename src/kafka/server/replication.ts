@@ -1,19 +1,19 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import { replicationProtocol } from '../config/replication-protocol.ts';
+import type { ReplicationThrottles } from '../dynamic-config/replication-throttles.ts';
+import type { TopicConfigs } from '../dynamic-config/topic-configs.ts';
+import { addressOn, BrokerLink, connectTimeouts, type Dial } from '../inter-broker/broker-link.ts';
+import { interBrokerVersions } from '../inter-broker/inter-broker-versions.ts';
+import { ZooKeeperIsrChanges } from '../inter-broker/zookeeper-isr-changes.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { REPLICATION_GUARDS, type ReplicationGuards } from '../replica/guards.ts';
-import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/isr-changes.ts';
+import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/partition/isr-changes.ts';
+import { REPLICATION_GUARDS, type ReplicationGuards } from '../replica/partition/safety-checks.ts';
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
-import { addressOn, BrokerLink, connectTimeouts, type Dial } from './broker-link.ts';
-import type { BrokerConfig } from './config/broker-config.ts';
-import { replicationProtocol } from './config/replication-protocol.ts';
-import { interBrokerVersions } from './inter-broker-versions.ts';
-import type { ReplicationThrottles } from './replication-throttles.ts';
-import type { TopicConfigs } from './topic-configs.ts';
-import { ZooKeeperIsrChanges } from './zookeeper-isr-changes.ts';
 
 /** What one compressed batch may unpack to while it is checked. */
 const UNCOMPRESSED_LIMIT_BYTES = 256 * 1024 * 1024;

@@ -9,7 +9,7 @@ import {
   problem,
 } from './acknowledgements.ts';
 import { type AcquiredRange, Acquisition, type BatchBounds, type Wish } from './acquisition.ts';
-import type { ShareGuards } from './guards.ts';
+import type { ShareGuards } from './safety-checks.ts';
 import { type Span, Spans } from './spans.ts';
 
 export type DeliverySettings = Pick<

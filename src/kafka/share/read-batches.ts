@@ -1,7 +1,7 @@
 import { batchesOf, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import { readEndTransactionMarker } from '../../wire/kafka/records/control.ts';
 import { readBatch } from '../../wire/kafka/records/records.ts';
-import type { AbortedTransaction, LogReadResult } from '../log/log-types.ts';
+import type { AbortedTransaction, LogReadResult } from '../log/common/log-types.ts';
 
 /** A batch of a log, as far as its header tells. */
 export interface ReadBatch {

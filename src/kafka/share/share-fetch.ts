@@ -1,6 +1,6 @@
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import type { ReadRoom } from '../log/read-room.ts';
+import type { ReadRoom } from '../log/common/read-memory-budget.ts';
 import { NO_PROBLEM, type Problem } from './acknowledgements.ts';
 import type { Wish } from './acquisition.ts';
 import { type Delivery, NO_DELIVERY, SharePartition } from './share-partition.ts';

@@ -2,15 +2,15 @@ import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { ShareKey, StateKeeper } from '../coordinator/share/state-requests.ts';
-import { storageError } from '../log/log-error.ts';
+import { storageError } from '../log/common/log-error.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import type { GroupSettings } from '../metadata/group-settings.ts';
-import type { Partition } from '../replica/partition.ts';
+import type { Partition } from '../replica/partition/partition.ts';
 import { type AcknowledgementBatch, type Problem, problem } from './acknowledgements.ts';
 import type { AcquiredRange, Wish } from './acquisition.ts';
-import type { ShareGuards } from './guards.ts';
 import type { Moment } from './in-flight.ts';
 import { bytesBetween } from './read-batches.ts';
+import type { ShareGuards } from './safety-checks.ts';
 import { bytesFrom, firstOffsetOf, type ReadLimits, ShareReader } from './share-reader.ts';
 import { StateSync } from './state-sync.ts';
 

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { SharePartitionId } from '../coordinator/share/share-states.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { isRefused, type Partition } from '../replica/partition.ts';
+import { isRefused, type Partition } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { type AcknowledgementBatch, type Problem, problem } from './acknowledgements.ts';
 import { type ShareContext, type ShareOwner, SharePartition } from './share-partition.ts';

@@ -1,8 +1,8 @@
 import { MalformedError } from '../../base/malformed-error.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import { LogError } from '../log/log-error.ts';
-import { isOffsetOnly, type ReadIsolation } from '../log/log-types.ts';
-import type { ReadRoom } from '../log/read-room.ts';
+import { LogError } from '../log/common/log-error.ts';
+import { isOffsetOnly, type ReadIsolation } from '../log/common/log-types.ts';
+import type { ReadRoom } from '../log/common/read-memory-budget.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import type { GroupSettings, ShareStart } from '../metadata/group-settings.ts';
 import { type Problem, problem } from './acknowledgements.ts';

@@ -9,8 +9,8 @@ import {
   UNSET,
 } from '../coordinator/share/state-requests.ts';
 import { NO_PROBLEM, type Problem, problem } from './acknowledgements.ts';
-import type { ShareGuards } from './guards.ts';
 import { InFlight } from './in-flight.ts';
+import type { ShareGuards } from './safety-checks.ts';
 import { problemOfRead } from './share-reader.ts';
 import { StoredState } from './stored-state.ts';
 

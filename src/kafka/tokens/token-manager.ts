@@ -1,4 +1,4 @@
-import { mapInLanes } from '../../base/lanes.ts';
+import { mapInLanes } from '../../base/concurrency-limiter.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';

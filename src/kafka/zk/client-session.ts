@@ -1,9 +1,8 @@
-import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
-import { parentOf, withRetries } from '../../clients/zookeeper/retry.ts';
-import type { ZooKeeperSecurity } from '../../clients/zookeeper/security.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
+import type { ZooKeeperClientOptions } from '../../clients/zookeeper/core/client-options.ts';
+import { parentOf, withRetries } from '../../clients/zookeeper/core/retry.ts';
+import type { ZooKeeperSecurity } from '../../clients/zookeeper/core/security.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../env/env.ts';
-import { nodeAcl } from './node-acls.ts';
 import {
   type CreateMode,
   isZooKeeperError,
@@ -15,6 +14,7 @@ import {
   type ZooKeeperOpResult,
   type ZooKeeperSession,
 } from './port.ts';
+import { nodeAcl } from './znodes/node-acls.ts';
 
 export interface ZooKeeperOptions {
   /** `zookeeper.connect`: hosts, and a chroot if there is one. */

@@ -71,4 +71,8 @@ export interface SessionListener {
 /** Opens a new session; resolves when it is established. */
 export type OpenSession = (listener: SessionListener) => Promise<ZooKeeperSession>;
 
-export { endsSession, isZooKeeperError, ZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+export {
+  endsSession,
+  isZooKeeperError,
+  ZooKeeperError,
+} from '../../clients/zookeeper/core/zookeeper-error.ts';

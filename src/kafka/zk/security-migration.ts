@@ -1,11 +1,11 @@
 /** Gives the nodes of a cluster the ACLs that `zookeeper.set.acl` would have given them (`ZkSecurityMigrator` 3.9). */
-import { mapInLanes } from '../../base/lanes.ts';
-import { childOf, withRetries } from '../../clients/zookeeper/retry.ts';
-import type { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
+import { mapInLanes } from '../../base/concurrency-limiter.ts';
+import { childOf, withRetries } from '../../clients/zookeeper/core/retry.ts';
+import type { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import { ensureNode } from './client-session.ts';
-import { nodeAcl, secureRootPaths } from './node-acls.ts';
 import { isZooKeeperError } from './port.ts';
 import { controllerPath } from './znodes/controller.ts';
+import { nodeAcl, secureRootPaths } from './znodes/node-acls.ts';
 
 const UNDER_WAY = 256;
 /** An empty one would be taken for a controller, or for a move to KRaft. */

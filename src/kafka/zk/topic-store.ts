@@ -1,4 +1,4 @@
-import { mapInLanes } from '../../base/lanes.ts';
+import { mapInLanes } from '../../base/concurrency-limiter.ts';
 import {
   ControllerMovedError,
   checkedWrites,

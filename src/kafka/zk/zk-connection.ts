@@ -1,4 +1,4 @@
-import { Lanes } from '../../base/lanes.ts';
+import { Lanes } from '../../base/concurrency-limiter.ts';
 import { Summary } from '../../base/summary.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Env } from '../../env/env.ts';

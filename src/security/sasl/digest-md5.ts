@@ -13,7 +13,7 @@ import {
   type ServerSteps,
   shownName,
   type UserAndPassword,
-} from './exchange.ts';
+} from './common/exchange.ts';
 
 /** RFC 2831 with the quality of protection `auth`, as ZooKeeper uses the JDK's. Values are held a byte a character. */
 

@@ -1,7 +1,8 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { shortened } from '../../base/shortened.ts';
 import type { Env } from '../../env/env.ts';
-import type { ClientLogin, ServerMechanism } from './exchange.ts';
+import type { ClientLogin, ServerMechanism } from './common/exchange.ts';
+import { SaslSettings, type SaslSource } from './common/settings.ts';
 import { JAAS_FILE_PROPERTY } from './jaas/jaas-file.ts';
 import {
   checkModules,
@@ -19,7 +20,6 @@ import { unsecuredTokens, unsecuredValidator } from './oauth/unsecured.ts';
 import { plainLogin, plainServer } from './plain.ts';
 import { type ScramLookup, scramLogin, scramServer } from './scram.ts';
 import { scramMechanism, scramMechanisms } from './scram-credential.ts';
-import { SaslSettings, type SaslSource } from './settings.ts';
 
 /** From Kafka's settings to mechanisms. Making one throws a `ConfigError` at once, and reads and starts nothing. */
 

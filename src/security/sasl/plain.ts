@@ -10,7 +10,7 @@ import {
   type ServerStep,
   shownName,
   type UserAndPassword,
-} from './exchange.ts';
+} from './common/exchange.ts';
 
 /** Kafka's text, for PLAIN and SCRAM. */
 export const OTHER_AUTHORIZATION_ID =

@@ -9,7 +9,15 @@ import {
   type ServerSteps,
   shownName,
   type UserAndPassword,
-} from './exchange.ts';
+} from './common/exchange.ts';
+import {
+  escapeName,
+  parseClientFinal,
+  parseClientFirst,
+  parseServerFinal,
+  parseServerFirst,
+  unescapeName,
+} from './common/scram-messages.ts';
 import { OTHER_AUTHORIZATION_ID } from './plain.ts';
 import {
   clientKeyOf,
@@ -22,14 +30,6 @@ import {
   saltPassword,
   storedKeyOf,
 } from './scram-credential.ts';
-import {
-  escapeName,
-  parseClientFinal,
-  parseClientFirst,
-  parseServerFinal,
-  parseServerFirst,
-  unescapeName,
-} from './scram-messages.ts';
 
 /** Kafka's ScramSaslClient (3.9.2) has no bound: a server could keep this thread busy for an hour. */
 const MOST_ITERATIONS_OF_A_CLIENT = 100_000;

@@ -1,9 +1,9 @@
 import { inspect } from 'node:util';
 import { SimRandom } from '../../env/sim/sim-random.ts';
+import type { FaultHost } from '../common/fault-host.ts';
 import { fitsWhere } from '../requests/choices.ts';
 import type { RequestFilter } from '../requests/request-filter.ts';
 import { type Ending, LiveFault } from './fault.ts';
-import type { FaultHost } from './fault-host.ts';
 import type { OperationFilter } from './zookeeper-filter.ts';
 
 /** Before or after the server has carried out the request. */

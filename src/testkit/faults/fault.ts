@@ -1,8 +1,8 @@
 import { AssertionError } from 'node:assert';
 import { millisecondsOf } from '../../base/duration.ts';
-import { refuseUnknown, wholeNumber } from '../checks.ts';
-import type { WaitOptions } from '../waiting.ts';
-import type { FaultHost } from './fault-host.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
+import type { FaultHost } from '../common/fault-host.ts';
+import type { WaitOptions } from '../common/waiting.ts';
 
 /** A fault that has been set. It acts on all that comes from now on, and is lifted at the end of a `using`. */
 export interface Fault extends Disposable {

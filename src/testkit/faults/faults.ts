@@ -2,7 +2,8 @@ import { inspect } from 'node:util';
 import { type Duration, millisecondsOf } from '../../base/duration.ts';
 import { ErrorCode as KafkaError } from '../../wire/kafka/errors.ts';
 import { ErrorCode as ZooKeeperError } from '../../wire/zookeeper/errors.ts';
-import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
+import type { FaultHost } from '../common/fault-host.ts';
 import type { BrokerInsides } from '../requests/broker-insides.ts';
 import { checkChoice, checkTexts, listOf } from '../requests/choices.ts';
 import {
@@ -15,7 +16,6 @@ import {
 } from '../requests/request-filter.ts';
 import type { Fault } from './fault.ts';
 import type { CommonEffect, FaultBook, KafkaEffect, Machine, Share, When } from './fault-book.ts';
-import type { FaultHost } from './fault-host.ts';
 import { isAboutSession } from './fetch-sessions.ts';
 import { expireMembers, type MemberChoice } from './group-expiry.ts';
 import { canStrike } from './kafka-effects.ts';

@@ -1,12 +1,17 @@
 import type { Env } from '../../env/env.ts';
-import { type Answer, closeConnection, noResponse, type RequestContext } from '../../kafka/api/handler.ts';
+import {
+  type Answer,
+  closeConnection,
+  noResponse,
+  type RequestContext,
+} from '../../kafka/api/common/handler.ts';
 import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
+import type { FaultHost } from '../common/fault-host.ts';
 import type { BrokerInsides } from '../requests/broker-insides.ts';
 import type { RequestFilter } from '../requests/request-filter.ts';
 import { type Asked, hasField, rolesOfApi, type Struct, type Subject } from '../requests/subjects.ts';
 import { ErrorAnswer } from './error-answer.ts';
 import type { FaultBook, KafkaEffect, KafkaRule, When } from './fault-book.ts';
-import type { FaultHost } from './fault-host.ts';
 import { forgettingOthers, isAboutSession, isWithinSession } from './fetch-sessions.ts';
 import { expireMembers } from './group-expiry.ts';
 

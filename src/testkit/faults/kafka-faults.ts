@@ -1,12 +1,12 @@
 import type { Env } from '../../env/env.ts';
-import { type Answer, type ConnectionInfo, closeConnection } from '../../kafka/api/handler.ts';
-import type { RequestInterceptor } from '../../kafka/server/request-dispatcher.ts';
+import { type Answer, type ConnectionInfo, closeConnection } from '../../kafka/api/common/handler.ts';
+import type { RequestInterceptor } from '../../kafka/network/request-dispatcher.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
+import type { FaultHost } from '../common/fault-host.ts';
 import type { BrokerInsides } from '../requests/broker-insides.ts';
 import { fitsHead, fitsSubject, rolesIn } from '../requests/request-filter.ts';
 import { rolesOfApi, type Struct, subjectsOf } from '../requests/subjects.ts';
 import { type FaultBook, type KafkaRule, strikes } from './fault-book.ts';
-import type { FaultHost } from './fault-host.ts';
 import {
   isAboutSession,
   isWithinSession,

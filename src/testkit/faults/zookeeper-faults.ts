@@ -1,7 +1,7 @@
 import type { Env } from '../../env/env.ts';
 import type { Connection, ConnectionHandler, Net } from '../../env/net.ts';
+import type { FaultHost } from '../common/fault-host.ts';
 import { type FaultBook, strikes } from './fault-book.ts';
-import type { FaultHost } from './fault-host.ts';
 import { overriding } from './overriding.ts';
 import { fitsOperation } from './zookeeper-filter.ts';
 import { type Maker, ZooKeeperTap } from './zookeeper-tap.ts';

@@ -5,7 +5,7 @@ import type { Timers } from '../../env/timers.ts';
 import { readConnectRequest, readConnectResponse } from '../../wire/zookeeper/connect.ts';
 import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import { RequestHeader } from '../../wire/zookeeper/protocol.ts';
-import { FrameAssembler } from '../../zookeeper/server/frame-assembler.ts';
+import { FrameAssembler } from '../../zookeeper/server/core/frame-assembler.ts';
 import type { Ending, LiveFault } from './fault.ts';
 import type { ZooKeeperRule } from './fault-book.ts';
 import { Lane, type Stage } from './lane.ts';

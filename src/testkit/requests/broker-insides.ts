@@ -1,11 +1,11 @@
 import { assert } from '../../base/assert.ts';
-import type { RequestContext } from '../../kafka/api/handler.ts';
+import type { RequestContext } from '../../kafka/api/common/handler.ts';
 import type { HandlerTable } from '../../kafka/api/table.ts';
 import type { MetadataCache } from '../../kafka/metadata/metadata-cache.ts';
 import { type ApiName, apis } from '../../wire/kafka/apis.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
-import type { FaultHost } from '../faults/fault-host.ts';
-import { KIT_CLIENT_ID } from '../inspector.ts';
+import type { FaultHost } from '../common/fault-host.ts';
+import { KIT_CLIENT_ID } from '../common/inspector.ts';
 import type { SeenRequest, Sender } from './request-filter.ts';
 import { ONLY_OF_BROKERS } from './shapes.ts';
 import type { Asked, Struct } from './subjects.ts';

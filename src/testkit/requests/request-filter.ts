@@ -1,5 +1,5 @@
 import { type Api, ApiKey, type ApiName, apis } from '../../wire/kafka/apis.ts';
-import { wholeNumber } from '../checks.ts';
+import { wholeNumber } from '../common/checks.ts';
 import { checkChoice, checkTexts, fitsText, listOf, type TextFilter } from './choices.ts';
 import { NOT_SERVED, ONLY_OF_BROKERS, type Role } from './shapes.ts';
 import { rolesOfApi, type Subject } from './subjects.ts';

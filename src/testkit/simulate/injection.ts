@@ -1,10 +1,10 @@
 import type { Env } from '../../env/env.ts';
-import { Inspector } from '../inspector.ts';
-import { Interference } from '../interference.ts';
-import type { Layout } from '../layout.ts';
-import type { Nodes } from '../nodes.ts';
-import { TestTopic } from '../topic.ts';
-import { Waiting } from '../waiting.ts';
+import { Interference } from '../cluster/interference.ts';
+import { TestTopic } from '../cluster/topic.ts';
+import { Inspector } from '../common/inspector.ts';
+import type { Layout } from '../common/layout.ts';
+import type { Nodes } from '../common/nodes.ts';
+import { Waiting } from '../common/waiting.ts';
 import { type Stage, textOfError } from './stage.ts';
 
 /** No process can have this name. */

@@ -1,8 +1,8 @@
 import { closestWord } from '../../base/closest-word.ts';
 import { type Duration, millisecondsOf } from '../../base/duration.ts';
-import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
+import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from '../common/layout.ts';
 import type { Faults } from '../faults/faults.ts';
-import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from '../layout.ts';
 import { FAULT_KINDS, FAULTS, type FaultKind } from './faults.ts';
 import type { Rule } from './rules.ts';
 import type { World } from './world.ts';

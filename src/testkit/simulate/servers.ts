@@ -6,11 +6,11 @@ import type { SimHost } from '../../env/sim/sim-host.ts';
 import type { SimMachine } from '../../env/sim/sim-machine.ts';
 import { Simulation } from '../../env/sim/simulation.ts';
 import type { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
-import { Blueprint } from '../blueprint.ts';
-import { firstTopics } from '../first-topics.ts';
-import type { Layout } from '../layout.ts';
-import type { MachineName, Machines } from '../machines.ts';
-import { type NodeHooks, Nodes } from '../nodes.ts';
+import { firstTopics } from '../cluster/first-topics.ts';
+import { Blueprint } from '../common/blueprint.ts';
+import type { Layout } from '../common/layout.ts';
+import type { MachineName, Machines } from '../common/machines.ts';
+import { type NodeHooks, Nodes } from '../common/nodes.ts';
 import type { Victim } from './faults.ts';
 
 const PORTS = { broker: 9092, client: 2181, quorum: 2888, election: 3888 } as const;

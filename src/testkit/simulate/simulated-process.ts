@@ -1,7 +1,7 @@
 import { type Duration, millisecondsOf } from '../../base/duration.ts';
 import { Admin, type AdminOptions } from '../../clients/kafka/admin/admin.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import type { ConsumerOptions } from '../../clients/kafka/consumer/consumer-options.ts';
+import type { ConsumerOptions } from '../../clients/kafka/consumer/state/consumer-options.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { ProducerOptions, Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import { ShareConsumer } from '../../clients/kafka/share/share-consumer.ts';
@@ -9,8 +9,8 @@ import type { ShareConsumerOptions } from '../../clients/kafka/share/share-optio
 import { CompatKafka } from '../../clients/kafkajs/kafka.ts';
 import type { KafkaConfig } from '../../clients/kafkajs/types/common.ts';
 import type { ConsumerConfig } from '../../clients/kafkajs/types/consumer.ts';
-import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
+import type { ZooKeeperClientOptions } from '../../clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../env/env.ts';
 import type { Stage } from './stage.ts';
 

@@ -1,9 +1,9 @@
+import { isRetriable } from '../../clients/kafka/common/kafka-error.ts';
+import { stringSerde } from '../../clients/kafka/common/serde.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import { isRetriable } from '../../clients/kafka/kafka-error.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
-import { stringSerde } from '../../clients/kafka/serde.ts';
 import type { SimRandom } from '../../env/sim/sim-random.ts';
-import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
 import { pass, type Stage, textOfError } from './stage.ts';
 import { type ProcessMain, SupervisedProcess } from './supervised-process.ts';
 

@@ -1,4 +1,4 @@
-import { KeptKafka } from '../kept-kafka.ts';
+import { KeptKafka } from '../common/kept-kafka.ts';
 import type { TimedMachine } from './cluster-time.ts';
 
 interface Entry {

@@ -16,7 +16,7 @@ import {
   ShareGroupDescribeResponse,
 } from '../../wire/kafka/messages/77-share-group-describe.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
-import { KIT_CLIENT_ID } from '../inspector.ts';
+import { KIT_CLIENT_ID } from '../common/inspector.ts';
 import type { StandInLine } from './stand-in-line.ts';
 
 /** Goes under the member's own client id, so that a fault which silences the member silences this too. */

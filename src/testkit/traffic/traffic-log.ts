@@ -1,5 +1,10 @@
-import { type Answer, closeConnection, noResponse, type RequestContext } from '../../kafka/api/handler.ts';
-import type { RequestInterceptor } from '../../kafka/server/request-dispatcher.ts';
+import {
+  type Answer,
+  closeConnection,
+  noResponse,
+  type RequestContext,
+} from '../../kafka/api/common/handler.ts';
+import type { RequestInterceptor } from '../../kafka/network/request-dispatcher.ts';
 import type { BrokerInsides } from '../requests/broker-insides.ts';
 import { fitsWhere, listOf } from '../requests/choices.ts';
 import { fitsHead, fitsSubject, type RequestFilter, type SeenRequest } from '../requests/request-filter.ts';

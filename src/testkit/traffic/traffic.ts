@@ -3,7 +3,7 @@ import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { replaceFileAsync } from '../../storage/replace-file.ts';
-import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
 import { fitsWhere } from '../requests/choices.ts';
 import {
   checkFilter,

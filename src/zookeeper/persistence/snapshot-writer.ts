@@ -23,7 +23,7 @@ import {
   SnapshotSession,
   ZxidDigest,
 } from '../../wire/zookeeper/snapshot.ts';
-import type { LeafSink } from '../tree/data-node.ts';
+import type { LeafSink } from '../tree/packed/data-node.ts';
 import { adler32 } from './adler32.ts';
 import { replacementName, type SnapshotCompression, snapshotName, unfinishedName } from './file-names.ts';
 import { PersistenceError } from './persistence-error.ts';

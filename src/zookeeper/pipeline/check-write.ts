@@ -10,9 +10,9 @@ import type {
   SetDataRequest,
 } from '../../wire/zookeeper/protocol.ts';
 import type { TxnBody } from '../../wire/zookeeper/txn-entry.ts';
-import { newStat } from '../tree/data-node.ts';
 import type { DataTree } from '../tree/data-tree.ts';
 import { CONTAINER_OWNER, isValidTtl, ttlOwner } from '../tree/ephemeral-type.ts';
+import { newStat } from '../tree/packed/data-node.ts';
 import { isSpecialPath, parentPath, pathProblem } from '../tree/path.ts';
 import type { AccessControl } from './access-control.ts';
 import type { NodeState, OutstandingChanges } from './outstanding-changes.ts';

@@ -9,19 +9,19 @@ import { storedLimitBytes } from '../../wire/jute/limits.ts';
 import { TREE_PACE, type TreePace } from '../persistence/snapshot-writer.ts';
 import { Store } from '../persistence/store.ts';
 import { DataTree, type TxnObserver } from '../tree/data-tree.ts';
-import { ZAB_GUARDS, type ZabGuards } from '../zab/guards.ts';
-import type { MemberView } from './admin-commands.ts';
-import { completeConfig, type ZooKeeperServerConfig, type ZooKeeperServerOptions } from './config.ts';
-import type { EnsembleConfig } from './ensemble-config.ts';
-import { FourLetterWords } from './four-letter-words.ts';
-import { openOperatorPorts } from './operator-ports.ts';
-import { observedServer } from './prometheus.ts';
-import { QuorumPeer } from './quorum-peer.ts';
+import { ZAB_GUARDS, type ZabGuards } from '../zab/safety-checks.ts';
+import type { MemberView } from './admin/admin-commands.ts';
+import { FourLetterWords } from './admin/four-letter-words.ts';
+import { openOperatorPorts } from './admin/operator-ports.ts';
+import { observedServer } from './admin/prometheus.ts';
+import { completeConfig, type ZooKeeperServerConfig, type ZooKeeperServerOptions } from './config/config.ts';
+import type { EnsembleConfig } from './config/ensemble-config.ts';
+import { ServerCore } from './core/server-core.ts';
+import type { ServerMode } from './core/server-role.ts';
+import { StoreStorage } from './core/store-storage.ts';
+import { QuorumPeer } from './quorum/quorum-peer.ts';
+import { StandaloneServer } from './roles/standalone-server.ts';
 import { loadSecurity, type ServerSecurity } from './security/load-security.ts';
-import { ServerCore } from './server-core.ts';
-import type { ServerMode } from './server-role.ts';
-import { StandaloneServer } from './standalone-server.ts';
-import { StoreStorage } from './store-storage.ts';
 
 /** A server that serves. */
 export interface RunningZooKeeperServer extends AsyncDisposable {

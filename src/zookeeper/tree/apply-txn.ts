@@ -3,9 +3,9 @@ import { ErrorCode } from '../../wire/zookeeper/errors.ts';
 import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import type { CreateTTLTxn, CreateTxn, TxnHeader } from '../../wire/zookeeper/txn.ts';
 import type { SubTxn, TxnBody, TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
-import type { DataNode } from './data-node.ts';
 import type { DataTree } from './data-tree.ts';
 import { CONTAINER_OWNER, ttlOwner } from './ephemeral-type.ts';
+import type { DataNode } from './packed/data-node.ts';
 
 /** What a transaction did: the material of the response. */
 export interface TxnResult {

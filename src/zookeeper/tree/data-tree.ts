@@ -14,9 +14,9 @@ import {
 import { OPEN_ACL_ID } from '../../wire/zookeeper/snapshot.ts';
 import type { TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import { AclCache, READ_ACL } from './acl-cache.ts';
-import { DataNode, type LeafSink, newStat, wireStat } from './data-node.ts';
 import { type EphemeralKind, ephemeralKind } from './ephemeral-type.ts';
 import { Nodes } from './nodes.ts';
+import { DataNode, type LeafSink, newStat, wireStat } from './packed/data-node.ts';
 import { CONFIG_PATH, childName, parentPath, SYSTEM_PATH } from './path.ts';
 import { QuotaPaths } from './quota-paths.ts';
 import { nodeDigest, TreeDigest } from './tree-digest.ts';

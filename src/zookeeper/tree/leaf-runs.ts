@@ -1,7 +1,7 @@
 import type { ByteReader } from '../../base/byte-reader.ts';
 import type { AclCache } from './acl-cache.ts';
-import type { LeafSink } from './data-node.ts';
 import type { Children, Cursor } from './packed/children.ts';
+import type { LeafSink } from './packed/data-node.ts';
 import { hasOwner, isInRange, readLong, Tail } from './packed/node-tail.ts';
 import { bodyBytes, MAX_DATA_BYTES, writeBody } from './packed/packed-node.ts';
 import { NONE } from './packed/slabs.ts';

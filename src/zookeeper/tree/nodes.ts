@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts';
 import type { ByteReader } from '../../base/byte-reader.ts';
-import type { DataNode, LeafSink } from './data-node.ts';
 import { type RunAccounts, readRun, writeRun } from './leaf-runs.ts';
 import { Children, ChildStore, type Cursor } from './packed/children.ts';
+import type { DataNode, LeafSink } from './packed/data-node.ts';
 import { NONE } from './packed/slabs.ts';
 import { lastSlash } from './path.ts';
 

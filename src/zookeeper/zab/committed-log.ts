@@ -1,5 +1,5 @@
 import { follows } from '../../wire/zookeeper/zxid.ts';
-import { ZAB_GUARDS, type ZabGuards } from './guards.ts';
+import { ZAB_GUARDS, type ZabGuards } from './safety-checks.ts';
 
 /** A transaction as it stands in the log and in proposals. */
 export interface HistoryTxn {

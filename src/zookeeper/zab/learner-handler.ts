@@ -3,7 +3,6 @@ import type { Log } from '../../env/log.ts';
 import { PacketType, type QuorumPacket } from '../../wire/zookeeper/quorum.ts';
 import { epochOf, makeZxid } from '../pipeline/zxid.ts';
 import type { HistoryTxn } from './committed-log.ts';
-import { ZAB_GUARDS } from './guards.ts';
 import {
   committedPackets,
   type ForwardedRequest,
@@ -18,6 +17,7 @@ import {
   readRevalidate,
   revalidatedPacket,
 } from './packets.ts';
+import { ZAB_GUARDS } from './safety-checks.ts';
 import { type History, planSync } from './synchronisation.ts';
 import type { ZabMetrics } from './zab-metrics.ts';
 

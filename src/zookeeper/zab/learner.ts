@@ -7,7 +7,6 @@ import { follows } from '../../wire/zookeeper/zxid.ts';
 import { parseQuorumConfig } from '../election/quorum-config.ts';
 import { QuorumConfigError, type QuorumVerifier } from '../election/quorum-verifier.ts';
 import { epochOf, makeZxid } from '../pipeline/zxid.ts';
-import { ZAB_GUARDS, type ZabGuards } from './guards.ts';
 import { ProtocolError } from './learner-handler.ts';
 import {
   ackEpochPacket,
@@ -23,6 +22,7 @@ import {
   requestPacket,
   revalidatePacket,
 } from './packets.ts';
+import { ZAB_GUARDS, type ZabGuards } from './safety-checks.ts';
 import type { ZabMetrics } from './zab-metrics.ts';
 
 /** The peer that follows or observes; read anew each time. */

@@ -1,7 +1,7 @@
 import { follows } from '../../wire/zookeeper/zxid.ts';
 import { counterOf, epochOf } from '../pipeline/zxid.ts';
 import type { HistoryTxn } from './committed-log.ts';
-import type { ZabGuards } from './guards.ts';
+import type { ZabGuards } from './safety-checks.ts';
 
 /** What a leader knows of the past. */
 export interface History {

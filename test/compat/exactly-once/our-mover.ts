@@ -1,7 +1,7 @@
 /** Our clients as a worker of movers.ts, which says what one does. usage: our-mover.js BOOTSTRAP NAME NUMBER */
 import { setTimeout as delay } from 'node:timers/promises';
+import { KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { createConsumer, createProducer } from '../../../src/clients/kafka/index.ts';
-import { KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
 
 const [bootstrapServers = '', name = '', number = ''] = process.argv.slice(2);
 

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { getOrPut } from '../../../src/base/get-or-put.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
-import { KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import type { Broker, KafkaCluster } from '../../../tools/peers/kafka-cluster.ts';

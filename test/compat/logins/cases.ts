@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { TlsIdentity } from '../../../src/env/tls.ts';
-import { type SecurityProtocol, securityProtocols } from '../../../src/kafka/server/config/listeners.ts';
+import { type SecurityProtocol, securityProtocols } from '../../../src/kafka/config/listeners.ts';
 import type { SecuredListeners } from '../../../tools/peers/secured-listeners.ts';
 import { PASSWORDS, saslSettings } from '../../support/security/listener-users.ts';
 

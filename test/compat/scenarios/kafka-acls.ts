@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
-import { ACL_AUTHORIZER } from '../../../src/kafka/server/config/authorizer-config.ts';
+import { ACL_AUTHORIZER } from '../../../src/kafka/config/authorizer-config.ts';
 import { aclChangesPaths, aclPath } from '../../../src/kafka/zk/znodes/acl.ts';
 import type { Acl } from '../../../src/wire/kafka/acl.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';

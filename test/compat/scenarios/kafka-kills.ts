@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { isZooKeeperError } from '../../../src/clients/zookeeper/zookeeper-error.ts';
+import { isZooKeeperError } from '../../../src/clients/zookeeper/core/zookeeper-error.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { MetadataRequest, MetadataResponse } from '../../../src/wire/kafka/messages/03-metadata.ts';

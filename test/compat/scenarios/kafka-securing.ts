@@ -3,7 +3,7 @@ import { type AclBinding, createAdmin } from '../../../src/clients/kafka/index.t
 import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { tlsContext } from '../../../src/env/tls.ts';
-import type { SecurityProtocol } from '../../../src/kafka/server/config/listeners.ts';
+import type { SecurityProtocol } from '../../../src/kafka/config/listeners.ts';
 import { scramLogin } from '../../../src/security/sasl/scram.ts';
 import { type ScramMechanism, scramMechanisms } from '../../../src/security/sasl/scram-credential.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createAdmin, createProducer } from '../../../src/clients/kafka/index.ts';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { settledEpochsPath } from '../../../src/kafka/zk/znodes/settled-epochs.ts';
 import type { Daemon } from '../../../tools/peers/process.ts';
 import { freePorts, startApacheBroker, startOurBroker } from '../../../tools/peers/targets.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
+import { stringSerde } from '../../../src/clients/kafka/common/serde.ts';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
-import { stringSerde } from '../../../src/clients/kafka/serde.ts';
 import { ShareConsumer } from '../../../src/clients/kafka/share/share-consumer.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { until } from '../../../tools/until.ts';

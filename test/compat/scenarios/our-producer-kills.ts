@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
-import { isKafkaError } from '../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { ApacheKraft } from '../../../tools/peers/apache-kraft.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
-import { isKafkaError } from '../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../../src/clients/kafka/producer/producer-options.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';

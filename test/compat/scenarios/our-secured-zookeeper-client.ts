@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { ZooKeeperClientOptions } from '../../../src/clients/zookeeper/client-options.ts';
+import type { ZooKeeperClientOptions } from '../../../src/clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { zooKeeperSecurity } from '../../../src/clients/zookeeper/index.ts';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
 import type { Outcome } from '../../../tools/peers/process.ts';
 import { versions } from '../../../tools/peers/toolbox.ts';
 import { ANN, sslOf } from '../../support/security/secured-zookeeper.ts';

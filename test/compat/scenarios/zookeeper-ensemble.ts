@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import type { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { ask, Ensemble, type Kind } from '../../../tools/peers/ensemble.ts';
 import type { Context, Scenario } from '../scenario.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import type { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { Ensemble, type Kind, type Member } from '../../../tools/peers/ensemble.ts';
 import { until } from '../../../tools/until.ts';
 import type { Context, Scenario } from '../scenario.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { ArgSpec, ArgToolSpec } from '../../../src/cli/argparse/arg-spec.ts';
 import { parseArgs } from '../../../src/cli/argparse/parse-args.ts';
-import { ToolExit } from '../../../src/cli/tool.ts';
+import { ToolExit } from '../../../src/cli/tool/tool.ts';
 
 const folder = join(import.meta.dirname, '../../../../test/golden/argparse');
 

@@ -1,9 +1,9 @@
 // Loaded late by brokers; while files are read, the time of a simulation would run away.
-import '../../../src/kafka/server/security/secured-listeners.ts';
+import '../../../src/kafka/authentication/secured-listeners.ts';
 import '../../../src/security/tls/principal-mapper.ts';
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ACL_AUTHORIZER } from '../../../src/kafka/server/config/authorizer-config.ts';
+import { ACL_AUTHORIZER } from '../../../src/kafka/config/authorizer-config.ts';
 import { ApiKey, apis } from '../../../src/wire/kafka/apis.ts';
 import { goldenJson } from '../../support/golden.ts';
 import { CASES } from '../../support/kafka/acl-matrix/cases.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { listPartitions } from '../../../src/kafka/coordinator/group/epoch/partitions.ts';
+import { listPartitions } from '../../../src/kafka/coordinator/group/state/partitions.ts';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
 import { readBatch } from '../../../src/wire/kafka/records/records.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { decodePassword, encodePassword } from '../../../src/kafka/server/config/password-encoder.ts';
+import { decodePassword, encodePassword } from '../../../src/kafka/config/password-encoder.ts';
 import { memoryEnv } from '../../support/memory-env.ts';
 
 /** Of tools/golden/MakePasswords.java. */

@@ -2,7 +2,7 @@ import { strict as assert } from 'node:assert';
 import { test } from 'node:test';
 import { ConfigError } from '../../../src/base/config-keys/config-error.ts';
 import { digestLogin, digestServer, ZOOKEEPER_CLIENT_PORT, ZOOKEEPER_QUORUM } from '../../../src/security/sasl/digest-md5.ts';
-import type { SaslServer } from '../../../src/security/sasl/exchange.ts';
+import type { SaslServer } from '../../../src/security/sasl/common/exchange.ts';
 import { type JaasEntry, parseJaasConfig, parseJaasFile } from '../../../src/security/sasl/jaas/parse.ts';
 import { scramLogin, scramServer } from '../../../src/security/sasl/scram.ts';
 import { credentialOf, parseCredential, SCRAM, saltPassword, scramMechanism } from '../../../src/security/sasl/scram-credential.ts';

@@ -1,5 +1,5 @@
 import { after } from 'node:test';
-import type { ConsoleOptions } from '../../../src/console/server/console-options.ts';
+import type { ConsoleOptions } from '../../../src/console/server/common/console-options.ts';
 import { startConsole } from '../../../src/console/server/console-server.ts';
 import { createNodeEnv, start } from '../../../src/embedded/index.ts';
 import { ConsoleCaller } from '../../support/console.ts';

@@ -7,7 +7,7 @@ import type { TlsVersion } from '../../../src/env/net.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import type { TlsIdentity, TlsSettings } from '../../../src/env/tls.ts';
 import { element, integer, octets, oid, sequence, TAG } from '../../../src/security/tls/der.ts';
-import { completeConfig } from '../../../src/zookeeper/server/config.ts';
+import { completeConfig } from '../../../src/zookeeper/server/config/config.ts';
 import { loadSecurity } from '../../../src/zookeeper/server/security/load-security.ts';
 import { Pki } from '../../support/security/pki.ts';
 import { certificates, identity as fixture } from '../../support/tls-fixtures.ts';

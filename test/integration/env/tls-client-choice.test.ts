@@ -4,7 +4,7 @@ import {
   handshakeOf,
   hostOrAddressHandshake,
   openConnection,
-} from '../../../src/clients/zookeeper/security.ts';
+} from '../../../src/clients/zookeeper/core/security.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { type TlsAcceptOptions, tlsContext } from '../../../src/env/tls.ts';
 import { makeAuthority, makeCertificate } from '../../../src/security/tls/make-certificates.ts';

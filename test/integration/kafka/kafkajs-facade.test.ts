@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
-import { protocolErrorFacts } from '../../../src/clients/kafkajs/error-types.ts';
+import { protocolErrorFacts } from '../../../src/clients/kafkajs/common/error-types.ts';
 import * as ours from '../../../src/clients/kafkajs/index.ts';
 import { type Servers, start } from '../../../src/embedded/index.ts';
 import { KAFKAJS_SCENARIOS } from '../../support/kafka/kafkajs-scenarios.ts';

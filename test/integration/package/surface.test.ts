@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { camelCase } from '../../../src/base/config-keys/config-def.ts';
-import { allBrokerDefs, brokerDefs } from '../../../src/kafka/server/config/broker-defs/index.ts';
+import { allBrokerDefs, brokerDefs } from '../../../src/kafka/config/broker-defs/index.ts';
 import { Checkout } from '../../../tools/surface/checkout.ts';
 import { recordCommands } from '../../../tools/surface/commands.ts';
 import { recordDefaults } from '../../../tools/surface/defaults.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, it } from 'node:test';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../src/env/env.ts';
 import { startZooKeeperServer } from '../../../src/zookeeper/server/start.ts';
 import { memoryEnv } from '../../support/memory-env.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { it } from 'node:test';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
-import { DynamicConfigFiles } from '../../../src/zookeeper/server/dynamic-config-files.ts';
+import { DynamicConfigFiles } from '../../../src/zookeeper/server/config/dynamic-config-files.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 
 it("a zoo.cfg with a password is its owner's alone once it is rewritten, and so is its copy", async (t) => {

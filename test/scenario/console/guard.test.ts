@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { allCalls } from '../../../src/console/api/all-calls.ts';
 import type { Calls } from '../../../src/console/api/call.ts';
-import type { ConsoleOptions } from '../../../src/console/server/console-options.ts';
+import type { ConsoleOptions } from '../../../src/console/server/common/console-options.ts';
 import { startConsole } from '../../../src/console/server/console-server.ts';
 import { Dispatcher } from '../../../src/console/server/dispatcher.ts';
 import { Downloads } from '../../../src/console/server/downloads.ts';

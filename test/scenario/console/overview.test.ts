@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { overviewHandlers } from '../../../src/console/server/areas/overview.ts';
-import { Clusters } from '../../../src/console/server/clusters.ts';
+import { Clusters } from '../../../src/console/server/common/clusters.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 
 it('the overview follows a cluster through load and the loss of a broker', async () => {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { test } from 'node:test';
 import { pause } from '../../../src/base/pause.ts';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { znodeHandlers } from '../../../src/console/server/areas/znodes.ts';
-import { Clusters } from '../../../src/console/server/clusters.ts';
+import { Clusters } from '../../../src/console/server/common/clusters.ts';
 import { ZkSimulation } from '../../support/zk-simulation.ts';
 
 const connectString = 'server:2181';

@@ -5,7 +5,7 @@ import { describeConfigsHandler } from '../../../src/kafka/api/32-describe-confi
 import { alterConfigsHandler } from '../../../src/kafka/api/33-alter-configs.ts';
 import { incrementalAlterConfigsHandler } from '../../../src/kafka/api/44-incremental-alter-configs.ts';
 import { describeClusterHandler } from '../../../src/kafka/api/60-describe-cluster.ts';
-import { ProducerIdManager } from '../../../src/kafka/api/producer-id-manager.ts';
+import { ProducerIdManager } from '../../../src/kafka/api/common/producer-id-manager.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import {
   CreateTopicsRequest,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
-import { Refusal } from '../../../src/kafka/coordinator/group/epoch/requests.ts';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
-import type { GroupConfig } from '../../../src/kafka/coordinator/group/group-config.ts';
-import type { GroupRecord } from '../../../src/kafka/coordinator/group/records.ts';
+import { Refusal } from '../../../src/kafka/coordinator/group/modern/requests.ts';
+import type { GroupConfig } from '../../../src/kafka/coordinator/group/state/group-config.ts';
+import type { GroupRecord } from '../../../src/kafka/coordinator/group/state/records.ts';
 import { replayBatches } from '../../../src/kafka/coordinator/loader.ts';
 import { prefixed } from '../../../src/kafka/coordinator/stored-record.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';

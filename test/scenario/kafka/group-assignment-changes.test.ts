@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Refusal } from '../../../src/kafka/coordinator/group/epoch/requests.ts';
+import { Refusal } from '../../../src/kafka/coordinator/group/modern/requests.ts';
 import { EpochMember, settle } from '../../support/epoch-members.ts';
 import { GroupHarness } from '../../support/group-harness.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { ApiKey } from '../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
-import { GroupStore } from '../../../src/kafka/coordinator/group/group-store.ts';
+import { GroupStore } from '../../../src/kafka/coordinator/group/state/group-store.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { buildEndTransactionMarker } from '../../../src/wire/kafka/records/control.ts';

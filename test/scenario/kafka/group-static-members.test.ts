@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { JoinRequest } from '../../../src/kafka/coordinator/group/results.ts';
+import type { JoinRequest } from '../../../src/kafka/coordinator/group/state/results.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { flush, GROUP, GroupHarness } from '../../support/group-harness.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
-import { ZooKeeperProducer } from '../../../src/clients/kafka/classic/zookeeper-producer.ts';
+import { ZooKeeperProducer } from '../../../src/clients/kafka/zookeeper-based/zookeeper-producer.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
-import { nodeAcl } from '../../../src/kafka/zk/node-acls.ts';
 import { migrateAcls } from '../../../src/kafka/zk/security-migration.ts';
+import { nodeAcl } from '../../../src/kafka/zk/znodes/node-acls.ts';
 import {
   ANN,
   aclsOf,

@@ -4,14 +4,14 @@ import { securityConfigOf } from '../../../src/clients/kafka/config/security-pro
 import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
 import { loadZooKeeperSecurity } from '../../../src/clients/zookeeper/security-properties.ts';
 import { type TlsIdentity, tlsContext } from '../../../src/env/tls.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 // A simulation does not wait for a module that is loaded late.
-import '../../../src/kafka/server/security/secured-listeners.ts';
+import '../../../src/kafka/authentication/secured-listeners.ts';
 import { OAUTH_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { kafkaServerMechanism } from '../../../src/security/sasl/kafka-sasl.ts';
 import { kafkaTlsSettings } from '../../../src/security/tls/kafka-settings.ts';
-import { completeConfig } from '../../../src/zookeeper/server/config.ts';
+import { completeConfig } from '../../../src/zookeeper/server/config/config.ts';
 import { loadSecurity } from '../../../src/zookeeper/server/security/load-security.ts';
 import { Metadata } from '../../support/kafka/pairs.ts';
 import { STORE_PASSWORD } from '../../support/security/pki.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ResourceType } from '../../../src/kafka/api/configs/config-rules.ts';
-import { AlterOperation } from '../../../src/kafka/server/config/alter-configs.ts';
+import { AlterOperation } from '../../../src/kafka/config/alter-configs.ts';
 import { ZooKeeperError } from '../../../src/kafka/zk/port.ts';
 import { encodeTopic } from '../../../src/kafka/zk/znodes/topic.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';

@@ -9,7 +9,7 @@ import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import type { GetACLResponse } from '../../../src/wire/zookeeper/protocol.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/index.ts';
 import { digestId } from '../../../src/zookeeper/pipeline/auth-schemes.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 import { sessionPassword } from '../../../src/zookeeper/session/session-password.ts';
 import { RawZkClient } from '../../support/raw-zk-client.ts';
 import { Pki, STORE_PASSWORD } from '../../support/security/pki.ts';

@@ -4,7 +4,7 @@ import { Registry } from 'prom-client';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ClientMetrics } from '../../../src/clients/metrics/client-metrics.ts';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 
 const bootstrapServers = 'broker-1:9092';

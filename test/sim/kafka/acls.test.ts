@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { AclAdmin } from '../../../src/kafka/authorizer/acl-admin.ts';
 import { AclMirror } from '../../../src/kafka/authorizer/acl-mirror.ts';
-import { ACL_AUTHORIZER } from '../../../src/kafka/server/config/authorizer-config.ts';
+import { ACL_AUTHORIZER } from '../../../src/kafka/config/authorizer-config.ts';
 import { AclStore } from '../../../src/kafka/zk/acl-store.ts';
 import { clientSessions } from '../../../src/kafka/zk/client-session.ts';
 import { ZkConnection } from '../../../src/kafka/zk/zk-connection.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { EntityConfigs } from '../../../src/kafka/server/entity-configs.ts';
-import { FollowedConfigs } from '../../../src/kafka/server/followed-configs.ts';
+import { EntityConfigs } from '../../../src/kafka/dynamic-config/entity-configs.ts';
+import { FollowedConfigs } from '../../../src/kafka/dynamic-config/followed-configs.ts';
 import { ChangeFollower } from '../../../src/kafka/zk/change-follower.ts';
 import { ConfigStore } from '../../../src/kafka/zk/config-store.ts';
 import { createZkStores } from '../../../src/kafka/zk/stores.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { ClassicGroup } from '../../../src/kafka/coordinator/group/classic-group.ts';
-import type { JoinResult, SyncResult } from '../../../src/kafka/coordinator/group/results.ts';
+import type { ClassicGroup } from '../../../src/kafka/coordinator/group/state/classic-group.ts';
+import type { JoinResult, SyncResult } from '../../../src/kafka/coordinator/group/state/results.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { flush, GROUP, GroupHarness, type Watched } from '../../support/group-harness.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Disk } from '../../../src/env/disk.ts';
 import { BrokerIdTakenError } from '../../../src/kafka/zk/broker-store.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';

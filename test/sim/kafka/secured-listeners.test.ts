@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { BrokerSecurity } from '../../../src/clients/kafka/network/broker-security.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { configChangePath, encodeConfigChange } from '../../../src/kafka/zk/znodes/config-change.ts';
 import { PLAIN_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { plainLogin } from '../../../src/security/sasl/plain.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import {
   BrokerSimulation,
   countNumbers,

@@ -2,12 +2,17 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Connection } from '../../../src/env/net.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { type Answer, closeConnection, type Handler, handler } from '../../../src/kafka/api/handler.ts';
+import {
+  type Answer,
+  closeConnection,
+  type Handler,
+  handler,
+} from '../../../src/kafka/api/common/handler.ts';
 import { HandlerTable } from '../../../src/kafka/api/table.ts';
-import type { Endpoint } from '../../../src/kafka/server/config/listeners.ts';
-import type { ConnectionLimits } from '../../../src/kafka/server/connection-quotas.ts';
-import { RequestDispatcher } from '../../../src/kafka/server/request-dispatcher.ts';
-import { SocketServer } from '../../../src/kafka/server/socket-server.ts';
+import type { Endpoint } from '../../../src/kafka/config/listeners.ts';
+import { RequestDispatcher } from '../../../src/kafka/network/request-dispatcher.ts';
+import { SocketServer } from '../../../src/kafka/network/socket-server.ts';
+import type { ConnectionLimits } from '../../../src/kafka/quota/connection-quotas.ts';
 import { frame } from '../../../src/wire/kafka/frame.ts';
 import { RequestHeader } from '../../../src/wire/kafka/headers.ts';
 import { HeartbeatRequest, HeartbeatResponse } from '../../../src/wire/kafka/messages/12-heartbeat.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isKafkaError, KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
-import { isKafkaError, KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';

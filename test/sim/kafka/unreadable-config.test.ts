@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 
 describe('a broker', () => {

@@ -2,14 +2,14 @@ import type { Env } from '../../../src/env/env.ts';
 import { ConfigAdmin } from '../../../src/kafka/api/configs/config-admin.ts';
 import { AutoTopicCreation } from '../../../src/kafka/api/topics/auto-topic-creation.ts';
 import { TopicAdmin } from '../../../src/kafka/api/topics/topic-admin.ts';
-import { checkTopicConfigs } from '../../../src/kafka/server/config/alter-configs.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
-import { describeTopic } from '../../../src/kafka/server/config/describe-configs.ts';
-import { configRules } from '../../../src/kafka/server/config-rules.ts';
-import { EntityConfigs } from '../../../src/kafka/server/entity-configs.ts';
-import { GroupConfigs } from '../../../src/kafka/server/group-configs.ts';
+import { ListenerSecurity } from '../../../src/kafka/authentication/listener-security.ts';
+import { checkTopicConfigs } from '../../../src/kafka/config/alter-configs.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
+import { describeTopic } from '../../../src/kafka/config/describe-configs.ts';
+import { EntityConfigs } from '../../../src/kafka/dynamic-config/entity-configs.ts';
+import { GroupConfigs } from '../../../src/kafka/dynamic-config/group-configs.ts';
+import { configRules } from '../../../src/kafka/server/handlers/config-rules.ts';
 import { Loggers } from '../../../src/kafka/server/loggers.ts';
-import { ListenerSecurity } from '../../../src/kafka/server/security/listener-security.ts';
 import type { FakeBroker } from './fake-cluster.ts';
 
 /** What the handlers of one broker need, put together as a broker does it. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { SimHost } from '../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { type Broker, type BrokerOptions, startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';

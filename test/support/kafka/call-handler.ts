@@ -5,7 +5,7 @@ import {
   type Handler,
   noResponse,
   type RequestContext,
-} from '../../../src/kafka/api/handler.ts';
+} from '../../../src/kafka/api/common/handler.ts';
 import type { Draft, Infer, Message } from '../../../src/wire/kafka/schema/index.ts';
 
 const connection: ConnectionInfo = {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { SimHost } from '../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import type { ReplicationGuards } from '../../../src/kafka/replica/guards.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
+import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
+import type { ReplicationGuards } from '../../../src/kafka/replica/partition/safety-checks.ts';
 import { type Broker, type BrokerOptions, startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
-import type { RequestInterceptor } from '../../../src/kafka/server/request-dispatcher.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import type { MetadataResponse } from '../../../src/wire/kafka/messages/03-metadata.ts';
 import type { Draft, Infer, Message } from '../../../src/wire/kafka/schema/index.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Cluster } from '../../../src/clients/kafka/cluster/cluster.ts';
-import { KafkaError, throwIfError } from '../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError, throwIfError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { JoinGroupRequest, JoinGroupResponse } from '../../../src/wire/kafka/messages/11-join-group.ts';
 import { SyncGroupRequest, SyncGroupResponse } from '../../../src/wire/kafka/messages/14-sync-group.ts';
 import {

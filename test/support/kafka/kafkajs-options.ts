@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type * as theirs from 'kafkajs';
-import { cooperativeSticky } from '../../../src/clients/kafkajs/cooperative-assigner.ts';
+import { cooperativeSticky } from '../../../src/clients/kafkajs/common/cooperative-assigner.ts';
 import type { Message } from '../../../src/clients/kafkajs/types/common.ts';
 import type { ConsumerConfig, ConsumerRunConfig } from '../../../src/clients/kafkajs/types/consumer.ts';
 import type { ProducerRecord } from '../../../src/clients/kafkajs/types/producer.ts';

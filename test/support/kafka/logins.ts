@@ -1,6 +1,6 @@
 /** Logins right and wrong, which are tried at Apache's broker once (tools/exchanges/logins.ts) and at ours in every test run. */
 import type { Env } from '../../../src/env/env.ts';
-import { NO_BYTES, type SaslClient } from '../../../src/security/sasl/exchange.ts';
+import { NO_BYTES, type SaslClient } from '../../../src/security/sasl/common/exchange.ts';
 import { bearerClient } from '../../../src/security/sasl/oauth/bearer.ts';
 import { scramLogin } from '../../../src/security/sasl/scram.ts';
 import { SCRAM } from '../../../src/security/sasl/scram-credential.ts';

@@ -1,6 +1,6 @@
 import type { Env } from '../../../src/env/env.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { type Broker, startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/server/start.ts';
 
 export interface RunningCluster extends AsyncDisposable {

@@ -3,7 +3,7 @@ import type { UnifiedLog } from '../../../src/kafka/log/unified-log.ts';
 import type { LeaderAndIsrPartition } from '../../../src/kafka/metadata/controller-commands.ts';
 import type { PartitionAppended } from '../../../src/kafka/replica/delayed-produce.ts';
 import type { FetchParams, PartitionFetched } from '../../../src/kafka/replica/fetch.ts';
-import { isRefused } from '../../../src/kafka/replica/partition.ts';
+import { isRefused } from '../../../src/kafka/replica/partition/partition.ts';
 import { ReplicaManager } from '../../../src/kafka/replica/replica-manager.ts';
 import { BreakableDisk } from '../breakable-disk.ts';
 import { testBatch } from '../log-batches.ts';

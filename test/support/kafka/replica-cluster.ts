@@ -5,8 +5,9 @@ import type { Timer, Timers } from '../../../src/env/timers.ts';
 import { fetchHandler } from '../../../src/kafka/api/01-fetch.ts';
 import { listOffsetsHandler } from '../../../src/kafka/api/02-list-offsets.ts';
 import { offsetForLeaderEpochHandler } from '../../../src/kafka/api/23-offset-for-leader-epoch.ts';
-import type { Handler } from '../../../src/kafka/api/handler.ts';
-import type { LogConfig } from '../../../src/kafka/log/log-config.ts';
+import type { Handler } from '../../../src/kafka/api/common/handler.ts';
+import { replicationProtocol } from '../../../src/kafka/config/replication-protocol.ts';
+import type { LogConfig } from '../../../src/kafka/log/common/log-config.ts';
 import type { LogManager } from '../../../src/kafka/log/log-manager.ts';
 import type { UnifiedLog } from '../../../src/kafka/log/unified-log.ts';
 import type {
@@ -20,11 +21,13 @@ import type { ReplicaQuota } from '../../../src/kafka/quota/replication-quota.ts
 import type { PartitionAppended } from '../../../src/kafka/replica/delayed-produce.ts';
 import { FetchSessions } from '../../../src/kafka/replica/fetch-session.ts';
 import type { LeaderPort } from '../../../src/kafka/replica/fetcher/leader-port.ts';
-import { REPLICATION_GUARDS, type ReplicationGuards } from '../../../src/kafka/replica/guards.ts';
-import { AlterPartitionQueue } from '../../../src/kafka/replica/isr-changes.ts';
-import { isRefused, type Partition } from '../../../src/kafka/replica/partition.ts';
+import { AlterPartitionQueue } from '../../../src/kafka/replica/partition/isr-changes.ts';
+import { isRefused, type Partition } from '../../../src/kafka/replica/partition/partition.ts';
+import {
+  REPLICATION_GUARDS,
+  type ReplicationGuards,
+} from '../../../src/kafka/replica/partition/safety-checks.ts';
 import { ReplicaManager } from '../../../src/kafka/replica/replica-manager.ts';
-import { replicationProtocol } from '../../../src/kafka/server/config/replication-protocol.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';

@@ -1,10 +1,10 @@
+import { replicationProtocol } from '../../../src/kafka/config/replication-protocol.ts';
 import type { LogManager } from '../../../src/kafka/log/log-manager.ts';
 import { MetadataCache } from '../../../src/kafka/metadata/metadata-cache.ts';
 import { ReplicationQuota } from '../../../src/kafka/quota/replication-quota.ts';
 import type { LeaderPort } from '../../../src/kafka/replica/fetcher/leader-port.ts';
 import type { ReplicaManagerOptions } from '../../../src/kafka/replica/replica-manager.ts';
 import type { TopicSettings } from '../../../src/kafka/replica/topic-settings.ts';
-import { replicationProtocol } from '../../../src/kafka/server/config/replication-protocol.ts';
 
 export const TOPIC_SETTINGS: TopicSettings = {
   compressionType: 'producer',

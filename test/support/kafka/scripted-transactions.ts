@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { closeConnection } from '../../../src/kafka/api/handler.ts';
-import type { RequestInterceptor } from '../../../src/kafka/server/request-dispatcher.ts';
+import { closeConnection } from '../../../src/kafka/api/common/handler.ts';
+import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
 import type { Draft, Infer, Message } from '../../../src/wire/kafka/schema/index.ts';

@@ -1,14 +1,14 @@
 // Loaded late by brokers; while files are read, the time of a simulation would run away.
-import '../../../src/kafka/server/security/secured-listeners.ts';
+import '../../../src/kafka/authentication/secured-listeners.ts';
 import '../../../src/security/tls/principal-mapper.ts';
 import '../../../src/security/tls/read-stores.ts';
 import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
 import type { BrokerSecurity } from '../../../src/clients/kafka/network/broker-security.ts';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../src/env/env.ts';
 import { type TlsIdentity, tlsContext } from '../../../src/env/tls.ts';
+import type { SecurityProtocol } from '../../../src/kafka/config/listeners.ts';
 import type { Broker } from '../../../src/kafka/server/broker.ts';
-import type { SecurityProtocol } from '../../../src/kafka/server/config/listeners.ts';
 import { plainLogin } from '../../../src/security/sasl/plain.ts';
 import { PASSWORDS, saslSettings, storedUser, type User } from '../security/listener-users.ts';
 import { Pki } from '../security/pki.ts';

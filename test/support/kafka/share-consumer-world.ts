@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
-import type { ConsumerRecord } from '../../../src/clients/kafka/consumer/consumer-record.ts';
-import { stringSerde } from '../../../src/clients/kafka/serde.ts';
+import { stringSerde } from '../../../src/clients/kafka/common/serde.ts';
+import type { ConsumerRecord } from '../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import { ShareConsumer } from '../../../src/clients/kafka/share/share-consumer.ts';
 import type {
   AcknowledgementResult,

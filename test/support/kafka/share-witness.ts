@@ -1,5 +1,5 @@
-import { closeConnection } from '../../../src/kafka/api/handler.ts';
-import type { RequestInterceptor } from '../../../src/kafka/server/request-dispatcher.ts';
+import { closeConnection } from '../../../src/kafka/api/common/handler.ts';
+import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
 import { forEachRun } from '../../../src/kafka/share/acknowledgements.ts';
 import { ApiKey } from '../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';

@@ -1,4 +1,4 @@
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../src/env/env.ts';
 import { settledEpochsPath } from '../../../src/kafka/zk/znodes/settled-epochs.ts';
 

@@ -5,7 +5,7 @@ import {
   type SaslClient,
   type SaslServer,
   type ServerStep,
-} from '../../../src/security/sasl/exchange.ts';
+} from '../../../src/security/sasl/common/exchange.ts';
 import { kafkaServerMechanism } from '../../../src/security/sasl/kafka-sasl.ts';
 import type { ScramLookup } from '../../../src/security/sasl/scram.ts';
 import { goldenJson } from '../golden.ts';

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { ZooKeeperClientOptions } from '../../../src/clients/zookeeper/client-options.ts';
+import type { ZooKeeperClientOptions } from '../../../src/clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { listSubtree } from '../../../src/clients/zookeeper/subtree.ts';
-import { ZooKeeperClient } from '../../../src/clients/zookeeper/zookeeper-client.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import type { TlsIdentity } from '../../../src/env/tls.ts';
 // A simulation does not wait for a module that is loaded late.
 import '../../../src/security/tls/read-stores.ts';
 import type { SslOptions } from '../../../src/security/tls/ssl-options.ts';
 import { startZooKeeperServer } from '../../../src/zookeeper/index.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 import { Pki } from './pki.ts';
 import { jaasSection, providerOf } from './zk-logins.ts';
 

@@ -1,7 +1,7 @@
 import type { Env } from '../../../src/env/env.ts';
 import { type TlsSettings, tlsContext } from '../../../src/env/tls.ts';
+import { NO_BYTES } from '../../../src/security/sasl/common/exchange.ts';
 import { digestLogin, ZOOKEEPER_CLIENT_PORT } from '../../../src/security/sasl/digest-md5.ts';
-import { NO_BYTES } from '../../../src/security/sasl/exchange.ts';
 import { errorInfo } from '../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import type { SetSASLResponse, WhoAmIResponse } from '../../../src/wire/zookeeper/protocol.ts';

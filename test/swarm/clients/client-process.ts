@@ -1,6 +1,6 @@
 import { pause } from '../../../src/base/pause.ts';
 import type { ClusterOptions } from '../../../src/clients/kafka/cluster/cluster-options.ts';
-import { KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../../src/env/env.ts';
 import type { SimHost } from '../../../src/env/sim/sim-host.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';

@@ -1,5 +1,5 @@
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
-import { KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Call } from './call.ts';
 import type { ClientProcess } from './client-process.ts';

@@ -1,5 +1,5 @@
 import { getOrPut } from '../../../src/base/get-or-put.ts';
-import type { IsolationLevel } from '../../../src/clients/kafka/consumer/consumer-options.ts';
+import type { IsolationLevel } from '../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import { batchesOf } from '../../../src/wire/kafka/records/batch.ts';
 import { readEndTransactionMarker } from '../../../src/wire/kafka/records/control.ts';

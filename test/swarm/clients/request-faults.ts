@@ -1,8 +1,8 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
-import { type Answer, closeConnection, type RequestContext } from '../../../src/kafka/api/handler.ts';
+import { type Answer, closeConnection, type RequestContext } from '../../../src/kafka/api/common/handler.ts';
 import type { Authorizer } from '../../../src/kafka/authorizer/access.ts';
-import type { RequestInterceptor } from '../../../src/kafka/server/request-dispatcher.ts';
+import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
 import { respondWithError } from '../../../src/testkit/faults/kafka-effects.ts';
 import type { Struct } from '../../../src/testkit/requests/subjects.ts';
 import { ApiKey, type ApiName, apis } from '../../../src/wire/kafka/apis.ts';

@@ -2,7 +2,7 @@ import { pause } from '../../../src/base/pause.ts';
 import type { TopicPartition } from '../../../src/clients/kafka/cluster/cluster-metadata.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
-import type { RequestInterceptor } from '../../../src/kafka/server/request-dispatcher.ts';
+import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
 import type { Fault } from '../faults.ts';
 import { InvariantViolation } from '../invariant.ts';
 import { clusterFaults } from '../kafka/cluster/cluster-faults.ts';

@@ -1,6 +1,6 @@
 import { pause } from '../../../src/base/pause.ts';
 import type { TopicPartition } from '../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import { KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import type { Env } from '../../../src/env/env.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';

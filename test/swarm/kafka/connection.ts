@@ -1,8 +1,8 @@
 import type { Env } from '../../../src/env/env.ts';
 import type { Timer } from '../../../src/env/timers.ts';
-import type { TopicPartition } from '../../../src/kafka/log/topic-partition.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import type { Draft, Infer, Message } from '../../../src/wire/kafka/schema/index.ts';
+import type { TopicPartition } from '../../../src/wire/kafka/topic-partition.ts';
 import { Metadata } from '../../support/kafka/pairs.ts';
 import { ConnectionLostError, RawKafkaClient } from '../../support/kafka/raw-kafka-client.ts';
 import type { Leader, Route } from './route.ts';

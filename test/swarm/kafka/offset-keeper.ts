@@ -1,6 +1,6 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
-import { type TopicPartition, topicPartitionKey } from '../../../src/kafka/log/topic-partition.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../src/wire/kafka/topic-partition.ts';
 import {
   DescribeGroups,
   FindCoordinator,

@@ -1,6 +1,6 @@
-import { type TopicPartition, topicPartitionKey } from '../../../src/kafka/log/topic-partition.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../src/wire/kafka/topic-partition.ts';
 import { InitProducerId, Produce } from '../../support/kafka/pairs.ts';
 import type { ClientHistory, SentBatch, SentRecord } from './observation.ts';
 import type { Route } from './route.ts';

@@ -1,8 +1,8 @@
 import type { Int64 } from '../../../src/base/int64.ts';
-import { type TopicPartition, topicPartitionKey } from '../../../src/kafka/log/topic-partition.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { batchesOf } from '../../../src/wire/kafka/records/batch.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../src/wire/kafka/topic-partition.ts';
 import { Fetch, ListOffsets, OffsetFetch } from '../../support/kafka/pairs.ts';
 import type { ClientHistory, SeenRecord } from './observation.ts';
 import type { Route } from './route.ts';

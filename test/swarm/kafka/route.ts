@@ -1,5 +1,5 @@
-import type { TopicPartition } from '../../../src/kafka/log/topic-partition.ts';
 import type { Draft, Infer, Message } from '../../../src/wire/kafka/schema/index.ts';
+import type { TopicPartition } from '../../../src/wire/kafka/topic-partition.ts';
 
 export interface Leader {
   readonly broker: number;

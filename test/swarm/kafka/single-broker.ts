@@ -1,10 +1,10 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
 import { SupervisedServer } from '../../../src/env/sim/supervised-server.ts';
-import type { TopicPartition } from '../../../src/kafka/log/topic-partition.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { type Broker, startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import type { TopicPartition } from '../../../src/wire/kafka/topic-partition.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/index.ts';
 import { CreateTopics } from '../../support/kafka/pairs.ts';
 import {

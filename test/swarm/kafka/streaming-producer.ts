@@ -1,7 +1,7 @@
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import type { Env } from '../../../src/env/env.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
-import { type TopicPartition, topicPartitionKey } from '../../../src/kafka/log/topic-partition.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../src/wire/kafka/topic-partition.ts';
 import type { ClientHistory, SentBatch } from './observation.ts';
 
 /** Where it runs. */

@@ -3,8 +3,8 @@ import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { replaceFile } from '../../../src/storage/replace-file.ts';
 import { quorumVerifierOf } from '../../../src/zookeeper/election/quorum-verifier.ts';
 import { ZooKeeperConfigError, type ZooKeeperServerOptions } from '../../../src/zookeeper/index.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
-import type { EnsembleConfig } from '../../../src/zookeeper/server/ensemble-config.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
+import type { EnsembleConfig } from '../../../src/zookeeper/server/config/ensemble-config.ts';
 
 export const TICK_MS = 500;
 export const SYNC_LIMIT = 5;

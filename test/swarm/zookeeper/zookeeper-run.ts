@@ -10,7 +10,7 @@ import {
 import type { TreePace } from '../../../src/zookeeper/persistence/snapshot-writer.ts';
 import type { ZooKeeperServerHooks } from '../../../src/zookeeper/server/start.ts';
 import type { TxnObserver } from '../../../src/zookeeper/tree/data-tree.ts';
-import type { ZabGuards } from '../../../src/zookeeper/zab/guards.ts';
+import type { ZabGuards } from '../../../src/zookeeper/zab/safety-checks.ts';
 import {
   brokenConnections,
   brokenDisks,

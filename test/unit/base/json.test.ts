@@ -19,12 +19,12 @@ test('16 MB of nested arrays are rejected by every reader, under a small heap', 
   const script = `
     const load = (path) => import(new URL(path, ${JSON.stringify(new URL('../../../src/', import.meta.url))}));
     const deep = '['.repeat(8e6) + ']'.repeat(8e6);
-    const { parseInput } = await load('console/server/json-input.js');
+    const { parseInput } = await load('console/server/common/json-input.js');
     const { parseObject } = await load('security/sasl/oauth/jwt.js');
-    const { ZnodeObject } = await load('kafka/zk/json.js');
+    const { ZnodeObject } = await load('kafka/zk/znodes/json.js');
     const { parseExactly } = await load('clients/schema-registry/avro/exact-json.js');
-    const { jsonSerde } = await load('clients/kafka/serde.js');
-    const { parseJson } = await load('cli/json.js');
+    const { jsonSerde } = await load('clients/kafka/common/serde.js');
+    const { parseJson } = await load('cli/java/json.js');
     for (const read of [
       () => parseInput('the request', deep),
       () => ZnodeObject.parse('/a', Buffer.from(deep)),

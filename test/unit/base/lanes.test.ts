@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { mapInLanes } from '../../../src/base/lanes.ts';
+import { mapInLanes } from '../../../src/base/concurrency-limiter.ts';
 
 describe('work in lanes', () => {
   it('begins no more than there are lanes, and gives results in the order of the items', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Pace } from '../../../src/base/pace.ts';
 import { MUCH_MEMORY, type Steps } from '../../../src/base/steps.ts';
+import { Pace } from '../../../src/base/time-slicer.ts';
 import { logEnv } from '../../support/log-env.ts';
 import { inTurns } from '../../support/virtual-time.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { warnOfUnknown } from '../../../src/base/unknown-options.ts';
-import { CONSUMER_OPTIONS } from '../../../src/clients/kafka/consumer/consumer-options.ts';
+import { CONSUMER_OPTIONS } from '../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { PRODUCER_OPTIONS } from '../../../src/clients/kafka/producer/producer-options.ts';
-import { CREATE_OPTIONS } from '../../../src/clients/zookeeper/multi-operations.ts';
+import { CREATE_OPTIONS } from '../../../src/clients/zookeeper/core/multi-operations.ts';
 
 it('warns of options that a client does not have, and names the one that may be meant', () => {
   const told: string[] = [];

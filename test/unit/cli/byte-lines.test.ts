@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ByteLines } from '../../../src/cli/byte-lines.ts';
-import { CliError } from '../../../src/cli/failure.ts';
+import { ByteLines } from '../../../src/cli/common/byte-lines.ts';
+import { CliError } from '../../../src/cli/common/failure.ts';
 
 /** The lines of an input that comes in pieces of so many bytes. */
 function linesOf(input: Buffer, pieceBytes: number): string[] {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { splitFlags, systemProperties } from '../../../src/base/system-properties.ts';
-import { describeFailure } from '../../../src/cli/failure.ts';
-import { isOptionalFlag, javaProperties } from '../../../src/cli/java-flags.ts';
+import { describeFailure } from '../../../src/cli/common/failure.ts';
+import { isOptionalFlag, javaProperties } from '../../../src/cli/common/java-flags.ts';
 import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 
 const clock = { nowMs: () => 0, monotonicMs: () => 0 };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hashOrder, partitionHash, stringHashOrder } from '../../../src/cli/java-hash-order.ts';
-import { parseDateTimeMs, parseDurationMs } from '../../../src/cli/java-time.ts';
+import { hashOrder, partitionHash, stringHashOrder } from '../../../src/cli/java/java-hash-order.ts';
+import { parseDateTimeMs, parseDurationMs } from '../../../src/cli/java/java-time.ts';
 
 describe('values as Java has them', () => {
   it('strings of a HashMap come by their hashes', () => {

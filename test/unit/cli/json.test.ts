@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { JavaError } from '../../../src/cli/java-error.ts';
-import { asObject, parseJson } from '../../../src/cli/json.ts';
+import { JavaError } from '../../../src/cli/java/java-error.ts';
+import { asObject, parseJson } from '../../../src/cli/java/json.ts';
 
 const refused = (mistake: string) => new JavaError('Refused', mistake);
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { JavaError } from '../../../src/cli/java-error.ts';
-import { asJavaError } from '../../../src/cli/kafka-failure.ts';
-import { BufferFullError, KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
+import { JavaError } from '../../../src/cli/java/java-error.ts';
+import { asJavaError } from '../../../src/cli/java/kafka-failure.ts';
+import { BufferFullError, KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { UnsupportedApiError } from '../../../src/clients/kafka/network/network-error.ts';
 
 const javaText = (error: Error) => String(asJavaError(error)).replace(/^JavaError: /, '');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { scriptOf } from '../../../src/cli/script-of.ts';
+import { scriptOf } from '../../../src/cli/process/script-of.ts';
 
 for (const [command, script] of [
   [

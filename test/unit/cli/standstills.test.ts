@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { reportStandstills } from '../../../src/cli/standstills.ts';
+import { reportStandstills } from '../../../src/cli/process/pause-monitor.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 
 it('a server that stood still says so itself, once, and not when it was only a little late', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KafkaError } from '../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { LagHistory } from '../../../src/console/server/areas/groups-lag.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RequestKind, RequestTrace } from '../../../src/kafka/server/metrics/request-counts.ts';
+import { RequestKind, RequestTrace } from '../../../src/kafka/network/request-counts.ts';
 
 /** Requests that come every `everyMs` and take `takes(n)` milliseconds. */
 function served() {

@@ -8,10 +8,10 @@ import {
 } from '../../../src/clients/kafka/node-config.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
+import { replaceBrokerConfigs } from '../../../src/kafka/config/alter-configs.ts';
+import { loadBrokerConfig, withDynamicConfig } from '../../../src/kafka/config/broker-config.ts';
+import { describeBroker } from '../../../src/kafka/config/describe-configs.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
-import { replaceBrokerConfigs } from '../../../src/kafka/server/config/alter-configs.ts';
-import { loadBrokerConfig, withDynamicConfig } from '../../../src/kafka/server/config/broker-config.ts';
-import { describeBroker } from '../../../src/kafka/server/config/describe-configs.ts';
 import { resolveConfigProviders } from '../../../src/security/config-providers.ts';
 
 const ref = (text: string) => `$\{${text}}`;

@@ -3,7 +3,11 @@ import { generateKeyPairSync, sign } from 'node:crypto';
 import { test } from 'node:test';
 import type { Env } from '../../../src/env/env.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { type ClientLogin, NO_BYTES, type ServerMechanism } from '../../../src/security/sasl/exchange.ts';
+import {
+  type ClientLogin,
+  NO_BYTES,
+  type ServerMechanism,
+} from '../../../src/security/sasl/common/exchange.ts';
 import { OAUTH_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { kafkaClientLogin } from '../../../src/security/sasl/kafka-sasl.ts';
 import { type BearerToken, bearerClient } from '../../../src/security/sasl/oauth/bearer.ts';

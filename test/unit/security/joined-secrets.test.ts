@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { inspect } from 'node:util';
-import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/server/config/broker-config.ts';
+import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/config/broker-config.ts';
 import { parseSettingsFile } from '../../../src/security/stray-settings.ts';
 import { parsePropertiesFile } from '../../../src/storage/properties.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 
 const hasNoSecret = (error: unknown) => /\[hidden\]/i.test(String(error)) && !/hush/i.test(inspect(error));
 

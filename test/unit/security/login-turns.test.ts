@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { LoginTurns } from '../../../src/security/lobby/login-turns.ts';
+import { LoginTurns } from '../../../src/security/pre-auth/login-turns.ts';
 
 const HANDSHAKE_MS = 10.5;
 

@@ -1,12 +1,12 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'node:test';
+import { NO_BYTES } from '../../../src/security/sasl/common/exchange.ts';
 import {
   digestLogin,
   digestServer,
   ZOOKEEPER_CLIENT_PORT,
   ZOOKEEPER_QUORUM,
 } from '../../../src/security/sasl/digest-md5.ts';
-import { NO_BYTES } from '../../../src/security/sasl/exchange.ts';
 import { JAAS_FILE_PROPERTY, readJaasFile } from '../../../src/security/sasl/jaas/jaas-file.ts';
 import { OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import {

@@ -1,10 +1,10 @@
 import { strict as assert } from 'node:assert';
 import { describe, test } from 'node:test';
 import { parseAdminConfig } from '../../../src/clients/kafka/config/admin-config.ts';
-import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/server/config/broker-config.ts';
-import { describeBroker } from '../../../src/kafka/server/config/describe-configs.ts';
+import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/config/broker-config.ts';
+import { describeBroker } from '../../../src/kafka/config/describe-configs.ts';
 import { parseProperties } from '../../../src/storage/properties.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 
 const PEM = '-----BEGIN PRIVATE KEY-----\nMIIhush+1/a\nhush2\nhush3==\n-----END PRIVATE KEY-----';
 

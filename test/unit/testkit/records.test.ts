@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { ConsumerRecord } from '../../../src/clients/kafka/consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
-import { areInOrder, isContent, testRecordOf } from '../../../src/testkit/records.ts';
+import { areInOrder, isContent, testRecordOf } from '../../../src/testkit/cluster/records.ts';
 
 /** A letter is a record's value, a word a partition. */
 function topicOf(words: string) {

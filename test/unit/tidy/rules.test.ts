@@ -82,13 +82,13 @@ describe('imports', () => {
     ['zookeeper/pipeline/pipeline.ts', 'zookeeper/zab/leader.ts', false],
     ['zookeeper/tree/data-tree.ts', 'zookeeper/server/server.ts', false],
     ['zookeeper/server/server.ts', 'zookeeper/zab/leader.ts', true],
-    ['clients/index.ts', 'clients/zookeeper/zookeeper-client.ts', true],
-    ['clients/zookeeper/zookeeper-client.ts', 'zookeeper/tree/data-tree.ts', false],
-    ['kafka/log/unified-log.ts', 'kafka/replica/partition.ts', false],
-    ['kafka/replica/partition.ts', 'kafka/log/unified-log.ts', true],
-    ['kafka/zk/brokers.ts', 'clients/zookeeper/zookeeper-client.ts', true],
+    ['clients/index.ts', 'clients/zookeeper/core/zookeeper-client.ts', true],
+    ['clients/zookeeper/core/zookeeper-client.ts', 'zookeeper/tree/data-tree.ts', false],
+    ['kafka/log/unified-log.ts', 'kafka/replica/partition/partition.ts', false],
+    ['kafka/replica/partition/partition.ts', 'kafka/log/unified-log.ts', true],
+    ['kafka/zk/brokers.ts', 'clients/zookeeper/core/zookeeper-client.ts', true],
     ['kafka/controller/controller.ts', 'kafka/zk/brokers.ts', false],
-    ['kafka/api/00-produce.ts', 'kafka/replica/partition.ts', true],
+    ['kafka/api/00-produce.ts', 'kafka/replica/partition/partition.ts', true],
     ['kafka/api/00-produce.ts', 'kafka/server/broker.ts', false],
     ['kafka/server/broker.ts', 'kafka/api/table.ts', true],
     ['kafka/index.ts', 'kafka/server/broker.ts', true],
@@ -258,7 +258,7 @@ describe('reachability', () => {
 
   it('begins at what launchers start', () => {
     const launcher = '#!/usr/bin/env node\nimport("../dist/bundle/zk-server.js");\n';
-    assert.deepEqual(entryPointsOfLaunchers([launcher, 'nothing']), ['src/cli/zk-server.ts']);
+    assert.deepEqual(entryPointsOfLaunchers([launcher, 'nothing']), ['src/cli/main/zk-server.ts']);
   });
 
   it('does not count tests', () => {

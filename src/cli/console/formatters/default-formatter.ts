@@ -1,11 +1,11 @@
-import { javaDeserializer, type TextOfBytes } from '../java-deserializers.ts';
-import type { OutputBuffer } from '../output-buffer.ts';
+import { javaDeserializer, type TextOfBytes } from './java-deserializers.ts';
 import type {
   Complain,
   FormatterProperties,
   MessageFormatter,
   PrintableRecord,
 } from './message-formatter.ts';
+import type { OutputBuffer } from './output-buffer.ts';
 
 const FLAGS = {
   timestamp: false,

@@ -1,4 +1,4 @@
-import { JavaError } from '../../java-error.ts';
+import { JavaError } from '../../java/java-error.ts';
 import { DefaultFormatter } from './default-formatter.ts';
 import {
   GROUP_METADATA_FORMAT,

@@ -7,9 +7,9 @@ import {
   OffsetCommitValue,
 } from '../../../wire/kafka/stored/offsets.ts';
 import { TransactionLogKey, TransactionLogValue } from '../../../wire/kafka/stored/transactions.ts';
-import { JavaError } from '../../java-error.ts';
-import type { OutputBuffer } from '../output-buffer.ts';
+import { JavaError } from '../../java/java-error.ts';
 import type { MessageFormatter, PrintableRecord } from './message-formatter.ts';
+import type { OutputBuffer } from './output-buffer.ts';
 
 /** What a formatter makes of the record types that keys begin with. */
 interface JsonFormat {

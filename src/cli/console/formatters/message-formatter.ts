@@ -1,4 +1,4 @@
-import type { OutputBuffer } from '../output-buffer.ts';
+import type { OutputBuffer } from './output-buffer.ts';
 
 /** What formatters print of a record; that of a consumer without deserializers. */
 export interface PrintableRecord {

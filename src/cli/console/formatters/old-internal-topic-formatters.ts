@@ -1,6 +1,6 @@
 import { OffsetCommitKey, OffsetCommitValue } from '../../../wire/kafka/stored/offsets.ts';
-import type { OutputBuffer } from '../output-buffer.ts';
 import type { MessageFormatter, PrintableRecord } from './message-formatter.ts';
+import type { OutputBuffer } from './output-buffer.ts';
 
 /** Committed offsets as `kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter` shows them. */
 export class OldOffsetsFormatter implements MessageFormatter {

@@ -3,7 +3,7 @@ import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { DescribeAclsRequest, DescribeAclsResponse } from '../../../wire/kafka/messages/29-describe-acls.ts';
 import { CreateAclsRequest, CreateAclsResponse } from '../../../wire/kafka/messages/30-create-acls.ts';
 import { DeleteAclsRequest, DeleteAclsResponse } from '../../../wire/kafka/messages/31-delete-acls.ts';
-import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
+import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, outcomeOf } from './admin-call.ts';
 import type { ItemResults } from './item-results.ts';
 import { type AclOperation, operationCode, operationOf } from './operations.ts';

@@ -5,9 +5,9 @@ import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts'
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Answered, Cluster, CoordinatorType, Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { BrokerError, isKafkaError, KafkaError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { BrokerError, isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import type { ApiMessages } from '../network/broker-connection.ts';
-import type { CallOptions } from './call-options.ts';
 import { gatheredResults, type ItemResults, itemResults, partitionKey } from './item-results.ts';
 
 export type Outcomes<K, V> = ReadonlyMap<K, V | KafkaError>;

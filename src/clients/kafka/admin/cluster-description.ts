@@ -5,9 +5,9 @@ import {
   DescribeClusterResponse,
 } from '../../../wire/kafka/messages/60-describe-cluster.ts';
 import type { BrokerNode } from '../cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { isKafkaError, KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { AdminCall } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type AclOperation, authorizedOperations } from './operations.ts';
 
 export interface DescribeClusterOptions extends CallOptions {

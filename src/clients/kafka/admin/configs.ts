@@ -12,9 +12,9 @@ import {
   ListConfigResourcesResponse,
 } from '../../../wire/kafka/messages/74-list-config-resources.ts';
 import type { Target } from '../cluster/cluster.ts';
-import { KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ConfigEntry, configEntry } from './config-entry.ts';
 import type { ItemResults } from './item-results.ts';
 

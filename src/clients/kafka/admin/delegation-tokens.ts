@@ -14,9 +14,9 @@ import {
   DescribeDelegationTokenRequest,
   DescribeDelegationTokenResponse,
 } from '../../../wire/kafka/messages/41-describe-delegation-token.ts';
-import { KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { AdminCall } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 
 /** Principals are written `User:alice`. */
 export interface DelegationToken {

@@ -16,9 +16,9 @@ import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import { ConsumerProtocolAssignment } from '../../../wire/kafka/stored/consumer-protocol.ts';
 import type { Target } from '../cluster/cluster.ts';
 import type { BrokerNode, TopicPartition } from '../cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import { type AdminCall, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type {
   ClassicGroupDescription,
   ClassicGroupMember,

@@ -4,9 +4,9 @@ import {
   DescribeTopicPartitionsResponse,
 } from '../../../wire/kafka/messages/75-describe-topic-partitions.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
-import { BrokerError, isKafkaError, type KafkaError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { BrokerError, isKafkaError, type KafkaError } from '../common/kafka-error.ts';
 import { type AdminCall, keyed, type Outcomes } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type { ItemResults } from './item-results.ts';
 import { authorizedOperations } from './operations.ts';
 import type { PartitionDescription, TopicDescription } from './topic-description.ts';

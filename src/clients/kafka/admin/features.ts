@@ -5,10 +5,10 @@ import {
 } from '../../../wire/kafka/messages/57-update-features.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { Target } from '../cluster/cluster.ts';
-import { throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
 import { askForVersions } from '../network/api-versions.ts';
 import { type AdminCall, keyed, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type { ItemResults } from './item-results.ts';
 
 const UPGRADE_TYPES = { UPGRADE: 1, SAFE_DOWNGRADE: 2, UNSAFE_DOWNGRADE: 3 } as const;

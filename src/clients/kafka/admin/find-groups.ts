@@ -1,4 +1,4 @@
-import { isKafkaError, KafkaError } from '../kafka-error.ts';
+import { isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import type { Admin } from './admin.ts';
 import type { ConsumerGroupDescription, ShareGroupDescription } from './group-description.ts';
 

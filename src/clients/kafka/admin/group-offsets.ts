@@ -5,9 +5,9 @@ import { OffsetFetchRequest, OffsetFetchResponse } from '../../../wire/kafka/mes
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../../wire/kafka/messages/47-offset-delete.ts';
 import type { Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, byTopic, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
 /** What a group has committed of a partition. */

@@ -1,7 +1,7 @@
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { KafkaError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { Admin } from './admin.ts';
-import type { CallOptions } from './call-options.ts';
 import type { MemberIdentity } from './group-description.ts';
 import { partitionKey } from './item-results.ts';
 

@@ -1,9 +1,9 @@
 import { LeaveGroupRequest, LeaveGroupResponse } from '../../../wire/kafka/messages/13-leave-group.ts';
 import { ListGroupsRequest, ListGroupsResponse } from '../../../wire/kafka/messages/16-list-groups.ts';
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../../wire/kafka/messages/42-delete-groups.ts';
-import { throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { describeConsumerGroups } from './describe-groups.ts';
 import type { GroupListing } from './group-description.ts';
 import { type ItemResults, itemResults } from './item-results.ts';

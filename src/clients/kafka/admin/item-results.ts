@@ -1,5 +1,5 @@
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 
 /**
  * What a call about several things gives, thing by thing. Awaited, it is the values of all of them, or rejects with

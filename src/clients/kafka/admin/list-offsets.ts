@@ -2,10 +2,10 @@ import { toInt64 } from '../../../base/int64.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../../wire/kafka/messages/02-list-offsets.ts';
 import type { Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../kafka-error.ts';
-import { ISOLATION_LEVEL, wordOf } from '../option-words.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { isKafkaError, KafkaError } from '../common/kafka-error.ts';
+import { ISOLATION_LEVEL, wordOf } from '../common/option-words.ts';
 import { type AdminCall, byTopic, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
 /** Special points of a log: the number that asks for each, and the first version that knows it. */

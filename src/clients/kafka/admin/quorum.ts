@@ -12,9 +12,9 @@ import {
   RemoveRaftVoterResponse,
 } from '../../../wire/kafka/messages/81-remove-raft-voter.ts';
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
-import { KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { AdminCall } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 
 const METADATA_TOPIC = '__cluster_metadata';
 

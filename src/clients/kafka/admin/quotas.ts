@@ -6,9 +6,9 @@ import {
   AlterClientQuotasRequest,
   AlterClientQuotasResponse,
 } from '../../../wire/kafka/messages/49-alter-client-quotas.ts';
-import { throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type { ItemResults } from './item-results.ts';
 
 /** Whom a quota is for: names by `user`, `client-id` and `ip`; null for the default of all that have none of their own. */

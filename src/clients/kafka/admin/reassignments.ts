@@ -8,10 +8,10 @@ import {
   ListPartitionReassignmentsResponse,
 } from '../../../wire/kafka/messages/46-list-partition-reassignments.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { throwIfError } from '../kafka-error.ts';
-import { wordOf } from '../option-words.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
+import { wordOf } from '../common/option-words.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ItemResults, itemResults, partitionKey } from './item-results.ts';
 
 /** PREFERRED: the first replica in sync of the assignment. UNCLEAN: any that lives, if none in sync does; loses records. */

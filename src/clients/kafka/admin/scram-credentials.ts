@@ -7,9 +7,9 @@ import {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsResponse,
 } from '../../../wire/kafka/messages/51-alter-user-scram-credentials.ts';
-import { KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ItemResults, itemResults } from './item-results.ts';
 
 const SALT_LENGTH = 32;

@@ -13,9 +13,9 @@ import {
 } from '../../../wire/kafka/messages/92-delete-share-group-offsets.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type { GroupOffsetsQuery } from './group-offsets.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 

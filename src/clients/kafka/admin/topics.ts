@@ -13,9 +13,9 @@ import {
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { topicInfo } from '../cluster/metadata-after.ts';
-import { throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, byTopic, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ConfigEntry, configEntry } from './config-entry.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 import { authorizedOperations } from './operations.ts';

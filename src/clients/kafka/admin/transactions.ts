@@ -20,9 +20,9 @@ import {
   ListTransactionsResponse,
 } from '../../../wire/kafka/messages/66-list-transactions.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, type AskItems, byTopic, keyed, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
 /** What a partition's log knows of a producer. */

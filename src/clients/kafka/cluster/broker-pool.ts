@@ -3,7 +3,7 @@ import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../../wire/kafka/messages/18-api-versions.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { askForVersions, type BrokerApiVersions } from '../network/api-versions.ts';
 import { BrokerConnection } from '../network/broker-connection.ts';
 import { NetworkError } from '../network/network-error.ts';

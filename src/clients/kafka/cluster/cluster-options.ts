@@ -1,5 +1,5 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { NetworkError } from '../network/network-error.ts';
 import type { RequestObserver } from '../network/request-observer.ts';
 import type { SecurityConfig } from '../security/security-config.ts';

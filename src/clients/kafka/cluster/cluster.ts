@@ -13,7 +13,7 @@ import {
   type Message,
   UnsupportedVersionError,
 } from '../../../wire/kafka/schema/index.ts';
-import { BrokerError, isKafkaError, isRetriable, KafkaError, throwIfError } from '../kafka-error.ts';
+import { BrokerError, isKafkaError, isRetriable, KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { ApiMessages } from '../network/broker-connection.ts';
 import { NetworkError } from '../network/network-error.ts';
 import { securitySource } from '../security/security-source.ts';

@@ -3,7 +3,7 @@
 import { ConfigError, invalidValue } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
 import type { TlsConnectOptions } from '../../../env/tls.ts';
-import type { ClientLogin } from '../../../security/sasl/exchange.ts';
+import type { ClientLogin } from '../../../security/sasl/common/exchange.ts';
 import { readJaasFile } from '../../../security/sasl/jaas/jaas-file.ts';
 import { kafkaClientLogin } from '../../../security/sasl/kafka-sasl.ts';
 import { plainLogin } from '../../../security/sasl/plain.ts';

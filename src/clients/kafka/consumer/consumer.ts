@@ -3,9 +3,11 @@ import { inspect } from 'node:util';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
-import type { CallOptions } from '../admin/call-options.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import { topicNames } from '../common/topic-names.ts';
 import { byBatch, byRecord } from '../handlers/attempts.ts';
 import { HandlerRun } from '../handlers/handler-run.ts';
 import type {
@@ -18,34 +20,37 @@ import type {
 } from '../handlers/handler-types.ts';
 import { Handlers } from '../handlers/handlers.ts';
 import { batchSettings, runSettings } from '../handlers/settings.ts';
-import { KafkaError } from '../kafka-error.ts';
 import { isRefusal } from '../network/authentication-error.ts';
-import { topicNames } from '../topic-names.ts';
-import type { AssignedPartition } from './assigned-partition.ts';
 import { type CloseOptions, DEFAULT_CLOSE_TIMEOUT_MS } from './close-options.ts';
-import { ClientMetrics, type ConsumerMetrics } from './consumer-metrics.ts';
-import type { CommittedPosition, FoundOffset, GroupMetadata, OffsetToCommit } from './consumer-offsets.ts';
+import { Fetcher } from './fetch/fetcher.ts';
+import { GroupSide } from './group/group-side.ts';
+import { MetadataKeeper } from './metadata-keeper.ts';
+import { type PauseOptions, Pauses } from './pauses.ts';
+import { Reader } from './polling/reader.ts';
+import { RecordSource } from './polling/record-source.ts';
+import { Driver, Sleepers } from './polling/rhythm.ts';
+import { Positions } from './positions.ts';
+import { recordStream } from './record-stream.ts';
+import type { AssignedPartition } from './state/assigned-partition.ts';
+import { ClientMetrics, type ConsumerMetrics } from './state/consumer-metrics.ts';
+import type {
+  CommittedPosition,
+  FoundOffset,
+  GroupMetadata,
+  OffsetToCommit,
+} from './state/consumer-offsets.ts';
 import {
   CONSUMER_OPTIONS,
   type ConsumerOptions,
   type ConsumerSettings,
   consumerSettings,
-} from './consumer-options.ts';
-import type { ConsumerContext } from './consumer-ports.ts';
-import type { ConsumerBatch, ConsumerRecord } from './consumer-record.ts';
-import { ConsumerTraces } from './consumer-traces.ts';
-import { Fetcher } from './fetch/fetcher.ts';
-import { GroupSide } from './group/group-side.ts';
-import { EARLIEST_TIMESTAMP, findOffsets, LATEST_TIMESTAMP } from './list-offsets.ts';
-import { MetadataKeeper } from './metadata-keeper.ts';
-import { type PauseOptions, Pauses } from './pauses.ts';
-import { Positions } from './positions.ts';
-import { Reader } from './reader.ts';
-import { RecordSource } from './record-source.ts';
-import { recordStream } from './record-stream.ts';
-import { Driver, Sleepers } from './rhythm.ts';
-import { Subscription } from './subscription.ts';
-import { SubscriptionPattern } from './subscription-pattern.ts';
+} from './state/consumer-options.ts';
+import type { ConsumerContext } from './state/consumer-ports.ts';
+import type { ConsumerBatch, ConsumerRecord } from './state/consumer-record.ts';
+import { ConsumerTraces } from './state/consumer-traces.ts';
+import { EARLIEST_TIMESTAMP, findOffsets, LATEST_TIMESTAMP } from './state/list-offsets.ts';
+import { Subscription } from './state/subscription.ts';
+import { SubscriptionPattern } from './state/subscription-pattern.ts';
 
 export interface PollOptions {
   /** How long to wait for a first record. Default: until there is one. */

@@ -3,9 +3,9 @@ import { inBackground, type Timer } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, isRetriable } from '../kafka-error.ts';
+import { BrokerError, isRetriable } from '../common/kafka-error.ts';
 import { isRefusal } from '../network/authentication-error.ts';
-import type { Subscription } from './subscription.ts';
+import type { Subscription } from './state/subscription.ts';
 
 interface KeeperOptions {
   readonly allowAutoCreateTopics: boolean;

@@ -1,10 +1,10 @@
 import { type Duration, millisecondsOf } from '../../../base/duration.ts';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { KafkaError } from '../kafka-error.ts';
-import type { AssignedPartition } from './assigned-partition.ts';
-import type { ConsumerContext } from './consumer-ports.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
+import type { AssignedPartition } from './state/assigned-partition.ts';
+import type { ConsumerContext } from './state/consumer-ports.ts';
 
 export interface PauseOptions {
   /** They are resumed after so long, unless `pause` or `resume` is called for them before. Default: never. */

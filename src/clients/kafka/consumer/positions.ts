@@ -1,13 +1,13 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
-import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
-import type { AssignedPartition, ResetTarget } from './assigned-partition.ts';
-import type { OffsetReset } from './consumer-options.ts';
-import type { ConsumerContext } from './consumer-ports.ts';
+import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../common/kafka-error.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import type { CommittedOffsets } from './group/committed-offsets.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from './list-offsets.ts';
-import { backOff } from './partition-backoff.ts';
+import type { AssignedPartition, ResetTarget } from './state/assigned-partition.ts';
+import type { OffsetReset } from './state/consumer-options.ts';
+import type { ConsumerContext } from './state/consumer-ports.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from './state/list-offsets.ts';
+import { backOff } from './state/partition-backoff.ts';
 import { validatePositions } from './validate-positions.ts';
 
 /**

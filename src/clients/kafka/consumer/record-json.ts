@@ -1,4 +1,4 @@
-import type { ConsumerRecord } from './consumer-record.ts';
+import type { ConsumerRecord } from './state/consumer-record.ts';
 
 /** What stands in the log of a record. */
 export type StoredRecord = Omit<ConsumerRecord, 'leaderEpoch' | 'deliveryCount' | 'unparsed'>;

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import type { ConsumerRecord } from './consumer-record.ts';
+import type { ConsumerRecord } from './state/consumer-record.ts';
 
 interface StreamSource<K, V> {
   /** The next record; undefined when the consumer has been closed. Nothing counts as dealt with by that. */

@@ -5,8 +5,8 @@ import {
   OffsetForLeaderEpochResponse,
 } from '../../../wire/kafka/messages/23-offset-for-leader-epoch.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, isKafkaError } from '../kafka-error.ts';
-import type { AssignedPartition } from './assigned-partition.ts';
+import { BrokerError, isKafkaError } from '../common/kafka-error.ts';
+import type { AssignedPartition } from './state/assigned-partition.ts';
 
 const API = { request: OffsetForLeaderEpochRequest, response: OffsetForLeaderEpochResponse };
 /** Before 3, it needs rights on the cluster that consumers do not have. */

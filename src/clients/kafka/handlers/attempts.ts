@@ -1,6 +1,6 @@
 import type { Random } from '../../../env/random.ts';
 import { backoffMs } from '../cluster/backoff.ts';
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import type { Call } from './call.ts';
 import { DeadLetterWriter } from './dead-letter-writer.ts';
 import type { Feed } from './feed.ts';

@@ -1,8 +1,8 @@
 import { Heap } from '../../../base/heap.ts';
 import type { Timers } from '../../../env/timers.ts';
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
-import type { ReceivedRecord } from '../consumer/consumer-record.ts';
 import { originalBytes } from '../consumer/fetch/original-bytes.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
+import type { ReceivedRecord } from '../consumer/state/consumer-record.ts';
 import type { Call } from './call.ts';
 import { Job } from './job.ts';
 import type { RunSettings } from './settings.ts';

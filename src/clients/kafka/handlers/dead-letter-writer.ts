@@ -1,8 +1,8 @@
 import { pause } from '../../../base/pause.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
-import { isRetriable, KafkaError } from '../kafka-error.ts';
+import { isRetriable, KafkaError } from '../common/kafka-error.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import { reasonOf } from './call.ts';
 import type { DeadLetters, LetterBox } from './handler-types.ts';
 import { type Failure, letterOf, placeOf } from './letter.ts';

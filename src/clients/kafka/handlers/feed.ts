@@ -1,11 +1,11 @@
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
-import type { ConsumerContext } from '../consumer/consumer-ports.ts';
 import type { Fetcher } from '../consumer/fetch/fetcher.ts';
 import type { GroupSide } from '../consumer/group/group-side.ts';
-import type { Reader } from '../consumer/reader.ts';
-import type { RecordSource } from '../consumer/record-source.ts';
-import type { Sleepers } from '../consumer/rhythm.ts';
+import type { Reader } from '../consumer/polling/reader.ts';
+import type { RecordSource } from '../consumer/polling/record-source.ts';
+import type { Sleepers } from '../consumer/polling/rhythm.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
+import type { ConsumerContext } from '../consumer/state/consumer-ports.ts';
 import type { StoppableRun } from './run-slot.ts';
 
 /** The insides of a consumer, for what calls handlers with its records. */

@@ -1,8 +1,8 @@
 import { Bell } from '../cluster/bell.ts';
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
-import { received } from '../consumer/consumer-record.ts';
 import type { AtHand } from '../consumer/group/group-side.ts';
-import { Driver } from '../consumer/rhythm.ts';
+import { Driver } from '../consumer/polling/rhythm.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
+import { received } from '../consumer/state/consumer-record.ts';
 import { Attempts, type Handle } from './attempts.ts';
 import { Backlog } from './backlog.ts';
 import { Call, type Caller, LOST } from './call.ts';

@@ -2,9 +2,9 @@ import type { Duration } from '../../../base/duration.ts';
 import type { Env } from '../../../env/env.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import type { GroupMetadata } from '../consumer/consumer-offsets.ts';
-import type { ConsumerRecord, ReceivedBatch, ReceivedRecord } from '../consumer/consumer-record.ts';
-import type { ProducerRecord } from '../producer/producer-record.ts';
+import type { GroupMetadata } from '../consumer/state/consumer-offsets.ts';
+import type { ConsumerRecord, ReceivedBatch, ReceivedRecord } from '../consumer/state/consumer-record.ts';
+import type { ProducerRecord } from '../producer/state/producer-record.ts';
 
 export interface HandlerContext {
   /**

@@ -1,4 +1,4 @@
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { Feed, Run } from './feed.ts';
 import type { ConsumerStatus, StatusOptions, TransformSource } from './handler-types.ts';
 import { RunSlot } from './run-slot.ts';

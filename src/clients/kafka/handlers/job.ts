@@ -1,5 +1,5 @@
 import type { Timer } from '../../../env/timers.ts';
-import type { ReceivedRecord } from '../consumer/consumer-record.ts';
+import type { ReceivedRecord } from '../consumer/state/consumer-record.ts';
 import type { Unfinished } from './feed.ts';
 
 /**

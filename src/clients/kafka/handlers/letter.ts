@@ -1,7 +1,7 @@
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { originalBytes } from '../consumer/fetch/original-bytes.ts';
-import type { ProducerRecord } from '../producer/producer-record.ts';
-import { Verbatim } from '../producer/serialized.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
+import type { ProducerRecord } from '../producer/state/producer-record.ts';
+import { Verbatim } from '../producer/state/serialized.ts';
 import { reasonOf } from './call.ts';
 import type { DeadLetters } from './handler-types.ts';
 

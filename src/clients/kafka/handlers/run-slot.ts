@@ -1,5 +1,5 @@
 import type { Log } from '../../../env/log.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { reasonOf } from './call.ts';
 
 /** A run of a handler, as its consumer controls it. */

@@ -2,8 +2,8 @@ import { inspect } from 'node:util';
 import { closestWord } from '../../../base/closest-word.ts';
 import { type Duration, millisecondsOf } from '../../../base/duration.ts';
 import type { OptionNames } from '../../../base/unknown-options.ts';
-import type { ConsumerSettings } from '../consumer/consumer-options.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { ConsumerSettings } from '../consumer/state/consumer-options.ts';
 import type {
   BatchOptions,
   DeadLetters,

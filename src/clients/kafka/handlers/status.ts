@@ -1,4 +1,4 @@
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import { reasonOf } from './call.ts';
 import { type Feed, type Run, sureUntilMs } from './feed.ts';
 import type { ConsumerStatus, PartitionStatus } from './handler-types.ts';

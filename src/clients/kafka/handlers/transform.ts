@@ -1,11 +1,11 @@
 import { backoffMs } from '../cluster/backoff.ts';
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
-import { type ReceivedRecord, received } from '../consumer/consumer-record.ts';
+import { isKafkaError, isRetriable, KafkaError } from '../common/kafka-error.ts';
 import type { GroupSide } from '../consumer/group/group-side.ts';
-import { isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
-import type { ProducerRecord } from '../producer/producer-record.ts';
-import type { GroupMembership, TransactionOffset } from '../producer/transaction-offsets.ts';
-import type { TransactionState } from '../producer/transaction-state.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
+import { type ReceivedRecord, received } from '../consumer/state/consumer-record.ts';
+import type { ProducerRecord } from '../producer/state/producer-record.ts';
+import type { GroupMembership, TransactionOffset } from '../producer/state/transaction-offsets.ts';
+import type { TransactionState } from '../producer/state/transaction-state.ts';
 import { Call, type Caller, LOST, reasonOf } from './call.ts';
 import { type Feed, type Run, sureUntilMs, type Unfinished } from './feed.ts';
 import type { TransformHandler, TransformOptions } from './handler-types.ts';

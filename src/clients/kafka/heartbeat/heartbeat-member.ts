@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import type { KafkaError } from '../kafka-error.ts';
+import type { KafkaError } from '../common/kafka-error.ts';
 
 /** What heartbeats of both protocols have in common. */
 export interface HeartbeatBody {

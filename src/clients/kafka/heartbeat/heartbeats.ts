@@ -3,7 +3,7 @@ import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { backoffMs, repeatBackoffMs } from '../cluster/backoff.ts';
 import { Bell } from '../cluster/bell.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import {
   type HeartbeatAnswer,
   type HeartbeatBody,

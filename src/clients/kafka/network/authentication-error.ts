@@ -1,5 +1,5 @@
 import type { TlsError } from '../../../env/tls.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { NetworkError } from './network-error.ts';
 
 export type AuthenticationErrorCode =

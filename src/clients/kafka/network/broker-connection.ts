@@ -13,7 +13,7 @@ import { FrameSplitter, frame } from '../../../wire/kafka/frame.ts';
 import { RequestHeader, ResponseHeader } from '../../../wire/kafka/headers.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../../wire/kafka/messages/18-api-versions.ts';
 import { type Draft, type Infer, type Message, UnencodableError } from '../../../wire/kafka/schema/index.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { askForVersions, type BrokerApiVersions, versionsIn, versionToRetry } from './api-versions.ts';
 import { refusalOfTls } from './authentication-error.ts';
 import type { BrokerSecurity } from './broker-security.ts';

@@ -1,5 +1,5 @@
 import type { TlsConnectOptions, TlsContext } from '../../../env/tls.ts';
-import type { ClientLogin } from '../../../security/sasl/exchange.ts';
+import type { ClientLogin } from '../../../security/sasl/common/exchange.ts';
 
 /** Sends one message of a mechanism and gives the broker's. Rejects where the broker says no. */
 export type SaslExchange = (bytes: Buffer) => Promise<Buffer>;

@@ -1,4 +1,4 @@
-import { type ClientErrorCode, KafkaError } from '../kafka-error.ts';
+import { type ClientErrorCode, KafkaError } from '../common/kafka-error.ts';
 
 export type NetworkErrorKind =
   /** The broker could not be reached. */

@@ -5,7 +5,7 @@ import {
   NO_BYTES,
   type SaslClient,
   SaslLoginError,
-} from '../../../security/sasl/exchange.ts';
+} from '../../../security/sasl/common/exchange.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import {
   SaslHandshakeRequest,

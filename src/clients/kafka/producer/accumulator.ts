@@ -3,16 +3,16 @@ import type { Random } from '../../../env/random.ts';
 import { BATCH_OVERHEAD, type CompressionName } from '../../../wire/kafka/records/batch.ts';
 import type { TopicInfo } from '../cluster/cluster-metadata.ts';
 import { CompressionRatio } from './compression-ratio.ts';
-import { PartitionQueue } from './partition-queue.ts';
 import {
   availablePartitions,
   createPartitioner,
   type TopicPartitioner,
   type TopicPartitions,
 } from './partitioners.ts';
-import type { PreparedRecord } from './prepared-record.ts';
-import { type BatchFormat, ProducerBatch } from './producer-batch.ts';
 import type { ProducerSettings } from './producer-options.ts';
+import { PartitionQueue } from './state/partition-queue.ts';
+import type { PreparedRecord } from './state/prepared-record.ts';
+import { type BatchFormat, ProducerBatch } from './state/producer-batch.ts';
 
 /** How much memory is kept for batches to come. */
 const SPARE_BYTES = 1024 * 1024;

@@ -2,11 +2,11 @@ import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BufferFullError, isKafkaError, KafkaError } from '../kafka-error.ts';
+import { BufferFullError, isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import type { Accumulator } from './accumulator.ts';
-import type { PartitionQueue } from './partition-queue.ts';
-import type { PreparedRecord } from './prepared-record.ts';
 import type { ProducerSettings } from './producer-options.ts';
+import type { PartitionQueue } from './state/partition-queue.ts';
+import type { PreparedRecord } from './state/prepared-record.ts';
 
 /** How long brokers get to tell of a partition that has just been added. */
 const NEW_PARTITION_MS = 2000;

@@ -4,12 +4,12 @@ import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { OpenConnection } from '../cluster/broker-pool.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, isKafkaError, KafkaError } from '../kafka-error.ts';
+import { BrokerError, isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import { AuthenticationError } from '../network/authentication-error.ts';
-import type { PartitionQueue } from './partition-queue.ts';
-import type { ProducerBatch } from './producer-batch.ts';
 import type { ProducerSettings } from './producer-options.ts';
-import type { BatchAnswer } from './producer-state.ts';
+import type { PartitionQueue } from './state/partition-queue.ts';
+import type { ProducerBatch } from './state/producer-batch.ts';
+import type { BatchAnswer } from './state/producer-state.ts';
 
 const PRODUCE = { request: ProduceRequest, response: ProduceResponse };
 /** Batches of magic 2 begin with version 3, topics by id with 13. */

@@ -1,6 +1,6 @@
 import type { Log } from '../../../env/log.ts';
-import type { RecordMetadata } from './prepared-record.ts';
-import type { ProducerRecord } from './producer-record.ts';
+import type { RecordMetadata } from './state/prepared-record.ts';
+import type { ProducerRecord } from './state/producer-record.ts';
 
 /** Sees what a producer sends (`org.apache.kafka.clients.producer.ProducerInterceptor`). What it throws is logged, no more. */
 export interface ProducerInterceptor<K, V> {

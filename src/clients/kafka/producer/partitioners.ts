@@ -1,9 +1,9 @@
 import { murmur2, positive } from '../../../base/murmur2.ts';
 import type { Random } from '../../../env/random.ts';
 import type { TopicInfo } from '../cluster/cluster-metadata.ts';
-import { KafkaError } from '../kafka-error.ts';
-import type { PartitionQueue } from './partition-queue.ts';
-import type { PreparedRecord } from './prepared-record.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { PartitionQueue } from './state/partition-queue.ts';
+import type { PreparedRecord } from './state/prepared-record.ts';
 
 /** What a partitioner of one's own is asked. */
 export interface PartitionChoice {

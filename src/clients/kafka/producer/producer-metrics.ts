@@ -1,4 +1,4 @@
-import type { ProducerBatch } from './producer-batch.ts';
+import type { ProducerBatch } from './state/producer-batch.ts';
 
 /** Counts since the producer was made. */
 export interface ProducerMetricsSnapshot {

@@ -1,8 +1,8 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
 import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
 import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
-import { KafkaError } from '../kafka-error.ts';
-import type { AsyncSerializer, Serializer } from '../serde.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { AsyncSerializer, Serializer } from '../common/serde.ts';
 import type { ProducerInterceptor } from './interceptors.ts';
 import type { Partitioner, PartitionerName } from './partitioners.ts';
 

@@ -10,14 +10,13 @@ import {
 import { BATCH_OVERHEAD, type CompressionName } from '../../../wire/kafka/records/batch.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { PartitionInfo } from '../cluster/cluster-metadata.ts';
+import { isRetriable, KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { TransformHandler, TransformOptions, TransformSource } from '../handlers/handler-types.ts';
 import { Handlers } from '../handlers/handlers.ts';
 import { Transform } from '../handlers/transform.ts';
-import { isRetriable, KafkaError, throwIfError } from '../kafka-error.ts';
 import { Accumulator } from './accumulator.ts';
 import { Admission } from './admission.ts';
 import { Interceptors } from './interceptors.ts';
-import { PreparedRecord, type Receipt, type RecordMetadata, type RecordPlace } from './prepared-record.ts';
 import { ProducerMetrics, type ProducerMetricsSnapshot } from './producer-metrics.ts';
 import {
   PRODUCER_OPTIONS,
@@ -26,11 +25,18 @@ import {
   producerSettings,
   type Sendable,
 } from './producer-options.ts';
-import type { ProducerRecord } from './producer-record.ts';
-import { ProducerState } from './producer-state.ts';
 import { ManyReceipt, noting, OneReceipt } from './receipts.ts';
 import { isTraced, type SendTrace, traced } from './send-trace.ts';
 import { type Drop, Sender } from './sender.ts';
+import { Serializing } from './serializing.ts';
+import {
+  PreparedRecord,
+  type Receipt,
+  type RecordMetadata,
+  type RecordPlace,
+} from './state/prepared-record.ts';
+import type { ProducerRecord } from './state/producer-record.ts';
+import { ProducerState } from './state/producer-state.ts';
 import {
   arePrompt,
   contentOf,
@@ -38,9 +44,8 @@ import {
   type PromptSerializers,
   type RecordContent,
   type Serializers,
-} from './serialized.ts';
-import { Serializing } from './serializing.ts';
-import type { GroupMembership, TransactionOffset } from './transaction-offsets.ts';
+} from './state/serialized.ts';
+import type { GroupMembership, TransactionOffset } from './state/transaction-offsets.ts';
 import { Transactions } from './transactions.ts';
 
 export interface SendOptions {

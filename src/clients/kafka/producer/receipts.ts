@@ -1,4 +1,4 @@
-import type { Receipt, RecordMetadata } from './prepared-record.ts';
+import type { Receipt, RecordMetadata } from './state/prepared-record.ts';
 
 /** Tells one sender of one record. */
 export class OneReceipt implements Receipt {

@@ -1,7 +1,7 @@
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel';
-import { KafkaError } from '../kafka-error.ts';
-import { type HeaderValue, headerList, type RecordMetadata } from './prepared-record.ts';
-import type { ProducerRecord } from './producer-record.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import { type HeaderValue, headerList, type RecordMetadata } from './state/prepared-record.ts';
+import type { ProducerRecord } from './state/producer-record.ts';
 
 /** Attributes under the names of OpenTelemetry's semantic conventions for messaging. */
 export type TraceAttributes = Record<string, string | number | boolean>;

@@ -3,15 +3,15 @@ import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import { AuthenticationError } from '../network/authentication-error.ts';
 import type { Accumulator } from './accumulator.ts';
 import { BrokerLane, type ProduceOutcome } from './broker-lane.ts';
-import type { PartitionQueue } from './partition-queue.ts';
-import type { ProducerBatch } from './producer-batch.ts';
 import type { ProducerMetrics } from './producer-metrics.ts';
 import type { ProducerSettings } from './producer-options.ts';
-import type { ProducerState } from './producer-state.ts';
+import type { PartitionQueue } from './state/partition-queue.ts';
+import type { ProducerBatch } from './state/producer-batch.ts';
+import type { ProducerState } from './state/producer-state.ts';
 
 /** Errors after which the leader is to be asked for anew (Apache's `InvalidMetadataException`s). */
 const METADATA_ERRORS: ReadonlySet<number> = new Set([

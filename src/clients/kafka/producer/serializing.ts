@@ -1,6 +1,6 @@
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 
 /** So many records may be with the serializers, or be done and wait for one before them. */
 const MOST_AT_ONCE = 1000;

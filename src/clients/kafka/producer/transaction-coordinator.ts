@@ -21,11 +21,11 @@ import {
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
-import type { ProducerIdAndEpoch } from './producer-batch.ts';
-import { NO_PRODUCER } from './producer-batch.ts';
-import type { GroupMembership, TransactionOffset } from './transaction-offsets.ts';
-import { type TransactionState, transactionVerdict } from './transaction-state.ts';
+import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../common/kafka-error.ts';
+import type { ProducerIdAndEpoch } from './state/producer-batch.ts';
+import { NO_PRODUCER } from './state/producer-batch.ts';
+import type { GroupMembership, TransactionOffset } from './state/transaction-offsets.ts';
+import { type TransactionState, transactionVerdict } from './state/transaction-state.ts';
 
 /** The last version by which clients add partitions; later ones are for brokers. */
 const ADD_PARTITIONS = { min: 0, max: 3 };

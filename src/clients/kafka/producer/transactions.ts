@@ -1,13 +1,13 @@
 import type { Env } from '../../../env/env.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { isKafkaError, KafkaError } from '../kafka-error.ts';
+import { isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import type { Accumulator } from './accumulator.ts';
-import type { PartitionQueue } from './partition-queue.ts';
 import type { ProducerSettings } from './producer-options.ts';
-import { ProducerState } from './producer-state.ts';
+import type { PartitionQueue } from './state/partition-queue.ts';
+import { ProducerState } from './state/producer-state.ts';
+import type { GroupMembership, TransactionOffset } from './state/transaction-offsets.ts';
+import { type TransactionPhase, TransactionState } from './state/transaction-state.ts';
 import { TransactionCoordinator } from './transaction-coordinator.ts';
-import type { GroupMembership, TransactionOffset } from './transaction-offsets.ts';
-import { type TransactionPhase, TransactionState } from './transaction-state.ts';
 import { WorkScopes } from './work-scope.ts';
 
 interface TransactionsOptions {

@@ -1,7 +1,7 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
 import { TlsError } from '../../../env/tls.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { BrokerSecurity } from '../network/broker-security.ts';
 import type { SecurityConfig } from './security-config.ts';
 import type { ClientSecurity } from './security-options.ts';

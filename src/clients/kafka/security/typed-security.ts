@@ -1,12 +1,12 @@
 import type { Env } from '../../../env/env.ts';
 import { tlsContext } from '../../../env/tls.ts';
-import type { ClientLogin } from '../../../security/sasl/exchange.ts';
+import type { ClientLogin } from '../../../security/sasl/common/exchange.ts';
 import { bearerLogin } from '../../../security/sasl/oauth/token-login.ts';
 import { plainLogin } from '../../../security/sasl/plain.ts';
 import { scramLogin } from '../../../security/sasl/scram.ts';
 import { scramMechanism } from '../../../security/sasl/scram-credential.ts';
 import { mistakeInSsl, type SslOptions } from '../../../security/tls/ssl-options.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { BrokerSecurity } from '../network/broker-security.ts';
 import type { SaslOptions } from './security-options.ts';
 

@@ -1,4 +1,4 @@
-import type { KafkaError } from '../kafka-error.ts';
+import type { KafkaError } from '../common/kafka-error.ts';
 import { AcknowledgeCode, type AcknowledgeType } from './acknowledge-type.ts';
 import type { Origin, SharePartition } from './share-partition.ts';
 

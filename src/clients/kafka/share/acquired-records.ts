@@ -1,10 +1,10 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { batchesIn, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
-import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer/consumer-record.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { type PromptRules, recordMaker } from '../consumer/fetch/make-record.ts';
 import type { MakeRecord, RawRecord } from '../consumer/fetch/record-decoder.ts';
-import { KafkaError } from '../kafka-error.ts';
+import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer/state/consumer-record.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
 import type { Origin, SharePartition } from './share-partition.ts';
 

@@ -1,9 +1,9 @@
 import { Bell } from '../cluster/bell.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { isPrompt } from '../consumer/fetch/make-record.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
-import { KafkaError } from '../kafka-error.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import {
   type AcquiredBatch,

@@ -1,5 +1,5 @@
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import { isAcquiredIn } from './acquired-records.ts';
 import type { Parcel } from './parcel.ts';

@@ -1,6 +1,6 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from './acknowledge-type.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import { type Origin, partitionKey } from './share-partition.ts';

@@ -1,6 +1,6 @@
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import type { KafkaError } from '../kafka-error.ts';
+import type { KafkaError } from '../common/kafka-error.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import type { Inbox } from './inbox.ts';
 import type { Parcel } from './parcel.ts';

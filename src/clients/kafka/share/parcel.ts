@@ -1,5 +1,5 @@
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import type { AcquiredBatch } from './acquired-records.ts';
 
 /** Records of one partition that came in one response. Their locks expire and are renewed together. */

@@ -1,8 +1,8 @@
 import type { Cluster } from '../cluster/cluster.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { type RecordRules, recordOf } from '../consumer/fetch/make-record.ts';
 import { type Parse, Parsing } from '../consumer/fetch/parsing.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
-import { KafkaError } from '../kafka-error.ts';
 import { type AcquiredRecords, sharePolicy, takeInto } from './acquired-records.ts';
 
 interface ParcelWork<K, V> {

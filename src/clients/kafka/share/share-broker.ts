@@ -8,7 +8,7 @@ import type { Infer, Message } from '../../../wire/kafka/schema/index.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { OpenConnection } from '../cluster/broker-pool.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import type { BrokerConnection } from '../network/broker-connection.ts';
 import type { Acknowledgements } from './acknowledgements.ts';
 import { type AcquiredBatch, isAcquiredIn } from './acquired-records.ts';

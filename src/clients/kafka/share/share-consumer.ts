@@ -8,14 +8,14 @@ import {
   ShareGroupHeartbeatResponse,
 } from '../../../wire/kafka/messages/76-share-group-heartbeat.ts';
 import { Cluster } from '../cluster/cluster.ts';
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import { isKafkaError, KafkaError } from '../common/kafka-error.ts';
+import { topicNames } from '../common/topic-names.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import type { RecordHandler, ShareRunOptions } from '../handlers/handler-types.ts';
 import { RunSlot } from '../handlers/run-slot.ts';
 import { checkHandler, shareRunSettings } from '../handlers/settings.ts';
 import { Heartbeats } from '../heartbeat/heartbeats.ts';
 import { newMemberId } from '../heartbeat/member-id.ts';
-import { isKafkaError, KafkaError } from '../kafka-error.ts';
-import { topicNames } from '../topic-names.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
 import { Deliveries } from './deliveries.ts';
 import { Leases, type RecordPosition } from './leases.ts';

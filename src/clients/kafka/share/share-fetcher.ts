@@ -5,7 +5,7 @@ import { inBackground } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import type { Acknowledgements } from './acknowledgements.ts';
 import type { AcquiredBatch } from './acquired-records.ts';
 import { PartitionBackoffs } from './partition-backoffs.ts';

@@ -3,8 +3,8 @@ import type {
   ShareGroupHeartbeatResponse,
 } from '../../../wire/kafka/messages/76-share-group-heartbeat.ts';
 import type { Draft, Infer } from '../../../wire/kafka/schema/index.ts';
+import type { KafkaError } from '../common/kafka-error.ts';
 import type { AssignedPartitions, HeartbeatMember } from '../heartbeat/heartbeat-member.ts';
-import type { KafkaError } from '../kafka-error.ts';
 
 type Body = Draft<typeof ShareGroupHeartbeatRequest>;
 type Answer = Infer<typeof ShareGroupHeartbeatResponse>;

@@ -1,8 +1,8 @@
 import type { OptionNames } from '../../../base/unknown-options.ts';
 import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
-import type { UnparsablePolicy } from '../consumer/consumer-record.ts';
-import { KafkaError } from '../kafka-error.ts';
-import { type AsyncDeserializer, bytesSerde, type Deserializer } from '../serde.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import { type AsyncDeserializer, bytesSerde, type Deserializer } from '../common/serde.ts';
+import type { UnparsablePolicy } from '../consumer/state/consumer-record.ts';
 
 /** What became of acknowledgements of records of one partition, which succeed or fail together. */
 export interface AcknowledgementResult {

@@ -1,9 +1,10 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import { type ConsumerRecord, type ReceivedRecord, received } from '../consumer/consumer-record.ts';
-import { ConsumerTraces } from '../consumer/consumer-traces.ts';
+import { isRetriable, KafkaError } from '../common/kafka-error.ts';
 import { keepBytes } from '../consumer/fetch/original-bytes.ts';
+import { type ConsumerRecord, type ReceivedRecord, received } from '../consumer/state/consumer-record.ts';
+import { ConsumerTraces } from '../consumer/state/consumer-traces.ts';
 import { retryDelayMs } from '../handlers/attempts.ts';
 import { Call, type Caller, reasonOf } from '../handlers/call.ts';
 import { DeadLetterWriter } from '../handlers/dead-letter-writer.ts';
@@ -11,7 +12,6 @@ import type { RecordHandler, ShareErrorAction } from '../handlers/handler-types.
 import { type Failure, placeOf } from '../handlers/letter.ts';
 import type { StoppableRun } from '../handlers/run-slot.ts';
 import type { ShareRunSettings } from '../handlers/settings.ts';
-import { isRetriable, KafkaError } from '../kafka-error.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import { rawRecordAt } from './acquired-records.ts';

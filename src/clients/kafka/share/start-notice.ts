@@ -5,7 +5,7 @@ import { listOffsets } from '../admin/list-offsets.ts';
 import { listShareGroupOffsets } from '../admin/share-group-offsets.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { ShareMember } from './share-member.ts';
 import { START_REMEDY, START_SETTING } from './share-options.ts';
 

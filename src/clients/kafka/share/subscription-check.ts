@@ -1,7 +1,7 @@
 import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { ShareMember } from './share-member.ts';
 
 /** Longer than a new group takes to get its coordinator and its first assignment. */

@@ -1,7 +1,7 @@
 import { tracingChannel } from 'node:diagnostics_channel';
-import type { ConsumerBatch, ConsumerRecord } from '../consumer/consumer-record.ts';
-import { PROCESS_CHANNEL, type ProcessTrace, processAttributes } from '../consumer/consumer-traces.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { ConsumerBatch, ConsumerRecord } from '../consumer/state/consumer-record.ts';
+import { PROCESS_CHANNEL, type ProcessTrace, processAttributes } from '../consumer/state/consumer-traces.ts';
 import { SEND_CHANNEL, type SendTrace } from '../producer/send-trace.ts';
 import type { Context, OpenTelemetryApi, Span, SpanAttributes } from './open-telemetry-api.ts';
 

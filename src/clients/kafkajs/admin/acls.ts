@@ -1,14 +1,14 @@
 import { DescribeAclsRequest, DescribeAclsResponse } from '../../../wire/kafka/messages/29-describe-acls.ts';
 import { CreateAclsRequest, CreateAclsResponse } from '../../../wire/kafka/messages/30-create-acls.ts';
 import { DeleteAclsRequest, DeleteAclsResponse } from '../../../wire/kafka/messages/31-delete-acls.ts';
+import { throwIfCode } from '../common/error-types.ts';
+import type { AclEntry, AclFilter, DeleteAclResponse, DescribeAclResponse } from '../types/admin.ts';
 import {
   AclOperationTypes,
   AclPermissionTypes,
   AclResourceTypes,
   ResourcePatternTypes,
-} from '../constants.ts';
-import { throwIfCode } from '../error-types.ts';
-import type { AclEntry, AclFilter, DeleteAclResponse, DescribeAclResponse } from '../types/admin.ts';
+} from '../types/constants.ts';
 import { type AdminCalls, check, checkEach } from './admin-calls.ts';
 
 const TEXT_FIELDS = ['principal', 'host', 'resourceName'] as const;

@@ -1,10 +1,10 @@
 import type { Env } from '../../../env/env.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
-import type { CompatCluster } from '../compat-cluster.ts';
-import { hasType } from '../error-kinds.ts';
-import { KafkaJSNonRetriableError } from '../errors.ts';
-import { type Attempt, createRetrier, type Retrier } from '../retrier.ts';
+import type { CompatCluster } from '../common/compat-cluster.ts';
+import { hasType } from '../common/error-kinds.ts';
+import { type Attempt, createRetrier, type Retrier } from '../common/retrier.ts';
 import type { RetryOptions } from '../types/common.ts';
+import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 
 export interface AdminParts {

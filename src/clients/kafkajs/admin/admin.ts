@@ -1,8 +1,8 @@
-import { bindMethods } from '../bind-methods.ts';
-import { describeGroups } from '../describe-groups.ts';
-import { KafkaJSNonRetriableError } from '../errors.ts';
-import type { Instrumentation } from '../instrumentation.ts';
+import { bindMethods } from '../common/bind-methods.ts';
+import { describeGroups } from '../common/describe-groups.ts';
+import type { Instrumentation } from '../common/instrumentation.ts';
 import type { Admin, AdminEvents } from '../types/admin.ts';
+import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 import * as acls from './acls.ts';
 import { AdminCalls, type AdminParts } from './admin-calls.ts';

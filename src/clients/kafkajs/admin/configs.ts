@@ -6,14 +6,14 @@ import {
 import { AlterConfigsRequest, AlterConfigsResponse } from '../../../wire/kafka/messages/33-alter-configs.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { Target } from '../../kafka/cluster/cluster.ts';
-import { ConfigResourceTypes, ConfigSource } from '../constants.ts';
-import { throwIfCode } from '../error-types.ts';
+import { throwIfCode } from '../common/error-types.ts';
 import type {
   AlteredConfigs,
   DescribeConfigResponse,
   IResourceConfig,
   ResourceConfigQuery,
 } from '../types/admin.ts';
+import { ConfigResourceTypes, ConfigSource } from '../types/constants.ts';
 import { type AdminCalls, check, checkEach } from './admin-calls.ts';
 
 export async function describeConfigs(

@@ -2,9 +2,9 @@ import { getOrPut } from '../../../base/get-or-put.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { ListGroupsRequest, ListGroupsResponse } from '../../../wire/kafka/messages/16-list-groups.ts';
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../../wire/kafka/messages/42-delete-groups.ts';
-import { protocolError, throwIfCode } from '../error-types.ts';
-import { KafkaJSDeleteGroupsError } from '../errors.ts';
+import { protocolError, throwIfCode } from '../common/error-types.ts';
 import type { DeleteGroupsResult } from '../types/admin.ts';
+import { KafkaJSDeleteGroupsError } from '../types/errors.ts';
 import type { GroupOverview } from '../types/groups.ts';
 import { type AdminCalls, check } from './admin-calls.ts';
 

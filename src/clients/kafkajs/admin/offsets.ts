@@ -4,11 +4,11 @@ import { OffsetFetchRequest, OffsetFetchResponse } from '../../../wire/kafka/mes
 import { partitionKey } from '../../kafka/admin/item-results.ts';
 import { listOffsets } from '../../kafka/admin/list-offsets.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
-import { SingleAttempt } from '../compat-cluster.ts';
-import { EARLIEST_OFFSET, LATEST_OFFSET } from '../constants.ts';
-import { describeGroups } from '../describe-groups.ts';
-import { throwIfCode } from '../error-types.ts';
+import { SingleAttempt } from '../common/compat-cluster.ts';
+import { describeGroups } from '../common/describe-groups.ts';
+import { throwIfCode } from '../common/error-types.ts';
 import type { Admin, FetchOffsetsPartition, SeekEntry } from '../types/admin.ts';
+import { EARLIEST_OFFSET, LATEST_OFFSET } from '../types/constants.ts';
 import { type AdminCalls, check, checkGroupAndTopic } from './admin-calls.ts';
 
 type TopicOffset = SeekEntry & { high: string; low: string };

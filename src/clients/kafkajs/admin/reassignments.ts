@@ -7,9 +7,9 @@ import {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
 } from '../../../wire/kafka/messages/46-list-partition-reassignments.ts';
-import { protocolError, throwIfCode } from '../error-types.ts';
-import { KafkaJSAggregateError, KafkaJSAlterPartitionReassignmentsError } from '../errors.ts';
+import { protocolError, throwIfCode } from '../common/error-types.ts';
 import type { Admin, ListPartitionReassignmentsResponse as Listed } from '../types/admin.ts';
+import { KafkaJSAggregateError, KafkaJSAlterPartitionReassignmentsError } from '../types/errors.ts';
 import { type AdminCalls, check, checkTopicEntries } from './admin-calls.ts';
 
 const DEFAULT_TIMEOUT_MS = 5000;

@@ -8,9 +8,10 @@ import {
 } from '../../../wire/kafka/messages/37-create-partitions.ts';
 import { partitionKey } from '../../kafka/admin/item-results.ts';
 import { deleteRecords } from '../../kafka/admin/topics.ts';
-import { hasLeaders, SingleAttempt } from '../compat-cluster.ts';
-import { hasType } from '../error-kinds.ts';
-import { protocolError, throwIfCode, toKafkaJSError } from '../error-types.ts';
+import { hasLeaders, SingleAttempt } from '../common/compat-cluster.ts';
+import { hasType } from '../common/error-kinds.ts';
+import { protocolError, throwIfCode, toKafkaJSError } from '../common/error-types.ts';
+import type { Admin, ITopicConfig, SeekEntry } from '../types/admin.ts';
 import {
   KafkaJSAggregateError,
   KafkaJSBrokerNotFound,
@@ -18,8 +19,7 @@ import {
   KafkaJSDeleteTopicRecordsError,
   type KafkaJSError,
   KafkaJSTimeout,
-} from '../errors.ts';
-import type { Admin, ITopicConfig, SeekEntry } from '../types/admin.ts';
+} from '../types/errors.ts';
 import { type AdminCalls, check, checkTopicEntries } from './admin-calls.ts';
 
 const DEFAULT_TIMEOUT_MS = 5000;

@@ -3,10 +3,10 @@ import type { MemberAssignment } from '../../kafka/consumer/group/assignors/assi
 import type { CustomAssignment, EncodedAssignments } from '../../kafka/consumer/group/classic-hooks.ts';
 import type { Joined } from '../../kafka/consumer/group/classic-requests.ts';
 import type { OwnSubscription } from '../../kafka/consumer/group/consumer-protocol.ts';
-import { AssignerProtocol } from '../assigner-protocol.ts';
-import { CooperativeAssigner } from '../cooperative-assigner.ts';
-import { KafkaJSNonRetriableError } from '../errors.ts';
+import { AssignerProtocol } from '../common/assigner-protocol.ts';
+import { CooperativeAssigner } from '../common/cooperative-assigner.ts';
 import type { GroupState } from '../types/consumer.ts';
+import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { ConsumerSettings } from './consumer-settings.ts';
 
 /** Lets the native group membership use kafkajs assigners, which are asynchronous and encode their own messages. */

@@ -1,9 +1,9 @@
 import { pause as sleep } from '../../../base/pause.ts';
-import type { AssignedPartition, FetchedChunk } from '../../kafka/consumer/assigned-partition.ts';
-import { isOfMembership } from '../error-kinds.ts';
-import { KafkaJSError } from '../errors.ts';
-import { MIN_BACKOFF_MS, retryPauseMs } from '../retrier.ts';
+import type { AssignedPartition, FetchedChunk } from '../../kafka/consumer/state/assigned-partition.ts';
+import { isOfMembership } from '../common/error-kinds.ts';
+import { MIN_BACKOFF_MS, retryPauseMs } from '../common/retrier.ts';
 import type { BatchFacts, EachBatchPayload } from '../types/consumer.ts';
+import { KafkaJSError } from '../types/errors.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import { FetchedBatch } from './fetched-batch.ts';
 import type { GroupMember } from './group-member.ts';

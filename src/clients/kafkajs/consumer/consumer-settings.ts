@@ -1,9 +1,9 @@
 import type { Env } from '../../../env/env.ts';
-import type { ClientMetrics } from '../../kafka/consumer/consumer-metrics.ts';
-import type { IsolationLevel } from '../../kafka/consumer/consumer-options.ts';
-import type { CompatCluster } from '../compat-cluster.ts';
-import type { Instrumentation } from '../instrumentation.ts';
-import type { OffsetTable } from '../offset-table.ts';
+import type { ClientMetrics } from '../../kafka/consumer/state/consumer-metrics.ts';
+import type { IsolationLevel } from '../../kafka/consumer/state/consumer-options.ts';
+import type { CompatCluster } from '../common/compat-cluster.ts';
+import type { Instrumentation } from '../common/instrumentation.ts';
+import type { OffsetTable } from '../common/offset-table.ts';
 import type { RetryOptions } from '../types/common.ts';
 import type { Assigner, ConsumerEvents, EachBatchHandler, EachMessageHandler } from '../types/consumer.ts';
 import type { Logger } from '../types/logging.ts';

@@ -1,21 +1,25 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import { ClientMetrics } from '../../kafka/consumer/consumer-metrics.ts';
-import { bindMethods } from '../bind-methods.ts';
-import { type CompatCluster, DEFAULT_CLIENT_ID } from '../compat-cluster.ts';
-import { EARLIEST_OFFSET, LATEST_OFFSET } from '../constants.ts';
-import { CooperativeAssigner } from '../cooperative-assigner.ts';
-import { describeGroups } from '../describe-groups.ts';
-import { hasType } from '../error-kinds.ts';
-import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts';
-import type { Instrumentation } from '../instrumentation.ts';
-import { measuredConsumers } from '../measured.ts';
-import type { OffsetTable } from '../offset-table.ts';
-import { createRetrier, INITIAL_RETRY_TIME_MS } from '../retrier.ts';
-import { roundRobin } from '../round-robin-assigner.ts';
+import { ClientMetrics } from '../../kafka/consumer/state/consumer-metrics.ts';
+import { bindMethods } from '../common/bind-methods.ts';
+import { type CompatCluster, DEFAULT_CLIENT_ID } from '../common/compat-cluster.ts';
+import { CooperativeAssigner } from '../common/cooperative-assigner.ts';
+import { describeGroups } from '../common/describe-groups.ts';
+import { hasType } from '../common/error-kinds.ts';
+import type { Instrumentation } from '../common/instrumentation.ts';
+import { measuredConsumers } from '../common/measured.ts';
+import type { OffsetTable } from '../common/offset-table.ts';
+import { createRetrier, INITIAL_RETRY_TIME_MS } from '../common/retrier.ts';
+import { roundRobin } from '../common/round-robin-assigner.ts';
 import type { RetryOptions } from '../types/common.ts';
+import { EARLIEST_OFFSET, LATEST_OFFSET } from '../types/constants.ts';
 import type { Consumer, ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts';
+import {
+  type KafkaJSError,
+  KafkaJSNonRetriableError,
+  KafkaJSNumberOfRetriesExceeded,
+} from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import { Runner } from './runner.ts';

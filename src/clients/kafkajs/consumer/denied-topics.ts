@@ -1,4 +1,4 @@
-import type { Subscription } from '../../kafka/consumer/subscription.ts';
+import type { Subscription } from '../../kafka/consumer/state/subscription.ts';
 
 /** A denied request is retried after a backoff and, at the latest, after the fetch in flight. */
 const RETRY_MARGIN_MS = 5000;

@@ -1,7 +1,7 @@
 import { batchAt, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import type { RecordHeader } from '../../../wire/kafka/records/record.ts';
-import type { AssignedPartition, FetchedChunk } from '../../kafka/consumer/assigned-partition.ts';
 import { type RawRecord, RecordDecoder } from '../../kafka/consumer/fetch/record-decoder.ts';
+import type { AssignedPartition, FetchedChunk } from '../../kafka/consumer/state/assigned-partition.ts';
 import type { IHeaders, KafkaMessage } from '../types/common.ts';
 import type { Batch } from '../types/consumer.ts';
 

@@ -1,15 +1,15 @@
 import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
-import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
-import { consumerSettings } from '../../kafka/consumer/consumer-options.ts';
-import type { ConsumerContext } from '../../kafka/consumer/consumer-ports.ts';
-import { ConsumerTraces } from '../../kafka/consumer/consumer-traces.ts';
 import { Fetcher } from '../../kafka/consumer/fetch/fetcher.ts';
 import type { CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
 import { MetadataKeeper } from '../../kafka/consumer/metadata-keeper.ts';
+import { Driver } from '../../kafka/consumer/polling/rhythm.ts';
 import { Positions } from '../../kafka/consumer/positions.ts';
-import { Driver } from '../../kafka/consumer/rhythm.ts';
-import type { Subscription } from '../../kafka/consumer/subscription.ts';
+import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
+import { consumerSettings } from '../../kafka/consumer/state/consumer-options.ts';
+import type { ConsumerContext } from '../../kafka/consumer/state/consumer-ports.ts';
+import { ConsumerTraces } from '../../kafka/consumer/state/consumer-traces.ts';
+import type { Subscription } from '../../kafka/consumer/state/subscription.ts';
 import type { ConsumerSettings } from './consumer-settings.ts';
 
 export interface CoreOwner {

@@ -2,12 +2,12 @@ import { getOrPut } from '../../../base/get-or-put.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { TopicPartition } from '../../kafka/cluster/cluster-metadata.ts';
-import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
 import type { ClassicMembership } from '../../kafka/consumer/group/classic-membership.ts';
 import type { Commit, CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
-import type { Subscription } from '../../kafka/consumer/subscription.ts';
-import { hasType, isOfMembership } from '../error-kinds.ts';
-import { toKafkaJSError } from '../error-types.ts';
+import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
+import type { Subscription } from '../../kafka/consumer/state/subscription.ts';
+import { hasType, isOfMembership } from '../common/error-kinds.ts';
+import { toKafkaJSError } from '../common/error-types.ts';
 import type { TopicOffsets } from '../types/common.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 

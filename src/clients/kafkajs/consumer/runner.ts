@@ -1,10 +1,10 @@
-import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
-import { Sleepers } from '../../kafka/consumer/rhythm.ts';
-import { isKafkaError } from '../../kafka/kafka-error.ts';
-import { hasType } from '../error-kinds.ts';
-import { toKafkaJSError } from '../error-types.ts';
-import { KafkaJSError, KafkaJSNotImplemented } from '../errors.ts';
-import { Bail, createRetrier, type Retrier } from '../retrier.ts';
+import { isKafkaError } from '../../kafka/common/kafka-error.ts';
+import { Sleepers } from '../../kafka/consumer/polling/rhythm.ts';
+import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
+import { hasType } from '../common/error-kinds.ts';
+import { toKafkaJSError } from '../common/error-types.ts';
+import { Bail, createRetrier, type Retrier } from '../common/retrier.ts';
+import { KafkaJSError, KafkaJSNotImplemented } from '../types/errors.ts';
 import { BatchHandler } from './batch-handler.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import { DeniedTopics } from './denied-topics.ts';

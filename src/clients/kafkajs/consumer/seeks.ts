@@ -1,9 +1,9 @@
 import type { TopicPartition } from '../../kafka/cluster/cluster-metadata.ts';
-import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
-import type { Subscription } from '../../kafka/consumer/subscription.ts';
-import { AssignerProtocol } from '../assigner-protocol.ts';
-import { EARLIEST_OFFSET } from '../constants.ts';
-import { describeGroups } from '../describe-groups.ts';
+import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
+import type { Subscription } from '../../kafka/consumer/state/subscription.ts';
+import { AssignerProtocol } from '../common/assigner-protocol.ts';
+import { describeGroups } from '../common/describe-groups.ts';
+import { EARLIEST_OFFSET } from '../types/constants.ts';
 import type { ConsumerSettings } from './consumer-settings.ts';
 import type { OffsetCommits } from './offset-commits.ts';
 

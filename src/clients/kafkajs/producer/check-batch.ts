@@ -1,4 +1,4 @@
-import { KafkaJSNonRetriableError } from '../errors.ts';
+import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { TopicMessages } from '../types/producer.ts';
 
 /** Throws a KafkaJSNonRetriableError for what cannot be sent. */

@@ -3,14 +3,14 @@ import type { Env } from '../../../env/env.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { EndTxnRequest, EndTxnResponse } from '../../../wire/kafka/messages/26-end-txn.ts';
 import type { TopicInfo } from '../../kafka/cluster/cluster-metadata.ts';
-import { BrokerError } from '../../kafka/kafka-error.ts';
+import { BrokerError } from '../../kafka/common/kafka-error.ts';
 import { Producer } from '../../kafka/producer/producer.ts';
-import type { ProducerIdAndEpoch } from '../../kafka/producer/producer-batch.ts';
 import type { ProducerOptions } from '../../kafka/producer/producer-options.ts';
-import { isFencing, toKafkaJSError } from '../error-types.ts';
-import { KafkaJSMetadataNotLoaded, KafkaJSNumberOfRetriesExceeded } from '../errors.ts';
-import { Bail, createRetrier } from '../retrier.ts';
+import type { ProducerIdAndEpoch } from '../../kafka/producer/state/producer-batch.ts';
+import { isFencing, toKafkaJSError } from '../common/error-types.ts';
+import { Bail, createRetrier } from '../common/retrier.ts';
 import type { RetryOptions } from '../types/common.ts';
+import { KafkaJSMetadataNotLoaded, KafkaJSNumberOfRetriesExceeded } from '../types/errors.ts';
 
 type Options = ProducerOptions & { readonly deliveryTimeoutMs: number };
 

@@ -1,12 +1,12 @@
 import type { Env } from '../../../env/env.ts';
-import { bindMethods } from '../bind-methods.ts';
-import { type CompatCluster, DEFAULT_CLIENT_ID } from '../compat-cluster.ts';
-import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
-import type { Instrumentation } from '../instrumentation.ts';
-import { measuredProducers } from '../measured.ts';
-import type { OffsetTable } from '../offset-table.ts';
-import { partitionerWith } from '../partitioners.ts';
+import { bindMethods } from '../common/bind-methods.ts';
+import { type CompatCluster, DEFAULT_CLIENT_ID } from '../common/compat-cluster.ts';
+import type { Instrumentation } from '../common/instrumentation.ts';
+import { measuredProducers } from '../common/measured.ts';
+import type { OffsetTable } from '../common/offset-table.ts';
+import { partitionerWith } from '../common/partitioners.ts';
 import type { RetryOptions } from '../types/common.ts';
+import { KafkaJSError, KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 import type {
   Producer,

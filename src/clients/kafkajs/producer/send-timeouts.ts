@@ -1,4 +1,4 @@
-import { requestTimeoutOf } from '../compat-cluster.ts';
+import { requestTimeoutOf } from '../common/compat-cluster.ts';
 import type { KafkaConfig } from '../types/common.ts';
 
 const DEFAULT_TIMEOUT_MS = 30_000;

@@ -1,8 +1,8 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
-import { toKafkaJSError } from '../error-types.ts';
-import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
-import type { OffsetTable } from '../offset-table.ts';
+import { toKafkaJSError } from '../common/error-types.ts';
+import type { OffsetTable } from '../common/offset-table.ts';
 import type { Offsets } from '../types/common.ts';
+import { KafkaJSError, KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { ProducerBatch, RecordMetadata, Transaction } from '../types/producer.ts';
 import type { MessageSender } from './message-sender.ts';
 import type { NativeProducer, Predecessor } from './native-producer.ts';

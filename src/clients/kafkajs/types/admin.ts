@@ -1,13 +1,4 @@
 import type {
-  AclOperationTypes,
-  AclPermissionTypes,
-  AclResourceTypes,
-  ConfigResourceTypes,
-  ConfigSource,
-  ResourcePatternTypes,
-} from '../constants.ts';
-import type { KafkaJSProtocolError } from '../errors.ts';
-import type {
   ConnectEvent,
   DisconnectEvent,
   PartitionMetadata,
@@ -19,6 +10,15 @@ import type {
   RetryOptions,
   TopicPartitions,
 } from './common.ts';
+import type {
+  AclOperationTypes,
+  AclPermissionTypes,
+  AclResourceTypes,
+  ConfigResourceTypes,
+  ConfigSource,
+  ResourcePatternTypes,
+} from './constants.ts';
+import type { KafkaJSProtocolError } from './errors.ts';
 import type { GroupDescriptions, GroupOverview } from './groups.ts';
 import type { Logger } from './logging.ts';
 

@@ -1,5 +1,5 @@
 /** Shapes that producer, consumer and admin client of kafkajs have in common. Int64 numbers are texts in them. */
-import type { CompressionTypes, logLevel } from '../constants.ts';
+import type { CompressionTypes, logLevel } from './constants.ts';
 import type { logCreator } from './logging.ts';
 import type { Mechanism, SASLOptions } from './sasl.ts';
 

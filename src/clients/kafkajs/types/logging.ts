@@ -1,5 +1,5 @@
 /** How programs of kafkajs see and replace its log. */
-import type { logLevel } from '../constants.ts';
+import type { logLevel } from './constants.ts';
 
 export interface LoggerEntryContent {
   readonly timestamp: string;

@@ -1,4 +1,3 @@
-import type { CompressionTypes } from '../constants.ts';
 import type {
   ConnectEvent,
   DisconnectEvent,
@@ -11,6 +10,7 @@ import type {
   RequestTimeoutEvent,
   RetryOptions,
 } from './common.ts';
+import type { CompressionTypes } from './constants.ts';
 import type { Logger } from './logging.ts';
 
 export interface PartitionerArgs {

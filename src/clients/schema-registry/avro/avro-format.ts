@@ -1,6 +1,6 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
-import { Budget, type Compile } from '../format.ts';
+import { Budget, type Compile } from '../common/format.ts';
 import { AvroReader } from './avro-reader.ts';
 import { type AvroType, parseAvro } from './avro-types.ts';
 import { AvroWriter, type Form } from './avro-writer.ts';

@@ -1,6 +1,6 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
-import { put } from '../definitions.ts';
-import type { Budget } from '../format.ts';
+import { put } from '../common/definitions.ts';
+import type { Budget } from '../common/format.ts';
 import { type AvroType, MOST_DEPTH } from './avro-types.ts';
 
 /** Names and symbols are printed anew for each value that has them: long ones cost as several values do. */

@@ -1,6 +1,6 @@
 import avsc from 'avsc';
-import { isObject } from '../definitions.ts';
-import type { Source } from '../format.ts';
+import { isObject } from '../common/definitions.ts';
+import type { Source } from '../common/format.ts';
 import { parseExactly } from './exact-json.ts';
 
 export interface Field {

@@ -1,7 +1,7 @@
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { shortened } from '../../../base/shortened.ts';
-import { isPlain } from '../definitions.ts';
-import type { Budget } from '../format.ts';
+import { isPlain } from '../common/definitions.ts';
+import type { Budget } from '../common/format.ts';
 import { type AvroType, LOOKS, MOST_DEPTH, type Union } from './avro-types.ts';
 
 /** A default is as JSON, but that its unions do not name their branch. */

@@ -1,5 +1,5 @@
 import { parseJson } from '../../../base/json.ts';
-import { isObject } from '../definitions.ts';
+import { isObject } from '../common/definitions.ts';
 
 const MARK = '\0whole';
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;

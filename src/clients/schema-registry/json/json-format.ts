@@ -1,9 +1,9 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { parseJson } from '../../../base/json.ts';
-import { isObject } from '../definitions.ts';
-import type { Compile, FormatOptions } from '../format.ts';
-import { failure } from '../registry-error.ts';
+import { isObject } from '../common/definitions.ts';
+import type { Compile, FormatOptions } from '../common/format.ts';
+import { failure } from '../common/registry-error.ts';
 import { validatorOf } from './validator.ts';
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });

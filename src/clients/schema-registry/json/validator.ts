@@ -4,8 +4,8 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import draft04 from 'ajv-draft-04';
 import { RE2JS } from 're2js';
 import { parseJson } from '../../../base/json.ts';
-import { isObject } from '../definitions.ts';
-import { Budget, type Source } from '../format.ts';
+import { isObject } from '../common/definitions.ts';
+import { Budget, type Source } from '../common/format.ts';
 
 /** JavaScript's own engine takes exponential time for some patterns. */
 function linearPattern(pattern: string) {

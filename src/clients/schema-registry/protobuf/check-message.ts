@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs';
 import { shortened } from '../../../base/shortened.ts';
-import { isPlain } from '../definitions.ts';
+import { isPlain } from '../common/definitions.ts';
 
 const MOST_DEPTH = 100;
 

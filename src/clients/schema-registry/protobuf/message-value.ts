@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs';
 import { toInt64 } from '../../../base/int64.ts';
-import { isPlain, put } from '../definitions.ts';
+import { isPlain, put } from '../common/definitions.ts';
 
 const isLong = (value: object): boolean => value instanceof (protobuf.util.Long as new () => object);
 

@@ -1,5 +1,5 @@
 import protobuf from 'protobufjs';
-import type { Budget, Source } from '../format.ts';
+import type { Budget, Source } from '../common/format.ts';
 import { addWellKnown, commonFile } from './built-in.ts';
 
 export interface Message {

@@ -3,7 +3,7 @@ import protojson from 'protobufjs/ext/protojson.js';
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { shortened } from '../../../base/shortened.ts';
-import { Budget, type Compile } from '../format.ts';
+import { Budget, type Compile } from '../common/format.ts';
 import { checkMessage } from './check-message.ts';
 import { valueOfMessage, withoutInherited } from './message-value.ts';
 import { type Message, parseProto } from './proto-file.ts';

@@ -1,5 +1,5 @@
-import { createIfAbsent, deleteForSure, inContainer, parentOf, withRetries } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
+import { createIfAbsent, deleteForSure, inContainer, parentOf, withRetries } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { untilChanged } from './contender.ts';
 
 /** A barrier that somebody sets and removes; it outlives sessions. Who waits goes on when it is not there. */

@@ -1,8 +1,8 @@
 import type { Stat } from '../../../wire/zookeeper/data.ts';
-import { childOf, withRetries } from '../retry.ts';
-import type { WatchEvent } from '../watches.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError } from '../zookeeper-error.ts';
+import { childOf, withRetries } from '../core/retry.ts';
+import type { WatchEvent } from '../core/watches.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { RecipeError } from './recipe-error.ts';
 
 export interface CachedNode {

@@ -1,5 +1,5 @@
-import { childOf } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
+import { childOf } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type CachedNode, CachedNodes, type CacheOptions } from './cached-nodes.ts';
 
 /** A copy of the children of a node with their data, kept up; changes of the node itself are told as well. */

@@ -1,8 +1,15 @@
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Stat } from '../../../wire/zookeeper/data.ts';
-import { childOf, createProtected, deleteForSure, inContainer, withQuorum, withRetries } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError } from '../zookeeper-error.ts';
+import {
+  childOf,
+  createProtected,
+  deleteForSure,
+  inContainer,
+  withQuorum,
+  withRetries,
+} from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { Holding } from './holding.ts';
 import { RecipeError } from './recipe-error.ts';
 

@@ -1,6 +1,6 @@
-import { createIfAbsent, inContainer, isRetriable, parentOf, randomId, withRetries } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError, ZooKeeperError } from '../zookeeper-error.ts';
+import { createIfAbsent, inContainer, isRetriable, parentOf, randomId, withRetries } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError, ZooKeeperError } from '../core/zookeeper-error.ts';
 import { RecipeError } from './recipe-error.ts';
 
 const INTEGER = /^-?\d+$/;

@@ -1,7 +1,7 @@
 import { unlessAborted } from '../../../base/unless-aborted.ts';
-import { isRetriable, withRetries } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError, ZooKeeperError } from '../zookeeper-error.ts';
+import { isRetriable, withRetries } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError, ZooKeeperError } from '../core/zookeeper-error.ts';
 import { type ContendOptions, leavePlace, placeOf, placesAmong, takePlace, watchOnce } from './contender.ts';
 import { Holding } from './holding.ts';
 import { RecipeError } from './recipe-error.ts';

@@ -1,8 +1,8 @@
 import { watchfulSignal } from '../../../base/watchful-signal.ts';
-import { deleteForSure, withRetries } from '../retry.ts';
-import { SessionTrust } from '../session-trust.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError } from '../zookeeper-error.ts';
+import { deleteForSure, withRetries } from '../core/retry.ts';
+import { SessionTrust } from '../core/session-trust.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { RecipeError } from './recipe-error.ts';
 
 /**

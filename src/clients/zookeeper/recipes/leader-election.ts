@@ -1,6 +1,6 @@
-import { childOf, withRetries } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError } from '../zookeeper-error.ts';
+import { childOf, withRetries } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { type Claim, contend, placeInFront, placesAmong } from './contender.ts';
 import type { Holding } from './holding.ts';
 

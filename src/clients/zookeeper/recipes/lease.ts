@@ -11,9 +11,9 @@ import {
   randomId,
   withRetries,
   writeWithRetries,
-} from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError } from '../zookeeper-error.ts';
+} from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { watchOnce } from './contender.ts';
 import { RecipeError } from './recipe-error.ts';
 

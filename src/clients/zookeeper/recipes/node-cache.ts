@@ -1,4 +1,4 @@
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type CachedNode, CachedNodes, type CacheOptions } from './cached-nodes.ts';
 
 /** A copy of one node, kept up. */

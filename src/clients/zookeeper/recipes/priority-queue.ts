@@ -1,5 +1,5 @@
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { ZooKeeperError } from '../zookeeper-error.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { ZooKeeperError } from '../core/zookeeper-error.ts';
 import { type TakenItem, WorkItems } from './work-items.ts';
 
 const LAST_PRIORITY = 0x7fff_ffff;

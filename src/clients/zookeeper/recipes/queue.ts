@@ -1,4 +1,4 @@
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type TakenItem, WorkItems } from './work-items.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type Claim, type ContendOptions, contend, placeInFront } from './contender.ts';
 import type { Holding } from './holding.ts';
 

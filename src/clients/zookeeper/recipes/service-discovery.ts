@@ -1,6 +1,6 @@
 import { parseJson } from '../../../base/json.ts';
-import { childOf, ensureContainer } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
+import { childOf, ensureContainer } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { ChildrenCache } from './children-cache.ts';
 import type { Holding } from './holding.ts';
 import { Membership } from './membership.ts';

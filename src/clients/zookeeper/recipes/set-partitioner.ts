@@ -1,6 +1,6 @@
 import { unlessAborted } from '../../../base/unless-aborted.ts';
-import { childOf, childrenIn } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
+import { childOf, childrenIn } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { watchOnce } from './contender.ts';
 import type { Holding } from './holding.ts';
 import { Membership } from './membership.ts';

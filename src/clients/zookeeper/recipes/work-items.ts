@@ -1,7 +1,7 @@
 import { unlessAborted } from '../../../base/unless-aborted.ts';
-import { childOf, childrenIn, ensureContainer, isRetriable, randomId, withRetries } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError } from '../zookeeper-error.ts';
+import { childOf, childrenIn, ensureContainer, isRetriable, randomId, withRetries } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { leavePlace, type Place, placesAmong, watchOnce } from './contender.ts';
 import { Holding } from './holding.ts';
 import { RecipeError } from './recipe-error.ts';

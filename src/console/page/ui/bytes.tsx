@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks';
-import { useAction } from '../hooks.ts';
-import { texts } from '../language.ts';
+import { useAction } from '../common/hooks.ts';
+import { texts } from '../common/language.ts';
 import { fromBase64, hexDump, hexOf, indentedJson, isJson, utf8Of } from './byte-forms.ts';
 import { bytes } from './format.ts';
 import { Trouble } from './notices.tsx';

@@ -1,4 +1,4 @@
-import { texts } from '../language.ts';
+import { texts } from '../common/language.ts';
 
 const t = texts({
   collecting: ['Collecting samples…', '正在采样…'],

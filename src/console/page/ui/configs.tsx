@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import type { ConfigRow } from '../../api/configs.ts';
 import { holds } from '../../api/lists.ts';
-import { call, type Input } from '../calls.ts';
-import { useRead } from '../hooks.ts';
-import { texts } from '../language.ts';
+import { call, type Input } from '../common/calls.ts';
+import { useRead } from '../common/hooks.ts';
+import { texts } from '../common/language.ts';
 import { fromCodes, withCodes } from './codes.ts';
 import { NONE } from './format.ts';
 import { ChangeButton, Field } from './forms.tsx';

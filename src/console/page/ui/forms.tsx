@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { useAbout, useAction } from '../hooks.ts';
-import { texts } from '../language.ts';
+import { useAbout, useAction } from '../common/hooks.ts';
+import { texts } from '../common/language.ts';
 import { fromCodes, withCodes } from './codes.ts';
 import { Trouble } from './notices.tsx';
 

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { PAGE_ROWS, type Paged } from '../../api/lists.ts';
-import { type Address, go, href } from '../address.ts';
+import { type Address, go, href } from '../common/address.ts';
 import { Pager } from './table.tsx';
 
 /** Search and page of a list, which are kept in the address of its view. */

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import type { Failure } from '../../api/call.ts';
-import type { Reading } from '../hooks.ts';
-import { texts } from '../language.ts';
+import type { Reading } from '../common/hooks.ts';
+import { texts } from '../common/language.ts';
 import { Text } from './text.tsx';
 
 const t = texts({ loading: ['Loading…', '加载中…'], again: ['Try again', '重试'] });

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { texts } from '../language.ts';
+import { texts } from '../common/language.ts';
 import { count } from './format.ts';
 
 const t = texts({

@@ -1,5 +1,5 @@
 import type { aboutCalls } from '../../api/about.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 
 export function aboutHandlers({ options }: AreaParts): Handlers<typeof aboutCalls> {
   const { kafka, zookeeper, isReadOnly = false } = options;

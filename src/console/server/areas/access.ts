@@ -1,7 +1,7 @@
 import type { AclRow, accessCalls, QuotaRow } from '../../api/access.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
-import { ConsoleError } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { ConsoleError } from '../common/console-error.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 
 export function accessHandlers({ clusters }: AreaParts): Handlers<typeof accessCalls> {
   return {

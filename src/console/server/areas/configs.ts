@@ -1,7 +1,7 @@
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import type { ConfigRow, configCalls } from '../../api/configs.ts';
 import { byText } from '../../api/lists.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 
 export function configHandlers({ clusters }: AreaParts): Handlers<typeof configCalls> {
   return {

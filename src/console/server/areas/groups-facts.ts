@@ -4,7 +4,7 @@ import type { GroupState, MemberIdentity } from '../../../clients/kafka/admin/gr
 import { consumerPartitions, sharePartitions } from '../../../clients/kafka/admin/group-positions.ts';
 import type { StreamsGroupDescription } from '../../../clients/kafka/admin/streams-groups.ts';
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { PositionRow } from '../../api/groups.ts';
 import { FIGURES_WITHIN_MS } from './topics-facts.ts';
 

@@ -1,12 +1,12 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../../clients/kafka/admin/group-description.ts';
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
-import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import { groupMetadataTopic } from '../../../kafka/metadata/topic-name.ts';
 import type { Failure, Given, Taken } from '../../api/call.ts';
 import type { GroupRow, groupCalls, PositionRow } from '../../api/groups.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
-import { told } from '../console-error.ts';
+import { told } from '../common/console-error.ts';
 import { describeGroups, type Group, lagOf, positionsOf } from './groups-facts.ts';
 import { FIGURES_WITHIN_MS, unlessFailed } from './topics-facts.ts';
 

@@ -2,10 +2,10 @@ import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
 import { offsetsAt, type ResetTarget } from '../../../clients/kafka/admin/offsets-at.ts';
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
-import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Taken } from '../../api/call.ts';
 import { type groupCalls, MOST_RESET_PARTITIONS, type PositionRow, type ResetRow } from '../../api/groups.ts';
-import { ConsoleError } from '../console-error.ts';
+import { ConsoleError } from '../common/console-error.ts';
 import { describeGroup, type Group, positionsOf } from './groups-facts.ts';
 import { describeTopic } from './topics-facts.ts';
 

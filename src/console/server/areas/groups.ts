@@ -1,7 +1,7 @@
 import type { groupCalls, MemberRow } from '../../api/groups.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
-import { ConsoleError } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { ConsoleError } from '../common/console-error.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 import { describeGroup, type Group, lagOf, positionsOf } from './groups-facts.ts';
 import { LagHistory } from './groups-lag.ts';
 import { listGroups, rowOf } from './groups-list.ts';

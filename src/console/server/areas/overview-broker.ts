@@ -1,7 +1,7 @@
 import { byText } from '../../api/lists.ts';
 import type { overviewCalls } from '../../api/overview.ts';
-import { ConsoleError, told } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { ConsoleError, told } from '../common/console-error.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 
 type Calls = Pick<typeof overviewCalls, 'brokerLogDirectories' | 'brokerLoggers' | 'setLogLevel'>;
 

@@ -1,11 +1,11 @@
 import { addressOf } from '../../../base/address.ts';
-import { securityOf } from '../../../clients/zookeeper/client-options.ts';
-import { parseConnectString } from '../../../clients/zookeeper/connect-string.ts';
+import { securityOf } from '../../../clients/zookeeper/core/client-options.ts';
+import { parseConnectString } from '../../../clients/zookeeper/core/connect-string.ts';
+import { isZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-error.ts';
 import { parseServer } from '../../../clients/zookeeper/four-letter-answers.ts';
 import { fourLetterWord } from '../../../clients/zookeeper/four-letter-word.ts';
-import { isZooKeeperError } from '../../../clients/zookeeper/zookeeper-error.ts';
 import type { KeeperMember, overviewCalls } from '../../api/overview.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 
 type Calls = Pick<typeof overviewCalls, 'keeperServers' | 'keeperMembers'>;
 

@@ -1,9 +1,9 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
-import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Rates, Throughput } from '../../api/overview.ts';
-import { told } from '../console-error.ts';
+import { told } from '../common/console-error.ts';
 
 const LEAST_PAUSE_MS = 900;
 /** However large the cluster and however many look, sampling takes a tenth of the time at most. */

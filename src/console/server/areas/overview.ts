@@ -1,10 +1,10 @@
 import { addressOf } from '../../../base/address.ts';
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import { troubleOf } from '../../../clients/kafka/admin/partition-trouble.ts';
-import { isKafkaError, KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Overview, overviewCalls, RaftMember, TroubledPartition } from '../../api/overview.ts';
-import { told } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { told } from '../common/console-error.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 import { brokerHandlers } from './overview-broker.ts';
 import { keeperHandlers } from './overview-keepers.ts';
 import { ThroughputSampler } from './overview-throughput.ts';

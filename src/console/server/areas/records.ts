@@ -1,8 +1,8 @@
 import type { StoredRecord } from '../../../clients/kafka/consumer/record-json.ts';
 import { SchemaRegistry } from '../../../clients/schema-registry/schema-registry.ts';
 import type { recordsCalls } from '../../api/records.ts';
-import { ConsoleError } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { ConsoleError } from '../common/console-error.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 import { browse } from './records/browse.ts';
 import { exported, FORMATS, lanesToExport } from './records/export.ts';
 import { bytesOf, produce } from './records/produce.ts';

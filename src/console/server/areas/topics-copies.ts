@@ -1,12 +1,12 @@
 import type { ConfigChange } from '../../../clients/kafka/admin/configs.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
 import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../../clients/kafka/consumer/consumer.ts';
-import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
 import { Producer } from '../../../clients/kafka/producer/producer.ts';
 import type { Copy } from '../../api/topics.ts';
-import { ConsoleError, failureOf } from '../console-error.ts';
-import type { AreaParts } from '../handlers.ts';
+import { ConsoleError, failureOf } from '../common/console-error.ts';
+import type { AreaParts } from '../common/handlers.ts';
 
 const MOST_RUNNING = 4;
 const MOST_KEPT = 100;

@@ -3,9 +3,9 @@ import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
 import { minIsrOf, troubleOf } from '../../../clients/kafka/admin/partition-trouble.ts';
 import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
-import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { PartitionRow, TopicRow } from '../../api/topics.ts';
-import { ConsoleError } from '../console-error.ts';
+import { ConsoleError } from '../common/console-error.ts';
 
 /** A broker that is silent costs its own figures, not the page. */
 export const FIGURES_WITHIN_MS = 3000;

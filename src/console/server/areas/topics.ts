@@ -2,11 +2,11 @@ import { assert } from '../../../base/assert.ts';
 import { pause } from '../../../base/pause.ts';
 import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
 import type { NewTopic } from '../../../clients/kafka/admin/topics.ts';
-import { isKafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { isKafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
 import type { TopicRow, topicCalls } from '../../api/topics.ts';
-import { ConsoleError } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { ConsoleError } from '../common/console-error.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 import { ANY_TIMESTAMP, Copies } from './topics-copies.ts';
 import { cleanupPolicyOf, describeTopic, factsOf, replicasOf, unlessFailed } from './topics-facts.ts';
 

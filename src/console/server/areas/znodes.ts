@@ -1,9 +1,9 @@
-import { parseConnectString } from '../../../clients/zookeeper/connect-string.ts';
-import { childOf } from '../../../clients/zookeeper/retry.ts';
-import { ZooKeeperError } from '../../../clients/zookeeper/zookeeper-error.ts';
+import { parseConnectString } from '../../../clients/zookeeper/core/connect-string.ts';
+import { childOf } from '../../../clients/zookeeper/core/retry.ts';
+import { ZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-error.ts';
 import type { ZnodeChild, znodeCalls } from '../../api/znodes.ts';
-import { ConsoleError } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { ConsoleError } from '../common/console-error.ts';
+import type { AreaParts, Handlers } from '../common/handlers.ts';
 import { createNode, deleteNode, setAcl, setData } from './znodes/changes.ts';
 import { contestAt } from './znodes/contest.ts';
 import { exported } from './znodes/export.ts';

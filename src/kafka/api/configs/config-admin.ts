@@ -6,8 +6,8 @@ import { topicNameError } from '../../metadata/topic-name.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { defaultEntity, groupEntity } from '../../zk/znodes/entity-config.ts';
-import { type ApiError, apiError, isApiError, noError } from '../api-error.ts';
-import { configSizeError } from '../znode-size.ts';
+import { type ApiError, apiError, isApiError, noError } from '../common/api-error.ts';
+import { configSizeError } from '../common/znode-size.ts';
 import { ConfigAlterations } from './config-alterations.ts';
 import {
   type AlterOutcome,

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Asker } from '../../authorizer/access.ts';
-import { type ApiError, apiError, withText } from '../api-error.ts';
+import { type ApiError, apiError, withText } from '../common/api-error.ts';
 import { configDenial } from './config-access.ts';
 import type { Resource } from './config-admin.ts';
 

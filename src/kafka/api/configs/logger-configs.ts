@@ -1,6 +1,6 @@
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { type ApiError, apiError, noError } from '../api-error.ts';
+import { type ApiError, apiError, noError } from '../common/api-error.ts';
 import type { ConfigAlteration, ConfigEntry, DescribeOptions } from './config-rules.ts';
 
 const LEVELS = ['DEBUG', 'ERROR', 'FATAL', 'INFO', 'TRACE', 'WARN'] as const;

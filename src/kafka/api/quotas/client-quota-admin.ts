@@ -5,7 +5,7 @@ import { unlessDamaged } from '../../zk/config-store.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { defaultEntity, desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
-import { type ApiError, apiError, isApiError, noError } from '../api-error.ts';
+import { type ApiError, apiError, isApiError, noError } from '../common/api-error.ts';
 import type { ConfigAlterations } from '../configs/config-alterations.ts';
 import type { EntityMatch, QuotaFilter } from './quota-filter.ts';
 import { clientQuotaKeys, ipQuotaKeys, quotaText } from './quota-keys.ts';

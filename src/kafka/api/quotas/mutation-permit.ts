@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { type ApiError, apiError } from '../api-error.ts';
-import type { RequestContext } from '../handler.ts';
+import { type ApiError, apiError } from '../common/api-error.ts';
+import type { RequestContext } from '../common/handler.ts';
 
 /** Counts partitions that are about to be made or deleted against `controller_mutation_rate`, or refuses them. */
 export type MutationPermit = (partitions: number) => ApiError | null;

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { type ApiError, apiError, isApiError } from '../api-error.ts';
+import { type ApiError, apiError, isApiError } from '../common/api-error.ts';
 
 /** Kinds of entities that have quotas, as requests name them. */
 export const entityTypes = ['user', 'client-id', 'ip'] as const;

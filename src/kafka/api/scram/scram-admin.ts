@@ -12,7 +12,7 @@ import { unlessDamaged } from '../../zk/config-store.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
-import { type ApiError, apiError } from '../api-error.ts';
+import { type ApiError, apiError } from '../common/api-error.ts';
 import type { ConfigAlterations } from '../configs/config-alterations.ts';
 
 export interface ScramDeletion {

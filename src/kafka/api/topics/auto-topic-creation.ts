@@ -7,7 +7,7 @@ import {
   topicNameError,
   transactionStateTopic,
 } from '../../metadata/topic-name.ts';
-import { type ApiError, isApiError } from '../api-error.ts';
+import { type ApiError, isApiError } from '../common/api-error.ts';
 import type { MutationPermit } from '../quotas/mutation-permit.ts';
 import { brokerDefault, type TopicAdmin } from './topic-admin.ts';
 

@@ -13,7 +13,7 @@ import { randomUuid } from '../../metadata/uuid.ts';
 import { ControllerMovedError } from '../../zk/guarded.ts';
 import { isZooKeeperError } from '../../zk/port.ts';
 import type { ZkStores } from '../../zk/stores.ts';
-import { type ApiError, apiError, isApiError, noError } from '../api-error.ts';
+import { type ApiError, apiError, isApiError, noError } from '../common/api-error.ts';
 import type { MutationPermit } from '../quotas/mutation-permit.ts';
 import {
   addedPartitionsError,

@@ -3,7 +3,7 @@ import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { assignReplicas, assignReplicasRackAware } from '../../controller/replica-assignment.ts';
 import type { Broker } from '../../metadata/model.ts';
 import { MAX_ZNODE_BYTES } from '../../zk/port.ts';
-import { type ApiError, apiError } from '../api-error.ts';
+import { type ApiError, apiError } from '../common/api-error.ts';
 
 /** Replicas by partition. */
 export type Replicas = ReadonlyMap<number, readonly number[]>;

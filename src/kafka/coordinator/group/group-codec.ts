@@ -7,8 +7,8 @@ import {
 } from '../../../wire/kafka/stored/offsets.ts';
 import type { CoordinatorCodec } from '../shard.ts';
 import { prefixed, valueReader } from '../stored-record.ts';
-import { decodeEpochRecord, encodeEpochRecord } from './epoch/epoch-codec.ts';
-import type { CommittedOffset, GroupRecord, StoredGroup } from './records.ts';
+import { decodeEpochRecord, encodeEpochRecord } from './modern/modern-codec.ts';
+import type { CommittedOffset, GroupRecord, StoredGroup } from './state/records.ts';
 
 /** Record types, which begin every key. Apache 3.9 calls them versions of the key; 0 and 1 say the same. */
 const LEGACY_OFFSET_TYPE = 0;

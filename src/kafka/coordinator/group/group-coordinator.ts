@@ -1,4 +1,4 @@
-import type { Pace } from '../../../base/pace.ts';
+import type { Pace } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
@@ -6,20 +6,20 @@ import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
 import { randomUuid } from '../../metadata/uuid.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
-import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../guards.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
+import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../safety-checks.ts';
 import type { InTransaction, TransactionEnd } from '../shard.ts';
 import type { ShareStates } from '../share/share-states.ts';
-import { Patterns } from './epoch/patterns.ts';
-import { Targets } from './epoch/targets.ts';
-import { EpochGroupCoordinator } from './epoch-group-coordinator.ts';
+import { memberIds } from './classic/member-ids.ts';
 import { groupCodec } from './group-codec.ts';
-import type { GroupConfig } from './group-config.ts';
 import { GroupShard } from './group-shard.ts';
-import type { GroupResult, GroupTimer } from './group-timers.ts';
-import { memberIds } from './member-ids.ts';
-import type { GroupRecord } from './records.ts';
+import { Patterns } from './modern/patterns.ts';
+import { Targets } from './modern/targets.ts';
+import { EpochGroupCoordinator } from './modern-group-coordinator.ts';
+import type { GroupConfig } from './state/group-config.ts';
+import type { GroupResult, GroupTimer } from './state/group-timers.ts';
+import type { GroupRecord } from './state/records.ts';
 import {
   type DescribedGroup,
   type FetchingMember,
@@ -38,7 +38,7 @@ import {
   type SyncResult,
   syncError,
   type TopicPartitions,
-} from './results.ts';
+} from './state/results.ts';
 
 export interface GroupCoordinatorOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;

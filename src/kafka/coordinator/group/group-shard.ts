@@ -1,28 +1,31 @@
-import type { Pace } from '../../../base/pace.ts';
+import type { Pace } from '../../../base/time-slicer.ts';
 import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
-import type { CoordinatorGuards } from '../guards.ts';
+import type { CoordinatorGuards } from '../safety-checks.ts';
 import type { CoordinatorShard, RecordPosition, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
-import { epochWriteError } from './append-errors.ts';
-import type { ClassicGroup } from './classic-group.ts';
-import { ClassicMembers } from './epoch/classic-members.ts';
-import { ConsumerGroups } from './epoch/consumer-groups.ts';
-import { Conversions } from './epoch/conversions.ts';
-import { Draft } from './epoch/draft.ts';
-import type { EpochGroup } from './epoch/epoch-group.ts';
-import { EpochMembers } from './epoch/epoch-members.ts';
-import type { Patterns } from './epoch/patterns.ts';
-import { answer, Refusal } from './epoch/requests.ts';
-import { ShareGroups } from './epoch/share-groups.ts';
-import type { Targets } from './epoch/targets.ts';
-import type { GroupConfig } from './group-config.ts';
-import { NO_BYTES } from './group-member.ts';
-import { GroupStore } from './group-store.ts';
-import { GroupTable } from './group-table.ts';
+import { Membership } from './classic/membership.ts';
+import { Rebalancer } from './classic/rebalancer.ts';
+import { ClassicMembers } from './modern/classic-members.ts';
+import { ConsumerGroups } from './modern/consumer-groups.ts';
+import { Conversions } from './modern/conversions.ts';
+import { Draft } from './modern/draft.ts';
+import { EpochMembers } from './modern/modern-members.ts';
+import type { Patterns } from './modern/patterns.ts';
+import { answer, Refusal } from './modern/requests.ts';
+import { ShareGroups } from './modern/share-groups.ts';
+import type { Targets } from './modern/targets.ts';
+import { OffsetRemoval } from './offset-removal.ts';
+import { Offsets } from './offsets.ts';
+import { epochWriteError } from './state/append-errors.ts';
+import type { ClassicGroup } from './state/classic-group.ts';
+import type { GroupConfig } from './state/group-config.ts';
+import { NO_BYTES } from './state/group-member.ts';
+import { GroupStore } from './state/group-store.ts';
+import { GroupTable } from './state/group-table.ts';
 import {
   type ClassicTimer,
   type DutyTimer,
@@ -30,12 +33,9 @@ import {
   type GroupTimer,
   type Sweep,
   timerKeyOf,
-} from './group-timers.ts';
-import { Membership } from './membership.ts';
-import { OffsetRemoval } from './offset-removal.ts';
-import { Offsets } from './offsets.ts';
-import { Rebalancer } from './rebalancer.ts';
-import type { GroupRecord } from './records.ts';
+} from './state/group-timers.ts';
+import type { EpochGroup } from './state/modern-group.ts';
+import type { GroupRecord } from './state/records.ts';
 import {
   type DescribedGroup,
   type HeartbeatRequest,
@@ -50,8 +50,8 @@ import {
   syncError,
   type TopicPartitions,
   UNKNOWN_MEMBER_ID,
-} from './results.ts';
-import { WriteGate } from './write-gate.ts';
+} from './state/results.ts';
+import { WriteGate } from './state/write-gate.ts';
 
 const EXPIRY_TIMER = 'expire-offsets';
 const FORGETTING = 'forget-topics';

@@ -1,18 +1,18 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
-import type { Pace } from '../../../base/pace.ts';
+import type { Pace } from '../../../base/time-slicer.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { epochWriteError, groupWriteError } from './append-errors.ts';
-import { type ClassicGroup, CONSUMER_PROTOCOL_TYPE } from './classic-group.ts';
-import type { EpochGroup } from './epoch/epoch-group.ts';
-import type { GroupConfig } from './group-config.ts';
-import type { GroupStore, StoredOffset } from './group-store.ts';
-import type { GroupTable } from './group-table.ts';
-import type { GroupResult, Sweep } from './group-timers.ts';
-import type { Rebalancer } from './rebalancer.ts';
-import type { GroupRecord } from './records.ts';
-import type { OffsetDeleteResult, TopicPartitions } from './results.ts';
-import type { WriteGate } from './write-gate.ts';
+import type { Rebalancer } from './classic/rebalancer.ts';
+import { epochWriteError, groupWriteError } from './state/append-errors.ts';
+import { type ClassicGroup, CONSUMER_PROTOCOL_TYPE } from './state/classic-group.ts';
+import type { GroupConfig } from './state/group-config.ts';
+import type { GroupStore, StoredOffset } from './state/group-store.ts';
+import type { GroupTable } from './state/group-table.ts';
+import type { GroupResult, Sweep } from './state/group-timers.ts';
+import type { EpochGroup } from './state/modern-group.ts';
+import type { GroupRecord } from './state/records.ts';
+import type { OffsetDeleteResult, TopicPartitions } from './state/results.ts';
+import type { WriteGate } from './state/write-gate.ts';
 
 interface TopicPartition {
   readonly topic: string;

@@ -2,19 +2,19 @@ import { addInt64, type Int64 } from '../../../base/int64.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
-import type { CoordinatorGuards } from '../guards.ts';
+import type { CoordinatorGuards } from '../safety-checks.ts';
 import type { InTransaction } from '../shard.ts';
-import { offsetWriteError } from './append-errors.ts';
-import type { ClassicGroup } from './classic-group.ts';
-import { checkEpochCommit, checkEpochFetch } from './epoch/offset-rights.ts';
-import type { GroupConfig } from './group-config.ts';
-import type { GroupStore, StoredOffset } from './group-store.ts';
-import type { GroupTable } from './group-table.ts';
-import type { GroupResult } from './group-timers.ts';
-import type { Membership } from './membership.ts';
+import type { Membership } from './classic/membership.ts';
+import type { Rebalancer } from './classic/rebalancer.ts';
+import { checkEpochCommit, checkEpochFetch } from './modern/offset-rights.ts';
 import type { OffsetRemoval } from './offset-removal.ts';
-import type { Rebalancer } from './rebalancer.ts';
-import type { OffsetRecord } from './records.ts';
+import { offsetWriteError } from './state/append-errors.ts';
+import type { ClassicGroup } from './state/classic-group.ts';
+import type { GroupConfig } from './state/group-config.ts';
+import type { GroupStore, StoredOffset } from './state/group-store.ts';
+import type { GroupTable } from './state/group-table.ts';
+import type { GroupResult } from './state/group-timers.ts';
+import type { OffsetRecord } from './state/records.ts';
 import {
   type FetchedOffset,
   type FetchingMember,
@@ -24,7 +24,7 @@ import {
   type OffsetToCommit,
   type TopicPartitions,
   UNKNOWN_MEMBER_ID,
-} from './results.ts';
+} from './state/results.ts';
 
 const NOT_COMMITTED = { offset: -1, leaderEpoch: -1, metadata: '' };
 

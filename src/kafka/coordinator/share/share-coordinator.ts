@@ -1,4 +1,4 @@
-import { Pace } from '../../../base/pace.ts';
+import { Pace } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import { errorOf } from '../../../wire/kafka/errors.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';

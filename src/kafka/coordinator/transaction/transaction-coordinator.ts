@@ -1,11 +1,11 @@
-import type { Pace } from '../../../base/pace.ts';
+import type { Pace } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { TRANSACTION_STATES } from '../../../wire/kafka/transaction-states.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
-import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../guards.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
+import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../safety-checks.ts';
 import type { PartitionsByTopic, Transaction, TransactionRecord, TransactionState } from './transaction.ts';
 import { transactionCodec } from './transaction-codec.ts';
 import {

@@ -1,15 +1,15 @@
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
-import type { HotTail } from '../hot-tail.ts';
-import type { LocalLog } from '../local-log.ts';
-import type { LogConfig } from '../log-config.ts';
-import type { LogDirFailures } from '../log-dir-failures.ts';
-import type { LogOffsets } from '../log-offsets.ts';
-import { collectAbortedEntries } from '../log-read.ts';
-import type { ProducerStateManager } from '../producer-state-manager.ts';
-import type { LogSegment } from '../segment.ts';
-import type { Segments } from '../segments.ts';
-import type { TopicPartition } from '../topic-partition.ts';
-import type { AbortedTransactionEntry } from '../transaction-index.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import type { LogConfig } from '../common/log-config.ts';
+import type { LogDirFailures } from '../common/log-dir-failures.ts';
+import type { HotTail } from '../local/hot-tail.ts';
+import type { LocalLog } from '../local/local-log.ts';
+import type { LogOffsets } from '../local/log-offsets.ts';
+import { collectAbortedEntries } from '../local/log-read.ts';
+import type { ProducerStateManager } from '../producer/producer-state-manager.ts';
+import type { LogSegment } from '../segment/segment.ts';
+import type { Segments } from '../segment/segments.ts';
+import type { AbortedTransactionEntry } from '../segment/transaction-index.ts';
 import type { LastRecordOfProducer } from './batch-filter.ts';
 import type { Cleaning } from './cleaning.ts';
 

@@ -1,7 +1,7 @@
 import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readEndTransactionMarker } from '../../../wire/kafka/records/control.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
-import type { AbortedTransactionEntry, TransactionIndex } from '../transaction-index.ts';
+import type { AbortedTransactionEntry, TransactionIndex } from '../segment/transaction-index.ts';
 
 interface OngoingAbort {
   readonly entry: AbortedTransactionEntry;

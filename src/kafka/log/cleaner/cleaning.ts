@@ -1,4 +1,4 @@
-import type { FileRead } from '../file-io.ts';
+import type { FileRead } from '../common/file-io.ts';
 
 /** What a cleaning asks for beside bytes to read. */
 export type CleaningPause =

@@ -1,4 +1,4 @@
-import type { LogSegment } from '../segment.ts';
+import type { LogSegment } from '../segment/segment.ts';
 import type { CleanableLog } from './cleanable-log.ts';
 
 /** What a cleaning of a log would have to do. */

@@ -1,6 +1,6 @@
-import type { LogConfig } from '../log-config.ts';
-import { MAX_RELATIVE_OFFSET } from '../offset-index.ts';
-import type { LogSegment } from '../segment.ts';
+import type { LogConfig } from '../common/log-config.ts';
+import { MAX_RELATIVE_OFFSET } from '../segment/offset-index.ts';
+import type { LogSegment } from '../segment/segment.ts';
 
 interface Group {
   readonly segments: [LogSegment, ...LogSegment[]];

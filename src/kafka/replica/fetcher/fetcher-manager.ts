@@ -1,6 +1,6 @@
 import { javaAbs, javaStringHash } from '../../../base/java-string-hash.ts';
 import type { Env } from '../../../env/env.ts';
-import { type TopicPartition, topicPartitionKey } from '../../log/topic-partition.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import type { Broker } from '../../metadata/model.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { LeaderPort } from './leader-port.ts';

@@ -1,5 +1,5 @@
 import type { UnifiedLog } from '../../log/unified-log.ts';
-import type { Partition } from '../partition.ts';
+import type { Partition } from '../partition/partition.ts';
 import type { ReplicationProtocol } from './leader-port.ts';
 import type { WantedPartition } from './requesting-session.ts';
 

@@ -8,13 +8,13 @@ import {
   OffsetForLeaderEpochResponse,
 } from '../../../wire/kafka/messages/23-offset-for-leader-epoch.ts';
 import type { Infer, Message } from '../../../wire/kafka/schema/index.ts';
-import { LogError } from '../../log/log-error.ts';
-import { ListOffsetsTimestamp } from '../../log/log-types.ts';
-import { topicPartitionKey } from '../../log/topic-partition.ts';
+import { topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
+import { LogError } from '../../log/common/log-error.ts';
+import { ListOffsetsTimestamp } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { ReplicaQuota } from '../../quota/replication-quota.ts';
 import { type Entry, entryOf, type FollowedPartition, isAnswerFor } from './followed-partition.ts';
-import { FollowerCuts } from './follower-cuts.ts';
+import { FollowerCuts } from './follower-truncator.ts';
 import type { LeaderPort, ReplicationProtocol } from './leader-port.ts';
 import { RequestingSession, type WantedPartition } from './requesting-session.ts';
 import { type Truncation, truncationFor } from './truncation.ts';

@@ -1,4 +1,4 @@
-import type { EpochEndOffset } from '../../log/log-types.ts';
+import type { EpochEndOffset } from '../../log/common/log-types.ts';
 
 /** What truncation has to know of a follower's log. */
 export interface TruncatedLog {

@@ -6,8 +6,8 @@ import type { ProcessFacts } from '../../../env/process-facts.ts';
 import type { MetricsEndpoint } from '../../../metrics/endpoint.ts';
 import { gauge, type MetricFamily, type MetricSource } from '../../../metrics/families.ts';
 import type { Observed } from '../../../metrics/routes.ts';
-import { METRICS_LISTENER, metricsAddress } from '../config/metrics-listener.ts';
-import { RequestCounts } from './request-counts.ts';
+import { METRICS_LISTENER, metricsAddress } from '../../config/broker-defs/metrics-listener.ts';
+import { RequestCounts } from '../../network/request-counts.ts';
 import type { ServingMetrics, ServingParts } from './serving-metrics.ts';
 
 const importServingMetrics = lazyImport(() => import('./serving-metrics.ts'));

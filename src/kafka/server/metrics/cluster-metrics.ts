@@ -1,6 +1,6 @@
 import { gauge, type MetricFamily } from '../../../metrics/families.ts';
 import type { ClusterImage, PartitionImage } from '../../metadata/cluster-image.ts';
-import type { Partition } from '../../replica/partition.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 import { each, partitionLabels } from './series.ts';
 
 const OF_EACH: readonly (readonly [name: string, help: string, (of: PartitionImage) => number | boolean])[] =

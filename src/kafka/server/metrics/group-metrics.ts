@@ -1,10 +1,10 @@
-import type { Pace } from '../../../base/pace.ts';
 import type { Steps } from '../../../base/steps.ts';
+import type { Pace } from '../../../base/time-slicer.ts';
 import { gauge, type MetricFamily, type Sample } from '../../../metrics/families.ts';
+import { topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import type { GroupShard } from '../../coordinator/group/group-shard.ts';
-import { topicPartitionKey } from '../../log/topic-partition.ts';
+import { endHere, endsElsewhere, type PartitionEndsParts } from '../../inter-broker/partition-ends.ts';
 import type { PartitionImage } from '../../metadata/cluster-image.ts';
-import { endHere, endsElsewhere, type PartitionEndsParts } from '../partition-ends.ts';
 import { countOf, each } from './series.ts';
 
 const MANAGER = 'kafka_coordinator_group_groupmetadatamanager';

@@ -1,6 +1,6 @@
 import { counter, gauge, type MetricFamily, type Sample } from '../../../metrics/families.ts';
-import type { Partition } from '../../replica/partition.ts';
-import type { ReplicaCounts, TrafficCount } from '../../replica/replica-counts.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
+import type { ReplicaCounts, TrafficCount } from '../../replica/partition/replica-counts.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import { countOf, each, partitionLabels } from './series.ts';
 

@@ -1,6 +1,6 @@
 import { counter, gauge, type MetricFamily, type Sample } from '../../../metrics/families.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
-import type { RequestCounts, RequestKind } from './request-counts.ts';
+import type { RequestCounts, RequestKind } from '../../network/request-counts.ts';
 import { countOf, each, histogram } from './series.ts';
 
 const PREFIX = 'kafka_network_requestmetrics';

@@ -1,6 +1,6 @@
 import type { Summary } from '../../../base/summary.ts';
 import { counter, gauge, type Labels, type MetricFamily, type Sample } from '../../../metrics/families.ts';
-import type { TopicPartition } from '../../log/topic-partition.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 
 /** As jmx_exporter writes them: `0.50`. */
 const QUANTILES = ['0.50', '0.75', '0.95', '0.98', '0.99', '0.999'];

@@ -1,23 +1,23 @@
-import { Pace } from '../../../base/pace.ts';
+import { Pace } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import type { ProcessFacts } from '../../../env/process-facts.ts';
 import { counter, gauge, type MetricFamily, type MetricSource } from '../../../metrics/families.ts';
 import type { Controller } from '../../controller/controller.ts';
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
+import type { Dial } from '../../inter-broker/broker-link.ts';
+import { BrokerLinks } from '../../inter-broker/broker-links.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import type { RequestCounts } from '../../network/request-counts.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { ZkConnection } from '../../zk/zk-connection.ts';
-import type { Dial } from '../broker-link.ts';
-import type { BrokerPresence } from '../broker-presence.ts';
-import { BrokerLinks } from '../transactions/broker-links.ts';
+import type { BrokerPresence } from '../startup/broker-registration.ts';
 import { clusterMetrics, leaderMetrics } from './cluster-metrics.ts';
 import { controllerMetrics } from './controller-metrics.ts';
 import { type GroupCensus, groupMetrics, takeCensus } from './group-metrics.ts';
 import { IdleShare } from './idle-share.ts';
 import { logMetrics } from './log-metrics.ts';
 import { replicaMetrics } from './replica-metrics.ts';
-import type { RequestCounts } from './request-counts.ts';
 import { requestMetrics } from './request-metrics.ts';
 import { histogram } from './series.ts';
 

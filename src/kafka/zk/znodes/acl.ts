@@ -12,7 +12,7 @@ import {
   type ResourcePattern,
   type ResourceType,
 } from '../../../wire/kafka/acl.ts';
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 const VERSION = 1;
 const ROOTS = { LITERAL: '/kafka-acl', PREFIXED: '/kafka-acl-extended/prefixed' } as const;

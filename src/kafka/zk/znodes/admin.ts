@@ -1,4 +1,4 @@
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/admin/delete_topics`: an empty child for each topic that is to be deleted. */
 export const deleteTopicsPath = '/admin/delete_topics';

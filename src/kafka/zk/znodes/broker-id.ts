@@ -1,6 +1,6 @@
 import { addressOf } from '../../../base/address.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { encodeJson, type JsonValue, members, ZnodeObject } from '../json.ts';
+import { encodeJson, type JsonValue, members, ZnodeObject } from './json.ts';
 
 /** `/brokers/ids`: one ephemeral child for each live broker. */
 export const brokerIdsPath = '/brokers/ids';

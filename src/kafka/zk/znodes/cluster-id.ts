@@ -1,4 +1,4 @@
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/cluster/id`, version "1": the id of the cluster, made by the first broker. */
 export const clusterIdPath = '/cluster/id';

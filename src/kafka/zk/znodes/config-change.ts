@@ -1,6 +1,6 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { encodeJson, members, ZnodeObject } from '../json.ts';
 import { type ConfigEntityType, configEntityTypes, configPath } from './entity-config.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/config/changes`: a sequential child for each change of an entity's configuration. */
 export const configChangesPath = `${configPath}/changes`;

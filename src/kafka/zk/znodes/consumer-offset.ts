@@ -1,5 +1,5 @@
 import { type Int64, toInt64 } from '../../../base/int64.ts';
-import { decimal } from '../json.ts';
+import { decimal } from './json.ts';
 
 /** `/consumers`: groups of the consumers from before version 0.9, which kept everything in ZooKeeper. */
 export const consumersPath = '/consumers';

@@ -1,4 +1,4 @@
-import { decimal } from '../json.ts';
+import { decimal } from './json.ts';
 
 /** `/controller_epoch`: a bare number. Its version guards every write of the controller. */
 export const controllerEpochPath = '/controller_epoch';

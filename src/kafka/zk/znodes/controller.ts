@@ -1,4 +1,4 @@
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/controller`, version 2: an ephemeral node of the broker that is the controller. */
 export const controllerPath = '/controller';

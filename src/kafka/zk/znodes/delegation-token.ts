@@ -1,6 +1,6 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { encodeJson, members, ZnodeObject } from '../json.ts';
 import { desanitize, sanitize } from './entity-config.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/delegation_token/token_changes`: a sequential child for each change, with the id of the token as its data. */
 export const tokenChangesPath = '/delegation_token/token_changes';

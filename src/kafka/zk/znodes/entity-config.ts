@@ -1,7 +1,7 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { propertiesOrder } from '../hash-order.ts';
-import { encodeJson, members, ZnodeObject } from '../json.ts';
-import { holdsSecrets } from '../node-acls.ts';
+import { propertiesOrder } from './hash-order.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
+import { holdsSecrets } from './node-acls.ts';
 
 export const configPath = '/config';
 

@@ -1,5 +1,5 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/feature`: finalized features of the cluster (KIP-584). */
 export const featurePath = '/feature';

@@ -1,4 +1,4 @@
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/log_dir_event_notification`: sequential children that tell the controller of a failed log directory. */
 export const logDirEventsPath = '/log_dir_event_notification';

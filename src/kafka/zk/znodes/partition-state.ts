@@ -1,4 +1,4 @@
-import { encodeJson, type JsonValue, members, ZnodeObject } from '../json.ts';
+import { encodeJson, type JsonValue, members, ZnodeObject } from './json.ts';
 import { topicPath } from './topic.ts';
 
 export function partitionsPath(topic: string): string {

@@ -1,5 +1,5 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/latest_producer_id_block`: the block of producer ids that was handed out last; no data before the first. */
 export const producerIdBlockPath = '/latest_producer_id_block';

@@ -1,4 +1,4 @@
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /**
  * `/controller_epoch/settled`: which registrations of brokers controllers have dealt with, by the broker epochs. Apache's

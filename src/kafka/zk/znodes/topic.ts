@@ -1,6 +1,6 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { scalaHashMapOrder } from '../hash-order.ts';
-import { encodeJson, type JsonMembers, type JsonValue, members, ZnodeObject } from '../json.ts';
+import { scalaHashMapOrder } from './hash-order.ts';
+import { encodeJson, type JsonMembers, type JsonValue, members, ZnodeObject } from './json.ts';
 
 /** `/brokers/topics`: one child for each topic. */
 export const topicsPath = '/brokers/topics';

@@ -1,6 +1,6 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { shortened } from '../../../base/shortened.ts';
-import type { UserAndPassword } from '../exchange.ts';
+import type { UserAndPassword } from '../common/exchange.ts';
 import type { JaasEntry } from './parse.ts';
 
 export const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';

@@ -8,8 +8,8 @@ import {
   type SaslServer,
   type ServerSteps,
   shownName,
-} from '../exchange.ts';
-import { escapeName, isSaslName, unescapeName } from '../scram-messages.ts';
+} from '../common/exchange.ts';
+import { escapeName, isSaslName, unescapeName } from '../common/scram-messages.ts';
 
 /** RFC 7628 as Kafka's OAuthBearerSaslServer and OAuthBearerSaslClient have it. */
 

@@ -1,6 +1,6 @@
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import { type ClientLogin, type SaslClient, SaslLoginError } from '../exchange.ts';
+import { type ClientLogin, type SaslClient, SaslLoginError } from '../common/exchange.ts';
 import { type BearerToken, bearerClient, tokenProblem } from './bearer.ts';
 import { textOfError } from './endpoint.ts';
 

@@ -1,7 +1,7 @@
 import { MUCH_MEMORY, type Steps } from '../../../base/steps.ts';
+import { DecompressionLimitError } from '../compression/errors.ts';
 import type { CompressionName, Magic } from './batch.ts';
 import { compress, decompress, decompressInPieces, hasManyBlocks } from './compression.ts';
-import { DecompressionLimitError } from './decompression-errors.ts';
 import { type Packing, packerOf } from './packers.ts';
 
 /** So much is packed, unpacked or copied without a pause: what producers send as a rule, and soon done. */

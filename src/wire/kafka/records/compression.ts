@@ -1,13 +1,18 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { unreachable } from '../../../base/assert.ts';
+import { DecompressionError, DecompressionLimitError } from '../compression/errors.ts';
+import { gunzipPieces } from '../compression/gzip-pieces.ts';
+import { compressLz4, decompressLz4, lz4Blocks, lz4Pieces } from '../compression/lz4-frame.ts';
+import {
+  compressXerial,
+  decompressSnappy,
+  snappyBlocks,
+  snappyPieces,
+} from '../compression/xerial-snappy.ts';
+import { compressZstd, decompressZstd } from '../compression/zstd.ts';
+import { measureFrame } from '../compression/zstd-frame.ts';
+import { unzstdPieces } from '../compression/zstd-pieces.ts';
 import type { CompressionName, Magic } from './batch.ts';
-import { DecompressionError, DecompressionLimitError } from './decompression-errors.ts';
-import { gunzipPieces } from './gzip-pieces.ts';
-import { compressLz4, decompressLz4, lz4Blocks, lz4Pieces } from './lz4-frame.ts';
-import { compressXerial, decompressSnappy, snappyBlocks, snappyPieces } from './xerial-snappy.ts';
-import { compressZstd, decompressZstd } from './zstd.ts';
-import { measureFrame } from './zstd-frame.ts';
-import { unzstdPieces } from './zstd-pieces.ts';
 
 /** What one batch may unpack to when the caller sets no limit of its own. */
 export const DEFAULT_UNCOMPRESSED_LIMIT_BYTES = 256 * 1024 * 1024;

@@ -1,11 +1,11 @@
 import { constants, deflateRawSync } from 'node:zlib';
 import { crc32 } from '@node-rs/crc32';
+import { lz4Block, lz4FrameHeader } from '../compression/lz4-frame.ts';
+import { compressXerial } from '../compression/xerial-snappy.ts';
+import { compressZstdBehind } from '../compression/zstd.ts';
+import { BlockType, blockHeader, frameHeader } from '../compression/zstd-frame.ts';
+import { splicedBlocks } from '../compression/zstd-splice.ts';
 import type { CompressionName, Magic } from './batch.ts';
-import { lz4Block, lz4FrameHeader } from './lz4-frame.ts';
-import { compressXerial } from './xerial-snappy.ts';
-import { compressZstdBehind } from './zstd.ts';
-import { BlockType, blockHeader, frameHeader } from './zstd-frame.ts';
-import { splicedBlocks } from './zstd-splice.ts';
 
 /** See `compress`. */
 export interface Packing {

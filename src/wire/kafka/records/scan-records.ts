@@ -1,7 +1,7 @@
+import { DecompressionLimitError } from '../compression/errors.ts';
+import { isStoredLz4 } from '../compression/lz4-frame.ts';
 import type { RecordBatch } from './batch.ts';
 import { decompressInPieces, hasManyBlocks } from './compression.ts';
-import { DecompressionLimitError } from './decompression-errors.ts';
-import { isStoredLz4 } from './lz4-frame.ts';
 import { RecordScanner, type ScannedRecord } from './record-scanner.ts';
 import { RecordWalk } from './record-walk.ts';
 import { batchBody, packedBody } from './records.ts';

@@ -1,12 +1,12 @@
 import type { LogFields } from '../../../env/log.ts';
-import { type SaslServer, type ServerMechanism, shownName } from '../../../security/sasl/exchange.ts';
+import { type SaslServer, type ServerMechanism, shownName } from '../../../security/sasl/common/exchange.ts';
 import type { Id } from '../../../wire/zookeeper/data.ts';
 import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
 import { SetSASLResponse } from '../../../wire/zookeeper/protocol.ts';
 import type { AccessControl } from '../../pipeline/access-control.ts';
 import type { Claimant } from '../../pipeline/auth-schemes.ts';
 import type { Reply } from '../../pipeline/request.ts';
-import type { SecurityConfig } from './security-config.ts';
+import type { SecurityConfig } from '../config/security-config.ts';
 
 /** What the logins of all clients of a server share. */
 export interface LoginRules {

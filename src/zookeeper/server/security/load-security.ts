@@ -4,21 +4,21 @@ import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
 import { faultOfUnverifiedChain, nameOf } from '../../../env/handshake/certificates.ts';
 import type { Net } from '../../../env/net.ts';
+import type { ServerMechanism } from '../../../security/sasl/common/exchange.ts';
 import {
   digestLogin,
   digestServer,
   ZOOKEEPER_CLIENT_PORT,
   ZOOKEEPER_QUORUM,
 } from '../../../security/sasl/digest-md5.ts';
-import type { ServerMechanism } from '../../../security/sasl/exchange.ts';
 import { JAAS_FILE_PROPERTY, readJaasFile } from '../../../security/sasl/jaas/jaas-file.ts';
 import { userAndPasswordOf, usersOf } from '../../../security/sasl/jaas/login-modules.ts';
 import type { JaasEntry, JaasSections } from '../../../security/sasl/jaas/parse.ts';
-import { ZooKeeperConfigError, type ZooKeeperServerConfig } from '../config.ts';
+import { ZooKeeperConfigError, type ZooKeeperServerConfig } from '../config/config.ts';
+import { enforcedSchemes, hasClientTls } from '../config/security-config.ts';
 import { guardedListen } from './guarded-listen.ts';
 import { type PeerSecurity, type PeerSecurityOptions, peerSecurity } from './peer-security.ts';
 import { PortTls } from './port-tls.ts';
-import { enforcedSchemes, hasClientTls } from './security-config.ts';
 
 /** TLS of the ports for clients. */
 export interface ClientTls {

@@ -1,6 +1,6 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Connection } from '../../../env/net.ts';
-import { NO_BYTES, type SaslClient, type SaslServer } from '../../../security/sasl/exchange.ts';
+import { NO_BYTES, type SaslClient, type SaslServer } from '../../../security/sasl/common/exchange.ts';
 import {
   AuthStatus,
   beginsWithAuthPacket,

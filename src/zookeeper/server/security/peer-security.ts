@@ -4,7 +4,7 @@ import type { Env } from '../../../env/env.ts';
 import { Relay } from '../../../env/handshake/relay.ts';
 import type { Connection, ConnectOptions, Net } from '../../../env/net.ts';
 import { TlsError } from '../../../env/tls.ts';
-import type { SaslClient, ServerMechanism } from '../../../security/sasl/exchange.ts';
+import type { SaslClient, ServerMechanism } from '../../../security/sasl/common/exchange.ts';
 import { guardedListen } from './guarded-listen.ts';
 import { AnsweringLogin, CallingLogin, type PeerLogin } from './peer-login.ts';
 import type { Opening } from './port-lobby.ts';

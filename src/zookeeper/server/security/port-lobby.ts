@@ -1,6 +1,6 @@
 import type { Env } from '../../../env/env.ts';
 import type { Connection } from '../../../env/net.ts';
-import { type Guest, Lobby } from '../../../security/lobby/lobby.ts';
+import { type Guest, Lobby } from '../../../security/pre-auth/lobby.ts';
 
 /** Makes a connection ready for use, and rejects when it is destroyed. `turn` is for `TlsContext.accept`. */
 export type Opening = (socket: Connection, turn: () => Promise<void>) => Promise<Connection>;

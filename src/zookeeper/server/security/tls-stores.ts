@@ -6,7 +6,7 @@ import { type TlsContext, TlsError, type TlsSettings, tlsContext } from '../../.
 import { withJdkSettings } from '../../../security/tls/jdk-settings.ts';
 import { withJvmTrustStore } from '../../../security/tls/store-settings.ts';
 import { zooKeeperTlsSettings } from '../../../security/tls/zookeeper-settings.ts';
-import type { PortTlsConfig } from './security-config.ts';
+import type { PortTlsConfig } from '../config/security-config.ts';
 
 export interface TlsStoresOptions {
   readonly prefix: 'ssl.' | 'ssl.quorum.';

@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
 import { hex } from '../../../base/hex.ts';
+import { javaDate } from '../../../base/java-date.ts';
 import type { Disk } from '../../../env/disk.ts';
 import type { ACL, StatPersisted } from '../../../wire/zookeeper/data.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { readSnapshot, type SnapshotTarget } from '../../persistence/snapshot-reader.ts';
-import { javaDate } from '../java-date.ts';
 
 const MAX_VALUE_BYTES = 2 ** 30;
 const FIRST_INODE = 1001;

@@ -1,4 +1,4 @@
-import type { DataNode } from '../data-node.ts';
+import type { DataNode } from './data-node.ts';
 import { HashIndex, keyedHash } from './hash-index.ts';
 import { Listings } from './listings.ts';
 import { bodyOf, pack, packedBytes, unpack } from './packed-node.ts';

@@ -1,4 +1,4 @@
-import { DataNode, newStat } from '../data-node.ts';
+import { DataNode, newStat } from './data-node.ts';
 import { hasOwner, readLong, readStat, Tail, writeTail } from './node-tail.ts';
 import { Span } from './span.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { alterReplicaLogDirsHandler } from '../../../../src/kafka/api/34-alter-replica-log-dirs.ts';
 import { describeLogDirsHandler } from '../../../../src/kafka/api/35-describe-log-dirs.ts';
-import { storageError } from '../../../../src/kafka/log/log-error.ts';
-import { offsetOnly } from '../../../../src/kafka/log/log-types.ts';
+import { storageError } from '../../../../src/kafka/log/common/log-error.ts';
+import { offsetOnly } from '../../../../src/kafka/log/common/log-types.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import {
   AlterReplicaLogDirsRequest,

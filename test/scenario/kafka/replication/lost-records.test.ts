@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ReplicationGuards } from '../../../../src/kafka/replica/guards.ts';
+import type { ReplicationGuards } from '../../../../src/kafka/replica/partition/safety-checks.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { type ClusterOptions, PARTITION, ReplicaCluster } from '../../../support/kafka/replica-cluster.ts';
 

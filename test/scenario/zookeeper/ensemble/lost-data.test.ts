@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import type { ZabGuards } from '../../../../src/zookeeper/zab/guards.ts';
+import type { ZabGuards } from '../../../../src/zookeeper/zab/safety-checks.ts';
 import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
 import { create } from '../../../support/zk-simulation.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { stringSerde } from '../../../../src/clients/kafka/common/serde.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
 import { HandlerWorld } from './handler-world.ts';
 
 const INPUT = { topic: 'in', partition: 0 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { headerOf, received } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
+import { headerOf, received } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import {
   type AsyncDeserializer,
   type AsyncSerializer,

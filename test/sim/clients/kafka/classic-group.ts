@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
-import type { ClassicMessage, MessageStream } from '../../../../src/clients/kafka/classic/message-stream.ts';
+import type {
+  ClassicMessage,
+  MessageStream,
+} from '../../../../src/clients/kafka/zookeeper-based/message-stream.ts';
 import {
   ZooKeeperConsumer,
   type ZooKeeperConsumerOptions,
-} from '../../../../src/clients/kafka/classic/zookeeper-consumer.ts';
-import { ZooKeeperProducer } from '../../../../src/clients/kafka/classic/zookeeper-producer.ts';
-import { ZooKeeperClient } from '../../../../src/clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../../../src/clients/zookeeper/zookeeper-error.ts';
+} from '../../../../src/clients/kafka/zookeeper-based/zookeeper-consumer.ts';
+import { ZooKeeperProducer } from '../../../../src/clients/kafka/zookeeper-based/zookeeper-producer.ts';
+import { ZooKeeperClient } from '../../../../src/clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../../../src/clients/zookeeper/core/zookeeper-error.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 
 const GROUP = 'readers';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Cluster } from '../../../../src/clients/kafka/cluster/cluster.ts';
-import { isKafkaError, isRetriable } from '../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, isRetriable } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { MetadataRequest, MetadataResponse } from '../../../../src/wire/kafka/messages/03-metadata.ts';
 import { HeartbeatRequest, HeartbeatResponse } from '../../../../src/wire/kafka/messages/12-heartbeat.ts';

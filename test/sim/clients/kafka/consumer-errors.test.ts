@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
+import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';

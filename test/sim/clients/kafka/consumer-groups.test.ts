@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
+import { isKafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import type {
   Assignor,
   RebalanceProtocol,
 } from '../../../../src/clients/kafka/consumer/group/assignors/assignor.ts';
-import { isKafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 
 async function tell(

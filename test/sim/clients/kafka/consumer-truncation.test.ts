@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { isKafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
+import { stringSerde } from '../../../../src/clients/kafka/common/serde.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { OffsetReset } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
-import { isKafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import type { OffsetReset } from '../../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
-import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
 import { CompatKafka } from '../../../../src/clients/kafkajs/kafka.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 

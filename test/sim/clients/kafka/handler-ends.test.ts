@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
-import { KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import type { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { HandlerWorld, PUT_ASIDE } from './handler-world.ts';
 

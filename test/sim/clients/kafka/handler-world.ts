@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { pause } from '../../../../src/base/pause.ts';
+import { stringSerde } from '../../../../src/clients/kafka/common/serde.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
-import { deadLetters } from '../../../../src/clients/kafka/handlers/dead-letters.ts';
+import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/state/consumer-options.ts';
+import { deadLetters } from '../../../../src/clients/kafka/dead-letters.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../../../src/clients/kafka/producer/producer-options.ts';
-import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 
 const bootstrapServers = 'broker-1:9092';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { tracingChannel } from 'node:diagnostics_channel';
 import { describe, it } from 'node:test';
+import { jsonSerde } from '../../../../src/clients/kafka/common/serde.ts';
 import type { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import { headerOf } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
-import type { ProcessTrace } from '../../../../src/clients/kafka/consumer/consumer-traces.ts';
+import { headerOf } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
+import type { ProcessTrace } from '../../../../src/clients/kafka/consumer/state/consumer-traces.ts';
 import type { RunOptions } from '../../../../src/clients/kafka/handlers/handler-types.ts';
-import { jsonSerde } from '../../../../src/clients/kafka/serde.ts';
 import { HandlerWorld, numbered, PUT_ASIDE } from './handler-world.ts';
 
 function story(name: string, tell: (world: HandlerWorld) => Promise<void>): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../../../src/clients/kafka/producer/producer-options.ts';
-import { closeConnection } from '../../../../src/kafka/api/handler.ts';
+import { closeConnection } from '../../../../src/kafka/api/common/handler.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { ProduceRequest } from '../../../../src/wire/kafka/messages/00-produce.ts';
 import { MetadataRequest } from '../../../../src/wire/kafka/messages/03-metadata.ts';

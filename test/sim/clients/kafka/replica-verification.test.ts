@@ -6,7 +6,7 @@ import {
   kafkaReplicaVerificationOptions,
   type ReplicaVerificationOptions,
 } from '../../../../src/cli/options/kafka-replica-verification.ts';
-import { ToolExit } from '../../../../src/cli/tool.ts';
+import { ToolExit } from '../../../../src/cli/tool/tool.ts';
 import { Cluster } from '../../../../src/clients/kafka/cluster/cluster.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';

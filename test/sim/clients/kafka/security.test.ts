@@ -19,7 +19,7 @@ import {
 import { CLIENT_STORIES, prepareClientBed } from '../../../support/security/client-stories.ts';
 import { Pki } from '../../../support/security/pki.ts';
 // The broker loads these late, and virtual time does not wait for files.
-import '../../../../src/kafka/server/security/secured-listeners.ts';
+import '../../../../src/kafka/authentication/secured-listeners.ts';
 import '../../../../src/security/tls/principal-mapper.ts';
 import '../../../../src/security/tls/read-stores.ts';
 

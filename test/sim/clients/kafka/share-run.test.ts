@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { tracingChannel } from 'node:diagnostics_channel';
 import { describe, it } from 'node:test';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import { headerOf } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
+import { headerOf } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import {
   PROCESS_CHANNEL,
   type ProcessTrace,
-} from '../../../../src/clients/kafka/consumer/consumer-traces.ts';
-import { deadLetters } from '../../../../src/clients/kafka/handlers/dead-letters.ts';
+} from '../../../../src/clients/kafka/consumer/state/consumer-traces.ts';
+import { deadLetters } from '../../../../src/clients/kafka/dead-letters.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { take, tell, type World } from '../../../support/kafka/share-consumer-world.ts';
 

@@ -7,7 +7,7 @@ import {
   type ReadableSpan,
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-node';
-import { headerOf } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
+import { headerOf } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import { traceWithOpenTelemetry } from '../../../../src/clients/kafka/index.ts';
 import { onStage, polled, T0 } from './serde-stage.ts';
 

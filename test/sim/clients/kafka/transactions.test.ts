@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isKafkaError, type KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, type KafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../../../src/clients/kafka/producer/producer-options.ts';
 import { CompatKafka } from '../../../../src/clients/kafkajs/kafka.ts';

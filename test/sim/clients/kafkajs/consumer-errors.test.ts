@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { logLevel } from '../../../../src/clients/kafkajs/constants.ts';
-import { protocolError } from '../../../../src/clients/kafkajs/error-types.ts';
+import { protocolError } from '../../../../src/clients/kafkajs/common/error-types.ts';
+import { logLevel } from '../../../../src/clients/kafkajs/types/constants.ts';
 import type { EachMessageHandler } from '../../../../src/clients/kafkajs/types/consumer.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { FetchRequest, type FetchResponse } from '../../../../src/wire/kafka/messages/01-fetch.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { AssignerProtocol } from '../../../../src/clients/kafkajs/assigner-protocol.ts';
-import { logLevel } from '../../../../src/clients/kafkajs/constants.ts';
-import { cooperativeSticky } from '../../../../src/clients/kafkajs/cooperative-assigner.ts';
-import { roundRobin } from '../../../../src/clients/kafkajs/round-robin-assigner.ts';
+import { AssignerProtocol } from '../../../../src/clients/kafkajs/common/assigner-protocol.ts';
+import { cooperativeSticky } from '../../../../src/clients/kafkajs/common/cooperative-assigner.ts';
+import { roundRobin } from '../../../../src/clients/kafkajs/common/round-robin-assigner.ts';
+import { logLevel } from '../../../../src/clients/kafkajs/types/constants.ts';
 import type {
   Consumer,
   ConsumerConfig,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Consumer as OurConsumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import { cooperativeSticky } from '../../../../src/clients/kafkajs/cooperative-assigner.ts';
-import { roundRobin } from '../../../../src/clients/kafkajs/round-robin-assigner.ts';
+import { cooperativeSticky } from '../../../../src/clients/kafkajs/common/cooperative-assigner.ts';
+import { roundRobin } from '../../../../src/clients/kafkajs/common/round-robin-assigner.ts';
 import type {
   Consumer,
   ConsumerConfig,

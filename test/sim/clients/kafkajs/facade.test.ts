@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cooperativeSticky } from '../../../../src/clients/kafkajs/cooperative-assigner.ts';
+import { cooperativeSticky } from '../../../../src/clients/kafkajs/common/cooperative-assigner.ts';
 import { CompatKafka } from '../../../../src/clients/kafkajs/kafka.ts';
 import type { Consumer, ConsumerRunConfig } from '../../../../src/clients/kafkajs/types/consumer.ts';
 import type { Producer } from '../../../../src/clients/kafkajs/types/producer.ts';

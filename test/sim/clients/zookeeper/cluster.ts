@@ -1,9 +1,9 @@
 import { type SessionEvent, type WatchEvent, ZooKeeperClient } from '../../../../src/clients/index.ts';
-import type { ZooKeeperClientOptions } from '../../../../src/clients/zookeeper/client-options.ts';
+import type { ZooKeeperClientOptions } from '../../../../src/clients/zookeeper/core/client-options.ts';
 import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../../src/zookeeper/index.ts';
-import type { ZooKeeperServerOptions } from '../../../../src/zookeeper/server/config.ts';
+import type { ZooKeeperServerOptions } from '../../../../src/zookeeper/server/config/config.ts';
 
 /** A ZooKeeper server and clients of it, simulated. */
 export class Cluster {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { FrameReader } from '../../../../src/clients/zookeeper/frame-reader.ts';
+import { FrameReader } from '../../../../src/clients/zookeeper/core/frame-reader.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import {
   ConnectRequest,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { inspect } from 'node:util';
-import { securityOf } from '../../../../src/clients/zookeeper/client-options.ts';
-import { findReadWriteServer } from '../../../../src/clients/zookeeper/find-read-write-server.ts';
+import { securityOf } from '../../../../src/clients/zookeeper/core/client-options.ts';
+import { findReadWriteServer } from '../../../../src/clients/zookeeper/core/find-read-write-server.ts';
+import type { ZooKeeperClient } from '../../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { Lock } from '../../../../src/clients/zookeeper/recipes/lock.ts';
 import { loadZooKeeperSecurity } from '../../../../src/clients/zookeeper/security-properties.ts';
-import type { ZooKeeperClient } from '../../../../src/clients/zookeeper/zookeeper-client.ts';
 import {
   ANN,
   type SecuredZooKeeper,

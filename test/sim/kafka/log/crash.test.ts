@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Env } from '../../../../src/env/env.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
-import { LogError } from '../../../../src/kafka/log/log-error.ts';
+import { LogError } from '../../../../src/kafka/log/common/log-error.ts';
 import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { batchesIn, type RecordBatch } from '../../../../src/wire/kafka/records/batch.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { createNodeEnv } from '../../../../src/env/node/create-node-env.ts';
-import { type ClientLogin, NO_BYTES } from '../../../../src/security/sasl/exchange.ts';
+import { type ClientLogin, NO_BYTES } from '../../../../src/security/sasl/common/exchange.ts';
 import { plainLogin } from '../../../../src/security/sasl/plain.ts';
 import { scramLogin } from '../../../../src/security/sasl/scram.ts';
 import { SCRAM } from '../../../../src/security/sasl/scram-credential.ts';

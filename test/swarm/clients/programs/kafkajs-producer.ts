@@ -1,5 +1,5 @@
-import { KafkaJSAggregateError, KafkaJSError } from '../../../../src/clients/kafkajs/errors.ts';
 import type { Admin } from '../../../../src/clients/kafkajs/types/admin.ts';
+import { KafkaJSAggregateError, KafkaJSError } from '../../../../src/clients/kafkajs/types/errors.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';

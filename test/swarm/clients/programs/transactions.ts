@@ -1,4 +1,4 @@
-import { isKafkaError, isRetriable, KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, isRetriable, KafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Call } from '../call.ts';
 import { CallbackError, type ClientProcess, isClientError } from '../client-process.ts';

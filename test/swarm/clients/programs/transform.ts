@@ -1,14 +1,14 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import type { TopicPartition } from '../../../../src/clients/kafka/cluster/cluster-metadata.ts';
+import { stringSerde } from '../../../../src/clients/kafka/common/serde.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
-import { deadLetters } from '../../../../src/clients/kafka/handlers/dead-letters.ts';
+import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/state/consumer-options.ts';
+import { deadLetters } from '../../../../src/clients/kafka/dead-letters.ts';
 import type {
   TransformHandler,
   TransformOptions,
 } from '../../../../src/clients/kafka/handlers/handler-types.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
-import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Call } from '../call.ts';
 import { type ClientProcess, isClientError } from '../client-process.ts';

@@ -1,4 +1,3 @@
-import type { TopicPartition } from '../../../../src/kafka/log/topic-partition.ts';
 import {
   ElectLeadersRequest,
   ElectLeadersResponse,
@@ -8,6 +7,7 @@ import {
   AlterPartitionReassignmentsResponse,
 } from '../../../../src/wire/kafka/messages/45-alter-partition-reassignments.ts';
 import type { Draft, Message } from '../../../../src/wire/kafka/schema/index.ts';
+import type { TopicPartition } from '../../../../src/wire/kafka/topic-partition.ts';
 import { CreateTopics, DeleteTopics } from '../../../support/kafka/pairs.ts';
 import type { Route } from '../route.ts';
 

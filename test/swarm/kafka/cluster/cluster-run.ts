@@ -1,8 +1,8 @@
 import { javaStringHash } from '../../../../src/base/java-string-hash.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
-import type { TopicPartition } from '../../../../src/kafka/log/topic-partition.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import type { TopicPartition } from '../../../../src/wire/kafka/topic-partition.ts';
 import { CreateTopics, FindCoordinator } from '../../../support/kafka/pairs.ts';
 import { eventually } from '../../liveness.ts';
 import type { SimulatedSystem, SystemRun } from '../../system.ts';

@@ -1,9 +1,9 @@
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
-import type { TopicPartition } from '../../../../src/kafka/log/topic-partition.ts';
 import {
   AlterReplicaLogDirsRequest,
   AlterReplicaLogDirsResponse,
 } from '../../../../src/wire/kafka/messages/34-alter-replica-log-dirs.ts';
+import type { TopicPartition } from '../../../../src/wire/kafka/topic-partition.ts';
 import { CreatePartitions, IncrementalAlterConfigs } from '../../../support/kafka/pairs.ts';
 import type { Route } from '../route.ts';
 import { AdminRequests } from './admin-requests.ts';

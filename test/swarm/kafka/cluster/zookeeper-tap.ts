@@ -1,7 +1,7 @@
-import type { TopicPartition } from '../../../../src/kafka/log/topic-partition.ts';
 import { decodePartitionState } from '../../../../src/kafka/zk/znodes/partition-state.ts';
 import { decodeSettledEpochs, settledEpochsPath } from '../../../../src/kafka/zk/znodes/settled-epochs.ts';
 import { decodeTopic, topicsPath } from '../../../../src/kafka/zk/znodes/topic.ts';
+import type { TopicPartition } from '../../../../src/wire/kafka/topic-partition.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import type { SubTxn, TxnBody } from '../../../../src/wire/zookeeper/txn-entry.ts';
 import type { ZkObservation } from '../../zookeeper/observation.ts';

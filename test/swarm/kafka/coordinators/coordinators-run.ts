@@ -1,7 +1,7 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
-import type { RequestInterceptor } from '../../../../src/kafka/server/request-dispatcher.ts';
+import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
 import { History } from '../../invariant.ts';
 import type { SimulatedSystem, SystemRun } from '../../system.ts';
 import type { BrokerChanges } from '../cluster/servers.ts';

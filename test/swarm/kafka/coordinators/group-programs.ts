@@ -1,5 +1,5 @@
 import { partitionKey } from '../../../../src/clients/kafka/admin/item-results.ts';
-import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { ENTRIES } from '../movers/ledger.ts';
 import { copyEntries, offsetsBehind } from '../movers/mover.ts';

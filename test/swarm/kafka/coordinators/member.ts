@@ -1,9 +1,9 @@
 import { partitionKey } from '../../../../src/clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../../../src/clients/kafka/cluster/cluster-metadata.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
-import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
-import { SubscriptionPattern } from '../../../../src/clients/kafka/consumer/subscription-pattern.ts';
+import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/state/consumer-options.ts';
+import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
+import { SubscriptionPattern } from '../../../../src/clients/kafka/consumer/state/subscription-pattern.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { ENTRIES } from '../movers/ledger.ts';
 import type { Tenure } from './observation.ts';

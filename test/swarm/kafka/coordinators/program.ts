@@ -1,4 +1,4 @@
-import { KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';

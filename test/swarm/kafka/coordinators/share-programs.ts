@@ -1,8 +1,8 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../../../src/clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
-import { isKafkaError, isRetriable } from '../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, isRetriable } from '../../../../src/clients/kafka/common/kafka-error.ts';
+import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import type { AcknowledgeType } from '../../../../src/clients/kafka/share/acknowledge-type.ts';
 import { ShareConsumer } from '../../../../src/clients/kafka/share/share-consumer.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';

@@ -1,6 +1,6 @@
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
-import type { RequestContext } from '../../../../src/kafka/api/handler.ts';
-import type { RequestInterceptor } from '../../../../src/kafka/server/request-dispatcher.ts';
+import type { RequestContext } from '../../../../src/kafka/api/common/handler.ts';
+import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import type {

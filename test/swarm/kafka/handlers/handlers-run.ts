@@ -1,14 +1,14 @@
 import { getOrPut } from '../../../../src/base/get-or-put.ts';
 import { pause } from '../../../../src/base/pause.ts';
+import { stringSerde } from '../../../../src/clients/kafka/common/serde.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
-import { deadLetters } from '../../../../src/clients/kafka/handlers/dead-letters.ts';
+import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
+import { deadLetters } from '../../../../src/clients/kafka/dead-letters.ts';
 import type { DeadLetters, HandlerContext } from '../../../../src/clients/kafka/handlers/handler-types.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
-import { stringSerde } from '../../../../src/clients/kafka/serde.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
-import type { RequestInterceptor } from '../../../../src/kafka/server/request-dispatcher.ts';
+import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import type { OffsetCommitRequest } from '../../../../src/wire/kafka/messages/08-offset-commit.ts';
 import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';

@@ -1,6 +1,6 @@
+import { isKafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
-import { isKafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { SimulatedSystem, SystemRun } from '../../system.ts';

@@ -1,7 +1,7 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
+import { isKafkaError, KafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { IsolationLevel } from '../../../../src/clients/kafka/consumer/consumer-options.ts';
-import { isKafkaError, KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import type { IsolationLevel } from '../../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';

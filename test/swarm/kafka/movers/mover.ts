@@ -1,6 +1,6 @@
+import { KafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/consumer-record.ts';
-import { KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
+import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import type { SimHost } from '../../../../src/env/sim/sim-host.ts';

@@ -1,6 +1,6 @@
 import { pause } from '../../../../src/base/pause.ts';
+import { KafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import { KafkaError } from '../../../../src/clients/kafka/kafka-error.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { ClientSecurity, SaslOptions } from '../../../../src/clients/kafka/security/security-options.ts';
 import type { Env } from '../../../../src/env/env.ts';

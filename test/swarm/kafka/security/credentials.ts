@@ -4,7 +4,7 @@ import type { BrokerConnection } from '../../../../src/clients/kafka/network/bro
 import { runExchange } from '../../../../src/clients/kafka/network/sasl-session.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
-import type { ClientLogin } from '../../../../src/security/sasl/exchange.ts';
+import type { ClientLogin } from '../../../../src/security/sasl/common/exchange.ts';
 import { scramLogin } from '../../../../src/security/sasl/scram.ts';
 import {
   MIN_ITERATIONS,

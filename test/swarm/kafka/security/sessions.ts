@@ -4,7 +4,7 @@ import type { BrokerSecurity } from '../../../../src/clients/kafka/network/broke
 import { NetworkError } from '../../../../src/clients/kafka/network/network-error.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import { tlsContext } from '../../../../src/env/tls.ts';
-import type { ClientLogin } from '../../../../src/security/sasl/exchange.ts';
+import type { ClientLogin } from '../../../../src/security/sasl/common/exchange.ts';
 import { plainLogin } from '../../../../src/security/sasl/plain.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { Fetch, Produce } from '../../../support/kafka/pairs.ts';

@@ -1,8 +1,8 @@
 // Brokers import these late, and virtual time does not wait for a module to load.
-import '../../../../src/kafka/server/security/secured-listeners.ts';
+import '../../../../src/kafka/authentication/secured-listeners.ts';
 import '../../../../src/security/tls/principal-mapper.ts';
 import '../../../../src/security/tls/read-stores.ts';
-import { ZooKeeperClient } from '../../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { aclPath, encodeAcls } from '../../../../src/kafka/zk/znodes/acl.ts';

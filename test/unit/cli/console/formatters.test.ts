@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createFormatter, DEFAULT_FORMATTER } from '../../../../src/cli/console/formatters/formatters.ts';
+import { javaDeserializer } from '../../../../src/cli/console/formatters/java-deserializers.ts';
 import type { PrintableRecord } from '../../../../src/cli/console/formatters/message-formatter.ts';
-import { javaDeserializer } from '../../../../src/cli/console/java-deserializers.ts';
-import { OutputBuffer } from '../../../../src/cli/console/output-buffer.ts';
-import { JavaError } from '../../../../src/cli/java-error.ts';
+import { OutputBuffer } from '../../../../src/cli/console/formatters/output-buffer.ts';
+import { JavaError } from '../../../../src/cli/java/java-error.ts';
 import {
   GroupMetadataKey,
   OffsetCommitKey,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LineMessageReader } from '../../../../src/cli/console/line-message-reader.ts';
-import { JavaError } from '../../../../src/cli/java-error.ts';
+import { JavaError } from '../../../../src/cli/java/java-error.ts';
 
 const reader = (properties: Record<string, string> = {}) =>
   new LineMessageReader(new Map(Object.entries(properties)));

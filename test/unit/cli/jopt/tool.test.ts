@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { illegalArgument } from '../../../../src/cli/java-error.ts';
+import { illegalArgument } from '../../../../src/cli/java/java-error.ts';
 import { commonOptions, type OptionSpecs } from '../../../../src/cli/jopt/option-spec.ts';
 import { parseOptions } from '../../../../src/cli/jopt/parse-options.ts';
 import {
@@ -11,7 +11,7 @@ import {
   requireOptions,
   ToolExit,
   uncaught,
-} from '../../../../src/cli/tool.ts';
+} from '../../../../src/cli/tool/tool.ts';
 
 const specs = {
   list: { description: 'List all.' },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { tellingTrouble } from '../../../../src/cli/verbs/connection.ts';
 import { failureText } from '../../../../src/cli/verbs/verb.ts';
-import { BrokerError } from '../../../../src/clients/kafka/kafka-error.ts';
+import { BrokerError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { NetworkError } from '../../../../src/clients/kafka/network/network-error.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 

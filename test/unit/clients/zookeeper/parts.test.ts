@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseConnectString } from '../../../../src/clients/zookeeper/connect-string.ts';
-import { Fifo } from '../../../../src/clients/zookeeper/fifo.ts';
-import { FrameReader } from '../../../../src/clients/zookeeper/frame-reader.ts';
-import { Chroot } from '../../../../src/clients/zookeeper/path.ts';
-import { Watches } from '../../../../src/clients/zookeeper/watches.ts';
-import { isZooKeeperError, ZooKeeperError } from '../../../../src/clients/zookeeper/zookeeper-error.ts';
+import { parseConnectString } from '../../../../src/clients/zookeeper/core/connect-string.ts';
+import { Fifo } from '../../../../src/clients/zookeeper/core/fifo.ts';
+import { FrameReader } from '../../../../src/clients/zookeeper/core/frame-reader.ts';
+import { Chroot } from '../../../../src/clients/zookeeper/core/path.ts';
+import { Watches } from '../../../../src/clients/zookeeper/core/watches.ts';
+import { isZooKeeperError, ZooKeeperError } from '../../../../src/clients/zookeeper/core/zookeeper-error.ts';
 
 describe('connect string', () => {
   for (const [text, servers, chroot] of [

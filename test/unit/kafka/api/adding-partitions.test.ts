@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/pace.ts';
+import { Pace } from '../../../../src/base/time-slicer.ts';
 import { addPartitionsToTxnHandler } from '../../../../src/kafka/api/24-add-partitions-to-txn.ts';
 import { TransactionCoordinator } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts';
 import { ClusterImage } from '../../../../src/kafka/metadata/cluster-image.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { Handler, RequestContext } from '../../../../src/kafka/api/common/handler.ts';
+import { TransactionGate } from '../../../../src/kafka/api/common/transaction-gate.ts';
 import { groupHandlers } from '../../../../src/kafka/api/group-handlers.ts';
-import type { Handler, RequestContext } from '../../../../src/kafka/api/handler.ts';
-import { TransactionGate } from '../../../../src/kafka/api/transaction-gate.ts';
 import { ClusterImage, type PartitionImage } from '../../../../src/kafka/metadata/cluster-image.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { GROUP, GroupHarness, quietLog } from '../../../support/group-harness.ts';

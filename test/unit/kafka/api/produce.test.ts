@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type ProduceDependencies, produceHandler } from '../../../../src/kafka/api/00-produce.ts';
-import type { RequestContext } from '../../../../src/kafka/api/handler.ts';
+import type { RequestContext } from '../../../../src/kafka/api/common/handler.ts';
 import type { PartitionAppend } from '../../../../src/kafka/replica/delayed-produce.ts';
 import { BatchField } from '../../../../src/wire/kafka/records/batch.ts';
 import { testBatch } from '../../../support/log-batches.ts';

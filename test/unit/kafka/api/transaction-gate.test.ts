@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { TransactionGate } from '../../../../src/kafka/api/transaction-gate.ts';
+import { TransactionGate } from '../../../../src/kafka/api/common/transaction-gate.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 
 it('records are not let into a partition that was led elsewhere when the coordinator was asked of the others', async () => {

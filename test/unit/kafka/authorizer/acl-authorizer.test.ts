@@ -4,8 +4,8 @@ import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { may, mayOnSome } from '../../../../src/kafka/authorizer/access.ts';
 import { AclAuthorizer } from '../../../../src/kafka/authorizer/acl-authorizer.ts';
 import { AclTable, PatternAcls } from '../../../../src/kafka/authorizer/acl-table.ts';
-import { ACL_AUTHORIZER } from '../../../../src/kafka/server/config/authorizer-config.ts';
-import { loadBrokerConfig } from '../../../../src/kafka/server/config/broker-config.ts';
+import { ACL_AUTHORIZER } from '../../../../src/kafka/config/authorizer-config.ts';
+import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
 import type { AclEntry, PatternType } from '../../../../src/wire/kafka/acl.ts';
 
 function bed({ allowsWithoutAcls = false } = {}) {

@@ -4,11 +4,11 @@ import { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type {
   Assignor,
   Candidate,
-} from '../../../../src/kafka/coordinator/group/epoch/assignors/assignor.ts';
-import { rangeAssignor } from '../../../../src/kafka/coordinator/group/epoch/assignors/range.ts';
-import { simpleAssignor } from '../../../../src/kafka/coordinator/group/epoch/assignors/simple.ts';
-import { uniformAssignor } from '../../../../src/kafka/coordinator/group/epoch/assignors/uniform.ts';
-import { eachPartition, type Partitions } from '../../../../src/kafka/coordinator/group/epoch/partitions.ts';
+} from '../../../../src/kafka/coordinator/group/modern/assignors/assignor.ts';
+import { rangeAssignor } from '../../../../src/kafka/coordinator/group/modern/assignors/range.ts';
+import { simpleAssignor } from '../../../../src/kafka/coordinator/group/modern/assignors/simple.ts';
+import { uniformAssignor } from '../../../../src/kafka/coordinator/group/modern/assignors/uniform.ts';
+import { eachPartition, type Partitions } from '../../../../src/kafka/coordinator/group/state/partitions.ts';
 
 const namesOf = (partitions: Partitions) => Array.from(eachPartition(partitions), (each) => each.join('-'));
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Int64 } from '../../../../src/base/int64.ts';
-import { ListOffsetsTimestamp } from '../../../../src/kafka/log/log-types.ts';
-import { RecordFile } from '../../../../src/kafka/log/record-file.ts';
+import { ListOffsetsTimestamp } from '../../../../src/kafka/log/common/log-types.ts';
+import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';

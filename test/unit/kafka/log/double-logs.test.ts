@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DoubleLogs, type PartitionToday } from '../../../../src/kafka/log/double-logs.ts';
+import { DoubleLogs, type PartitionToday } from '../../../../src/kafka/log/duplicate-log-resolver.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 
 function logOf(logDir: string, topicId: string | undefined, logEndOffset = 10): UnifiedLog {

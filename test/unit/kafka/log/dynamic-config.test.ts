@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_CLEANER_CONFIG } from '../../../../src/kafka/log/cleaner/cleaner-config.ts';
-import type { LogConfig } from '../../../../src/kafka/log/log-config.ts';
+import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
 import { batchesOf, dataOf, keyedBatch } from '../../../support/compaction.ts';
 import { testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';

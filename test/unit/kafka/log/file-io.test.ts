@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { scanHeaders } from '../../../../src/kafka/log/batch-scan.ts';
-import { runAsync } from '../../../../src/kafka/log/file-io.ts';
+import { runAsync } from '../../../../src/kafka/log/common/file-io.ts';
+import { scanHeaders } from '../../../../src/kafka/log/segment/batch-scan.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 
 const record = { timestamp: 0, key: null, value: Buffer.alloc(10_000) };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { serialize } from 'node:v8';
-import { HotTail, HotTailBudget } from '../../../../src/kafka/log/hot-tail.ts';
+import { HotTail, HotTailBudget } from '../../../../src/kafka/log/local/hot-tail.ts';
 
 const MEGABYTE = 1024 * 1024;
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { OffsetIndex } from '../../../../src/kafka/log/offset-index.ts';
-import { OffsetOrderError } from '../../../../src/kafka/log/segment-errors.ts';
-import { TimeIndex } from '../../../../src/kafka/log/time-index.ts';
+import { OffsetOrderError } from '../../../../src/kafka/log/common/segment-errors.ts';
+import { OffsetIndex } from '../../../../src/kafka/log/segment/offset-index.ts';
+import { TimeIndex } from '../../../../src/kafka/log/segment/time-index.ts';
 import {
   type AbortedTransactionEntry,
   TransactionIndex,
-} from '../../../../src/kafka/log/transaction-index.ts';
+} from '../../../../src/kafka/log/segment/transaction-index.ts';
 import { logEnv } from '../../../support/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 

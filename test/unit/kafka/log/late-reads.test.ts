@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { type FileSlice, SliceGoneError } from '../../../../src/kafka/log/file-slices.ts';
-import type { LogConfig } from '../../../../src/kafka/log/log-config.ts';
-import type { LogReadResult, ReadOptions } from '../../../../src/kafka/log/log-types.ts';
-import type { ReadRoom } from '../../../../src/kafka/log/read-room.ts';
-import { RecordFile } from '../../../../src/kafka/log/record-file.ts';
+import { type FileSlice, SliceGoneError } from '../../../../src/kafka/log/common/file-slices.ts';
+import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
+import type { LogReadResult, ReadOptions } from '../../../../src/kafka/log/common/log-types.ts';
+import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
+import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { endMarker, testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';

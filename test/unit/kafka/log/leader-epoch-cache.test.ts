@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type EpochEntry, LeaderEpochCache } from '../../../../src/kafka/log/leader-epoch-cache.ts';
+import { type EpochEntry, LeaderEpochCache } from '../../../../src/kafka/log/local/leader-epoch-cache.ts';
 
 function cacheOf(...entries: [number, number][]) {
   const written: (readonly EpochEntry[])[] = [];

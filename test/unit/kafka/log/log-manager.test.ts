@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseDirectoryName } from '../../../../src/kafka/log/directory-names.ts';
-import { LogError } from '../../../../src/kafka/log/log-error.ts';
+import { parseDirectoryName } from '../../../../src/kafka/log/common/directory-names.ts';
+import { LogError } from '../../../../src/kafka/log/common/log-error.ts';
 import { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import {
   checkMetaProperties,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
-import type { ReadRoom } from '../../../../src/kafka/log/read-room.ts';
+import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
 import { testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logEnv } from '../../../support/log-env.ts';
 

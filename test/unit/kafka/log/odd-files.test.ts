@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Disk } from '../../../../src/env/disk.ts';
 import type { Log } from '../../../../src/env/log.ts';
-import { LogError } from '../../../../src/kafka/log/log-error.ts';
+import { LogError } from '../../../../src/kafka/log/common/log-error.ts';
 import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';

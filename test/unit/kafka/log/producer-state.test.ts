@@ -5,8 +5,8 @@ import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import {
   decodeProducerSnapshot,
   encodeProducerSnapshot,
-} from '../../../../src/kafka/log/producer-snapshot.ts';
-import { ProducerStateEntry } from '../../../../src/kafka/log/producer-state-entry.ts';
+} from '../../../../src/kafka/log/producer/producer-snapshot.ts';
+import { ProducerStateEntry } from '../../../../src/kafka/log/producer/producer-state-entry.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { endMarker, type TestBatch, testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logConfig, logEnv, refused } from '../../../support/log-env.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { syncDirectoryAsync } from '../../../../src/env/off-thread.ts';
 import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
-import { RecordFile } from '../../../../src/kafka/log/record-file.ts';
+import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import { testBatch } from '../../../support/log-batches.ts';
 import { loadedManager, logConfig } from '../../../support/log-env.ts';
 

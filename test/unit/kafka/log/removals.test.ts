@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Disk } from '../../../../src/env/disk.ts';
-import { LogDirFailures } from '../../../../src/kafka/log/log-dir-failures.ts';
-import { Patience } from '../../../../src/kafka/log/patience.ts';
-import { Removals } from '../../../../src/kafka/log/removals.ts';
+import { Removals } from '../../../../src/kafka/log/common/delayed-file-deleter.ts';
+import { Patience } from '../../../../src/kafka/log/common/descriptor-retry.ts';
+import { LogDirFailures } from '../../../../src/kafka/log/common/log-dir-failures.ts';
 import { type LogEnv, logEnv } from '../../../support/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 

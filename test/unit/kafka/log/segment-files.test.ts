@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
-import { TransactionIndex } from '../../../../src/kafka/log/transaction-index.ts';
+import { TransactionIndex } from '../../../../src/kafka/log/segment/transaction-index.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { buildEndTransactionMarker } from '../../../../src/wire/kafka/records/control.ts';
 import { compactedConfig, dataOf } from '../../../support/compaction.ts';

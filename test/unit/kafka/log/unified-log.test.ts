@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { UnexpectedAppendOffsetError } from '../../../../src/kafka/log/log-append.ts';
-import type { LogConfig } from '../../../../src/kafka/log/log-config.ts';
-import type { ReadIsolation } from '../../../../src/kafka/log/log-types.ts';
+import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
+import type { ReadIsolation } from '../../../../src/kafka/log/common/log-types.ts';
+import { UnexpectedAppendOffsetError } from '../../../../src/kafka/log/local/log-append.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type ConnectionInfo, type HandlerResult, noResponse } from '../../../../src/kafka/api/handler.ts';
+import {
+  type ConnectionInfo,
+  type HandlerResult,
+  noResponse,
+} from '../../../../src/kafka/api/common/handler.ts';
+import { RequestThrottle } from '../../../../src/kafka/network/request-throttle.ts';
 import { ClientQuotas } from '../../../../src/kafka/quota/client-quotas.ts';
 import type { RequestMeter } from '../../../../src/kafka/quota/request-meter.ts';
 import { Sensors } from '../../../../src/kafka/quota/sensors.ts';
-import { RequestThrottle } from '../../../../src/kafka/server/request-throttle.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 

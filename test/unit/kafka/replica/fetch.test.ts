@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/pace.ts';
+import { Pace } from '../../../../src/base/time-slicer.ts';
 import {
   Fetch,
   type FetchParams,

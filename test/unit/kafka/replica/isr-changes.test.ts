@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ZooKeeperIsrChanges } from '../../../../src/kafka/inter-broker/zookeeper-isr-changes.ts';
 import type {
   AlterPartitionCommand,
   AlterPartitionResult,
@@ -8,8 +9,7 @@ import {
   AlterPartitionQueue,
   type IsrChange,
   type IsrChangeOutcome,
-} from '../../../../src/kafka/replica/isr-changes.ts';
-import { ZooKeeperIsrChanges } from '../../../../src/kafka/server/zookeeper-isr-changes.ts';
+} from '../../../../src/kafka/replica/partition/isr-changes.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { logEnv } from '../../../support/log-env.ts';
 import { settle } from '../../../support/settle.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { REPLICATION_GUARDS } from '../../../../src/kafka/replica/guards.ts';
-import { Leadership } from '../../../../src/kafka/replica/leadership.ts';
-import type { PartitionContext } from '../../../../src/kafka/replica/partition-context.ts';
-import { ReplicaCounts } from '../../../../src/kafka/replica/replica-counts.ts';
+import { Leadership } from '../../../../src/kafka/replica/partition/leadership.ts';
+import type { PartitionContext } from '../../../../src/kafka/replica/partition/partition-context.ts';
+import { ReplicaCounts } from '../../../../src/kafka/replica/partition/replica-counts.ts';
+import { REPLICATION_GUARDS } from '../../../../src/kafka/replica/partition/safety-checks.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { A, ME, state, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
 import { loadedManager, logEnv } from '../../../support/log-env.ts';

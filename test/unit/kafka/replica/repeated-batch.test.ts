@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/pace.ts';
+import { Pace } from '../../../../src/base/time-slicer.ts';
 import { findRepeated } from '../../../../src/kafka/replica/repeated-batch.ts';
 import { batchAt } from '../../../../src/wire/kafka/records/batch.ts';
 import { testBatch } from '../../../support/log-batches.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { BrokerCommands } from '../../../../src/kafka/inter-broker/broker-commands.ts';
 import type { StopReplicaCommand } from '../../../../src/kafka/metadata/controller-commands.ts';
 import { MetadataCache } from '../../../../src/kafka/metadata/metadata-cache.ts';
-import type { Partition } from '../../../../src/kafka/replica/partition.ts';
-import { BrokerCommands } from '../../../../src/kafka/server/broker-commands.ts';
+import type { Partition } from '../../../../src/kafka/replica/partition/partition.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BrokerConnection } from '../../../../src/clients/kafka/network/broker-connection.ts';
 import type { Env } from '../../../../src/env/env.ts';
-import { BrokerLink } from '../../../../src/kafka/server/broker-link.ts';
+import { BrokerLink } from '../../../../src/kafka/inter-broker/broker-link.ts';
 import { FakeConnection } from '../../../support/kafka/fake-connection.ts';
 import { ApiVersions } from '../../../support/kafka/pairs.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';

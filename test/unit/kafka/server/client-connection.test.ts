@@ -1,11 +1,11 @@
 import { strict as assert } from 'node:assert';
 import { describe, test } from 'node:test';
 import { RefusalLog } from '../../../../src/base/refusal-log.ts';
-import { closeConnection, noResponse } from '../../../../src/kafka/api/handler.ts';
-import { AnswerBudget } from '../../../../src/kafka/server/answer-budget.ts';
-import { ClientConnection } from '../../../../src/kafka/server/client-connection.ts';
-import { RequestBudget } from '../../../../src/kafka/server/request-budget.ts';
-import type { DispatchResult } from '../../../../src/kafka/server/request-dispatcher.ts';
+import { closeConnection, noResponse } from '../../../../src/kafka/api/common/handler.ts';
+import { ClientConnection } from '../../../../src/kafka/network/client-connection.ts';
+import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
+import type { DispatchResult } from '../../../../src/kafka/network/request-dispatcher.ts';
+import { AnswerBudget } from '../../../../src/kafka/network/response-memory-pool.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { frame } from '../../../../src/wire/kafka/frame.ts';
 import { RequestHeader } from '../../../../src/wire/kafka/headers.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Env } from '../../../../src/env/env.ts';
 import { MetadataCache } from '../../../../src/kafka/metadata/metadata-cache.ts';
-import { firstMetadata } from '../../../../src/kafka/server/first-metadata.ts';
+import { firstMetadata } from '../../../../src/kafka/server/startup/first-metadata.ts';
 
 for (const [name, brokerId, kraftControllerEpoch, expected] of [
   ['its own controller', 0, -1, [/^waiting for metadata from the controller/]],

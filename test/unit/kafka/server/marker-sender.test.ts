@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BrokerConnection } from '../../../../src/clients/kafka/network/broker-connection.ts';
+import { BrokerLinks } from '../../../../src/kafka/inter-broker/broker-links.ts';
 import { MetadataCache } from '../../../../src/kafka/metadata/metadata-cache.ts';
-import { BrokerLinks } from '../../../../src/kafka/server/transactions/broker-links.ts';
-import { MarkerSender } from '../../../../src/kafka/server/transactions/marker-sender.ts';
+import { MarkerSender } from '../../../../src/kafka/server/coordinators/transactions/marker-sender.ts';
 import { flush, watch } from '../../../support/group-harness.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';

@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'node:test';
-import { loadBrokerConfig, withDynamicConfig } from '../../../../src/kafka/server/config/broker-config.ts';
-import { ReplicationThrottles } from '../../../../src/kafka/server/replication-throttles.ts';
+import { loadBrokerConfig, withDynamicConfig } from '../../../../src/kafka/config/broker-config.ts';
+import { ReplicationThrottles } from '../../../../src/kafka/dynamic-config/replication-throttles.ts';
 
 const { config } = loadBrokerConfig([
   { key: 'broker.id', value: '1', where: 'here' },

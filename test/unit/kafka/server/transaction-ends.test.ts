@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
-import { TransactionEnds } from '../../../../src/kafka/server/transactions/transaction-ends.ts';
+import { TransactionEnds } from '../../../../src/kafka/server/coordinators/transactions/transaction-ends.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { replicaManagerOptions } from '../../../support/kafka/replicas.ts';
 import { loadedManager, logEnv } from '../../../support/log-env.ts';

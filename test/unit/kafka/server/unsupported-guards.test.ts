@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
 import { startBroker } from '../../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../../src/kafka/server/config/broker-config.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 
 /** The error of a broker that is started with these settings, without anything of it having begun. */

@@ -7,8 +7,8 @@ import {
   type StateBatch,
 } from '../../../../src/kafka/coordinator/share/state-batches.ts';
 import { AcknowledgeType } from '../../../../src/kafka/share/acknowledgements.ts';
-import { SHARE_GUARDS } from '../../../../src/kafka/share/guards.ts';
 import { InFlight } from '../../../../src/kafka/share/in-flight.ts';
+import { SHARE_GUARDS } from '../../../../src/kafka/share/safety-checks.ts';
 
 const settings = {
   shareRecordLockDurationMs: 100,

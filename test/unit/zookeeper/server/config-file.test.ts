@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { completeConfig, type ZooKeeperServerConfig } from '../../../../src/zookeeper/server/config.ts';
-import { loadServerConfig, type ServerConfigFile } from '../../../../src/zookeeper/server/config-file.ts';
+import {
+  completeConfig,
+  type ZooKeeperServerConfig,
+} from '../../../../src/zookeeper/server/config/config.ts';
+import {
+  loadServerConfig,
+  type ServerConfigFile,
+} from '../../../../src/zookeeper/server/config/config-file.ts';
 
 /** Loads zoo.cfg with these lines; further files by name. */
 function load(

@@ -4,7 +4,7 @@ import { Summary } from '../../../../src/base/summary.ts';
 import {
   ConnectionThrottle,
   type ConnectionThrottleConfig,
-} from '../../../../src/zookeeper/server/connection-throttle.ts';
+} from '../../../../src/zookeeper/server/config/connection-throttle.ts';
 
 const DEFAULTS: ConnectionThrottleConfig = {
   connectionThrottleTokens: 0,

@@ -7,7 +7,7 @@ import {
   UNSUPPORTED_GUARDS,
   WITHOUT_EFFECT,
   WITHOUT_EFFECT_PREFIXES,
-} from '../../../../src/zookeeper/server/config-keys.ts';
+} from '../../../../src/zookeeper/server/config/config-keys.ts';
 
 const page = readFileSync(new URL('../../../../../docs/zookeeper-config.md', import.meta.url), 'utf8');
 

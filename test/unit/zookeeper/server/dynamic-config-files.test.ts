@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { parsePropertiesFile } from '../../../../src/storage/properties.ts';
 import { replaceFileAsync } from '../../../../src/storage/replace-file.ts';
-import { DynamicConfigFiles } from '../../../../src/zookeeper/server/dynamic-config-files.ts';
+import { DynamicConfigFiles } from '../../../../src/zookeeper/server/config/dynamic-config-files.ts';
 
 it('a zoo.cfg that is rewritten means what it meant, whatever its characters', async () => {
   const sim = new Simulation({ seed: 1 });

@@ -4,8 +4,8 @@ import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { parseQuorumConfig } from '../../../../src/zookeeper/election/quorum-config.ts';
 import type { QuorumVerifier } from '../../../../src/zookeeper/election/quorum-verifier.ts';
-import { loadServerConfig } from '../../../../src/zookeeper/server/config-file.ts';
-import { Membership } from '../../../../src/zookeeper/server/membership.ts';
+import { loadServerConfig } from '../../../../src/zookeeper/server/config/config-file.ts';
+import { Membership } from '../../../../src/zookeeper/server/quorum/membership.ts';
 
 const ZOO_CFG = `# The ensemble of the first floor
 tickTime=2000

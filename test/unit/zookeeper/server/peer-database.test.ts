@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { STORE_DEFAULTS, Store } from '../../../../src/zookeeper/persistence/store.ts';
-import { completeConfig } from '../../../../src/zookeeper/server/config.ts';
-import { PeerDatabase } from '../../../../src/zookeeper/server/peer-database.ts';
-import { ZAB_GUARDS } from '../../../../src/zookeeper/zab/guards.ts';
+import { completeConfig } from '../../../../src/zookeeper/server/config/config.ts';
+import { PeerDatabase } from '../../../../src/zookeeper/server/quorum/peer-database.ts';
+import { ZAB_GUARDS } from '../../../../src/zookeeper/zab/safety-checks.ts';
 import { BreakableDisk } from '../../../support/breakable-disk.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 

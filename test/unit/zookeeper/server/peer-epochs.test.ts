@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { PeerEpochs } from '../../../../src/zookeeper/server/peer-epochs.ts';
+import { PeerEpochs } from '../../../../src/zookeeper/server/quorum/peer-epochs.ts';
 import { serverWith } from '../../../support/stored-server.ts';
 
 describe('the epoch that a server has accepted', () => {

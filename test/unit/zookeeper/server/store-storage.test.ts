@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { completeConfig } from '../../../../src/zookeeper/server/config.ts';
-import { StoreStorage } from '../../../../src/zookeeper/server/store-storage.ts';
+import { completeConfig } from '../../../../src/zookeeper/server/config/config.ts';
+import { StoreStorage } from '../../../../src/zookeeper/server/core/store-storage.ts';
 import { serverWith } from '../../../support/stored-server.ts';
 
 describe('a snapshot that an operator asks for', () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
-import { DataNode, newStat } from '../../../../src/zookeeper/tree/data-node.ts';
 import { Nodes } from '../../../../src/zookeeper/tree/nodes.ts';
+import { DataNode, newStat } from '../../../../src/zookeeper/tree/packed/data-node.ts';
 import { nodeDigest } from '../../../../src/zookeeper/tree/tree-digest.ts';
 
 const nodeOf = (text: string): DataNode => new DataNode(Buffer.from(text), 1, newStat(1, 1, 0n));

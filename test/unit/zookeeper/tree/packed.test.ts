@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { DataNode, newStat } from '../../../../src/zookeeper/tree/data-node.ts';
 import { Children, ChildStore } from '../../../../src/zookeeper/tree/packed/children.ts';
+import { DataNode, newStat } from '../../../../src/zookeeper/tree/packed/data-node.ts';
 import { HashIndex, keyedHash } from '../../../../src/zookeeper/tree/packed/hash-index.ts';
 import { Listings } from '../../../../src/zookeeper/tree/packed/listings.ts';
 import { NONE, Slabs } from '../../../../src/zookeeper/tree/packed/slabs.ts';

@@ -1,5 +1,5 @@
-import type { ConsumerContext } from '../consumer-ports.ts';
-import type { ConsumerRecord } from '../consumer-record.ts';
+import type { ConsumerContext } from '../state/consumer-ports.ts';
+import type { ConsumerRecord } from '../state/consumer-record.ts';
 import { type RecordRules, recordOf } from './make-record.ts';
 import { Parsing } from './parsing.ts';
 import { type FetchedRecords, type RawRecord, RecordDecoder } from './record-decoder.ts';

@@ -4,10 +4,10 @@ import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../../wire/kafka/messages/01-fetch.ts';
 import { batchesIn } from '../../../../wire/kafka/records/batch.ts';
 import { type Infer, ZERO_UUID } from '../../../../wire/kafka/schema/index.ts';
-import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
-import type { AssignedPartition, FetchedChunk } from '../assigned-partition.ts';
-import type { ConsumerContext } from '../consumer-ports.ts';
-import { backOff } from '../partition-backoff.ts';
+import { BrokerError, isRetriable, KafkaError } from '../../common/kafka-error.ts';
+import type { AssignedPartition, FetchedChunk } from '../state/assigned-partition.ts';
+import type { ConsumerContext } from '../state/consumer-ports.ts';
+import { backOff } from '../state/partition-backoff.ts';
 import { FetchSession, type SessionRequest, type WantedPartition } from './fetch-session.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };

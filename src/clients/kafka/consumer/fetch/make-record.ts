@@ -1,11 +1,11 @@
-import { KafkaError } from '../../kafka-error.ts';
+import { KafkaError } from '../../common/kafka-error.ts';
 import {
   type AsyncDeserializer,
   type Deserializer,
   isAsyncDeserializer,
   type SerdeContext,
-} from '../../serde.ts';
-import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer-record.ts';
+} from '../../common/serde.ts';
+import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../state/consumer-record.ts';
 import type { MakeRecord, RawRecord } from './record-decoder.ts';
 
 export interface RecordRules<K, V> {

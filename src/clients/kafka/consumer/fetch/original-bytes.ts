@@ -1,4 +1,4 @@
-import type { ConsumerRecord } from '../consumer-record.ts';
+import type { ConsumerRecord } from '../state/consumer-record.ts';
 
 export interface OriginalBytes {
   readonly key: Buffer | null;

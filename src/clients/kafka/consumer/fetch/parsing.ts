@@ -1,15 +1,15 @@
 import { inBackground, type Timer, type Timers } from '../../../../env/timers.ts';
 import { backoffMs } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { KafkaError } from '../../kafka-error.ts';
+import { KafkaError } from '../../common/kafka-error.ts';
 import {
   type AsyncDeserializer,
   type Deserializer,
   isAsyncDeserializer,
   isThenable,
   mayPass,
-} from '../../serde.ts';
-import type { UnparsedRecord } from '../consumer-record.ts';
+} from '../../common/serde.ts';
+import type { UnparsedRecord } from '../state/consumer-record.ts';
 import { type RecordRules, refused } from './make-record.ts';
 import type { RawRecord } from './record-decoder.ts';
 

@@ -10,8 +10,8 @@ import {
 import { InvalidRecordError } from '../../../../wire/kafka/records/errors.ts';
 import { type LogRecord, readHeaders, readNullable } from '../../../../wire/kafka/records/record.ts';
 import { batchBody, readBatch } from '../../../../wire/kafka/records/records.ts';
-import { KafkaError } from '../../kafka-error.ts';
-import type { ConsumerRecord, ConsumerRecordHeader } from '../consumer-record.ts';
+import { KafkaError } from '../../common/kafka-error.ts';
+import type { ConsumerRecord, ConsumerRecordHeader } from '../state/consumer-record.ts';
 import { type AbortedTransaction, AbortedTransactions } from './aborted-transactions.ts';
 
 /** What becomes of the bytes of a record. Gives undefined for one that is to be passed over. */

@@ -3,7 +3,7 @@ import {
   DescribeGroupsResponse,
 } from '../../../../wire/kafka/messages/15-describe-groups.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { throwIfError } from '../../kafka-error.ts';
+import { throwIfError } from '../../common/kafka-error.ts';
 import { decodeAssignment } from './consumer-protocol.ts';
 
 const API = { request: DescribeGroupsRequest, response: DescribeGroupsResponse };

@@ -5,8 +5,8 @@ import { LeaveGroupRequest, LeaveGroupResponse } from '../../../../wire/kafka/me
 import { SyncGroupRequest, SyncGroupResponse } from '../../../../wire/kafka/messages/14-sync-group.ts';
 import type { Infer } from '../../../../wire/kafka/schema/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { BrokerError } from '../../kafka-error.ts';
-import type { GroupMetadata } from '../consumer-offsets.ts';
+import { BrokerError } from '../../common/kafka-error.ts';
+import type { GroupMetadata } from '../state/consumer-offsets.ts';
 
 const PROTOCOL_TYPE = 'consumer';
 /** A join takes as long as the slowest member, and then some (`JOIN_GROUP_TIMEOUT_LAPSE`). */

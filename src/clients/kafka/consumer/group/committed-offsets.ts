@@ -7,9 +7,9 @@ import {
 import { OffsetFetchRequest, OffsetFetchResponse } from '../../../../wire/kafka/messages/09-offset-fetch.ts';
 import type { Cluster, RetryOptions } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
-import { BrokerError, isRetriable, KafkaError, throwIfError } from '../../kafka-error.ts';
-import type { CommittedPosition, GroupMetadata, OffsetToCommit } from '../consumer-offsets.ts';
-import { EARLIEST_TIMESTAMP } from '../list-offsets.ts';
+import { BrokerError, isRetriable, KafkaError, throwIfError } from '../../common/kafka-error.ts';
+import type { CommittedPosition, GroupMetadata, OffsetToCommit } from '../state/consumer-offsets.ts';
+import { EARLIEST_TIMESTAMP } from '../state/list-offsets.ts';
 
 const COMMIT = { request: OffsetCommitRequest, response: OffsetCommitResponse };
 const FETCH = { request: OffsetFetchRequest, response: OffsetFetchResponse };

@@ -3,8 +3,8 @@ import type {
   ConsumerGroupHeartbeatResponse,
 } from '../../../../wire/kafka/messages/68-consumer-group-heartbeat.ts';
 import type { Draft, Infer } from '../../../../wire/kafka/schema/index.ts';
+import type { KafkaError } from '../../common/kafka-error.ts';
 import type { AssignedPartitions, HeartbeatMember } from '../../heartbeat/heartbeat-member.ts';
-import type { KafkaError } from '../../kafka-error.ts';
 
 export type EpochHeartbeat = Draft<typeof ConsumerGroupHeartbeatRequest>;
 export type EpochAnswer = Infer<typeof ConsumerGroupHeartbeatResponse>;

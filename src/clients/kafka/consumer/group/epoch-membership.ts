@@ -9,11 +9,17 @@ import { repeatBackoffMs } from '../../cluster/backoff.ts';
 import { Bell } from '../../cluster/bell.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
+import {
+  BrokerError,
+  isKafkaError,
+  isRetriable,
+  KafkaError,
+  throwIfError,
+} from '../../common/kafka-error.ts';
 import type { AssignedPartitions } from '../../heartbeat/heartbeat-member.ts';
 import { Heartbeats } from '../../heartbeat/heartbeats.ts';
 import { newMemberId } from '../../heartbeat/member-id.ts';
-import { BrokerError, isKafkaError, isRetriable, KafkaError, throwIfError } from '../../kafka-error.ts';
-import type { GroupMetadata } from '../consumer-offsets.ts';
+import type { GroupMetadata } from '../state/consumer-offsets.ts';
 import {
   assignmentOf,
   type EpochAnswer,

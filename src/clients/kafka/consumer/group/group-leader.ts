@@ -1,8 +1,8 @@
 import { MalformedError } from '../../../../base/malformed-error.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { BrokerError, KafkaError } from '../../kafka-error.ts';
-import type { Subscription } from '../subscription.ts';
+import { BrokerError, KafkaError } from '../../common/kafka-error.ts';
+import type { Subscription } from '../state/subscription.ts';
 import type {
   AssignablePartition,
   Assignor,

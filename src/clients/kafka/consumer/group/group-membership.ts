@@ -1,6 +1,6 @@
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
-import type { GroupMetadata } from '../consumer-offsets.ts';
-import type { Subscription } from '../subscription.ts';
+import type { GroupMetadata } from '../state/consumer-offsets.ts';
+import type { Subscription } from '../state/subscription.ts';
 import type { Tenure } from './tenure.ts';
 
 /**

@@ -1,10 +1,10 @@
 import type { Timer } from '../../../../env/timers.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
-import { KafkaError } from '../../kafka-error.ts';
-import type { AssignedPartition } from '../assigned-partition.ts';
-import type { GroupMetadata, OffsetToCommit } from '../consumer-offsets.ts';
-import type { ConsumerContext } from '../consumer-ports.ts';
-import type { Subscription } from '../subscription.ts';
+import { KafkaError } from '../../common/kafka-error.ts';
+import type { AssignedPartition } from '../state/assigned-partition.ts';
+import type { GroupMetadata, OffsetToCommit } from '../state/consumer-offsets.ts';
+import type { ConsumerContext } from '../state/consumer-ports.ts';
+import type { Subscription } from '../state/subscription.ts';
 import { ClassicMembership } from './classic-membership.ts';
 import { type Commit, CommittedOffsets } from './committed-offsets.ts';
 import { EpochMembership } from './epoch-membership.ts';

@@ -1,6 +1,6 @@
 import type { Timer } from '../../../../env/timers.ts';
-import type { ConsumerContext } from '../consumer-ports.ts';
-import type { HeartbeatListener } from './heartbeat-listener.ts';
+import type { ConsumerContext } from '../state/consumer-ports.ts';
+import type { HeartbeatListener } from '../state/heartbeat-listener.ts';
 
 /** Two in a row are missing then, and the third is late. */
 const HEARTBEATS_TO_A_STALL = 3;

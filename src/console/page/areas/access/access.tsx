@@ -1,7 +1,7 @@
-import { type Address, href } from '../../address.ts';
+import { type Address, href } from '../../common/address.ts';
+import type { View } from '../../common/view.ts';
 import { Heading, Tabs } from '../../ui/layout.tsx';
 import { listAt } from '../../ui/lists.tsx';
-import type { View } from '../../view.ts';
 import { Acls } from './acls.tsx';
 import { Quotas } from './quotas.tsx';
 import { t } from './texts.ts';

@@ -7,8 +7,8 @@ import {
   OPERATIONS_ON,
   OPERATIONS_ON_NEW_GROUPS,
 } from '../../../api/access.ts';
-import { call } from '../../calls.ts';
-import { useRead } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useRead } from '../../common/hooks.ts';
 import { ChangeButton, Field } from '../../ui/forms.tsx';
 import { Facts } from '../../ui/layout.tsx';
 import type { List } from '../../ui/lists.tsx';

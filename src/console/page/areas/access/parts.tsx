@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { Paged } from '../../../api/lists.ts';
-import type { Reading } from '../../hooks.ts';
+import type { Reading } from '../../common/hooks.ts';
 import { Field } from '../../ui/forms.tsx';
 import { type List, ListPager, SearchBox } from '../../ui/lists.tsx';
 import { Loaded } from '../../ui/notices.tsx';

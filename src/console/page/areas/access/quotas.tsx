@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
 import { QUOTA_ENTITIES, type QuotaRow } from '../../../api/access.ts';
-import { call } from '../../calls.ts';
-import { useRead } from '../../hooks.ts';
-import { language } from '../../language.ts';
+import { call } from '../../common/calls.ts';
+import { useRead } from '../../common/hooks.ts';
+import { language } from '../../common/language.ts';
 import { bytes, NONE } from '../../ui/format.ts';
 import { ChangeButton, Field } from '../../ui/forms.tsx';
 import { Facts } from '../../ui/layout.tsx';

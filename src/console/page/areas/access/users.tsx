@@ -1,6 +1,6 @@
 import { MECHANISMS, type UserRow } from '../../../api/access.ts';
-import { call } from '../../calls.ts';
-import { useRead } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useRead } from '../../common/hooks.ts';
 import { count } from '../../ui/format.ts';
 import { ChangeButton, Field } from '../../ui/forms.tsx';
 import type { List } from '../../ui/lists.tsx';

@@ -1,13 +1,13 @@
 import type { GroupRow } from '../../../api/groups.ts';
-import { type Address, href } from '../../address.ts';
-import { useRead } from '../../hooks.ts';
+import { type Address, href } from '../../common/address.ts';
+import { useRead } from '../../common/hooks.ts';
+import type { View } from '../../common/view.ts';
 import { count } from '../../ui/format.ts';
 import { Heading } from '../../ui/layout.tsx';
 import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
 import { Loaded, Trouble } from '../../ui/notices.tsx';
 import { Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
-import type { View } from '../../view.ts';
 import { t } from './texts.ts';
 
 export const groupsView: View = {

@@ -1,8 +1,8 @@
 import { useRef, useState } from 'preact/hooks';
 import type { GroupDetails, ResetRow } from '../../../api/groups.ts';
 import { PAGE_ROWS } from '../../../api/lists.ts';
-import { call, type Input } from '../../calls.ts';
-import { useAction } from '../../hooks.ts';
+import { call, type Input } from '../../common/calls.ts';
+import { useAction } from '../../common/hooks.ts';
 import { fromCodes, withCodes } from '../../ui/codes.ts';
 import { count } from '../../ui/format.ts';
 import { Field } from '../../ui/forms.tsx';

@@ -1,5 +1,5 @@
 import type { MemberRow, PositionRow } from '../../../api/groups.ts';
-import { href } from '../../address.ts';
+import { href } from '../../common/address.ts';
 import { count, NONE } from '../../ui/format.ts';
 import { Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';

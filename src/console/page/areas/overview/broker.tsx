@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import { holds } from '../../../api/lists.ts';
 import { LOG_LEVELS, type LogDirectory, type Logger } from '../../../api/overview.ts';
-import { type Address, href } from '../../address.ts';
-import { call } from '../../calls.ts';
-import { useAbout, useRead } from '../../hooks.ts';
+import { type Address, href } from '../../common/address.ts';
+import { call } from '../../common/calls.ts';
+import { useAbout, useRead } from '../../common/hooks.ts';
 import { Configs } from '../../ui/configs.tsx';
 import { bytes, count, NONE } from '../../ui/format.ts';
 import { ChangeButton, Field } from '../../ui/forms.tsx';

@@ -1,6 +1,6 @@
 import type { BrokerSummary, Overview, Throughput, TroubledPartition } from '../../../api/overview.ts';
-import { href } from '../../address.ts';
-import { useAbout, useRead } from '../../hooks.ts';
+import { href } from '../../common/address.ts';
+import { useAbout, useRead } from '../../common/hooks.ts';
 import { Chart } from '../../ui/chart.tsx';
 import { bytes, count, NONE } from '../../ui/format.ts';
 import { Facts, Heading } from '../../ui/layout.tsx';

@@ -1,6 +1,6 @@
 import type { Failure } from '../../../api/call.ts';
 import type { KeeperMember, KeeperServer, RaftMember } from '../../../api/overview.ts';
-import { useRead } from '../../hooks.ts';
+import { useRead } from '../../common/hooks.ts';
 import { count, NONE } from '../../ui/format.ts';
 import { Loaded, Trouble } from '../../ui/notices.tsx';
 import { type Column, Table } from '../../ui/table.tsx';

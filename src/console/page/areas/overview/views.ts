@@ -1,4 +1,4 @@
-import type { View } from '../../view.ts';
+import type { View } from '../../common/view.ts';
 import { BrokerPage } from './broker.tsx';
 import { OverviewPage } from './overview.tsx';
 import { t } from './texts.ts';

@@ -1,4 +1,4 @@
-import { href } from '../../address.ts';
+import { href } from '../../common/address.ts';
 
 export function ZnodeLink({ path }: { path: string }) {
   return (

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Origin, RecordPage } from '../../../api/records.ts';
-import { follow, save } from '../../calls.ts';
+import { follow, save } from '../../common/calls.ts';
 import { count } from '../../ui/format.ts';
 import { Field, FormDialog } from '../../ui/forms.tsx';
 import { Trouble } from '../../ui/notices.tsx';

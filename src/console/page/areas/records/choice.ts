@@ -1,5 +1,5 @@
 import type { Origin, Selection } from '../../../api/records.ts';
-import { type Address, href } from '../../address.ts';
+import { type Address, href } from '../../common/address.ts';
 
 export const FROM = ['newest', 'beginning', 'offset', 'time'] as const;
 

@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks';
-import { type Address, go, href } from '../../address.ts';
+import { type Address, go, href } from '../../common/address.ts';
 import { time } from '../../ui/format.ts';
 import { Field } from '../../ui/forms.tsx';
 import { FROM } from './choice.ts';

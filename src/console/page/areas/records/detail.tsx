@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ShownBytes, ShownRecord } from '../../../api/records.ts';
-import { call } from '../../calls.ts';
-import { useAbout, useAction } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useAbout, useAction } from '../../common/hooks.ts';
 import { fromBase64, hexOf, utf8Of } from '../../ui/byte-forms.ts';
 import { BytesView } from '../../ui/bytes.tsx';
 import { bytes, count, time } from '../../ui/format.ts';

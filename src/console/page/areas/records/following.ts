@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Failure } from '../../../api/call.ts';
-import { failureOf } from '../../calls.ts';
+import { failureOf } from '../../common/calls.ts';
 
 export interface Following {
   readonly isRunning: boolean;

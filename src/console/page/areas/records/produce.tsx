@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Content, ShownBytes, ShownRecord } from '../../../api/records.ts';
-import { call } from '../../calls.ts';
-import { useRead } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useRead } from '../../common/hooks.ts';
 import { fromBase64, hexOf, utf8Of } from '../../ui/byte-forms.ts';
 import { withCodes } from '../../ui/codes.ts';
 import { Field, FormDialog, TextArea, TextInput } from '../../ui/forms.tsx';

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Cursor } from '../../../api/records.ts';
-import { type Address, href } from '../../address.ts';
-import { useAbout } from '../../hooks.ts';
+import { type Address, href } from '../../common/address.ts';
+import { useAbout } from '../../common/hooks.ts';
 import { Browse } from './browse.tsx';
 import { choiceOf, type Place, recordHref } from './choice.ts';
 import { Chooser } from './chooser.tsx';

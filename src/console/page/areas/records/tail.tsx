@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Cursor, Selection, ShownRecord, TailStep } from '../../../api/records.ts';
-import { follow } from '../../calls.ts';
+import { follow } from '../../common/calls.ts';
 import { count } from '../../ui/format.ts';
 import { Trouble } from '../../ui/notices.tsx';
 import type { Place } from './choice.ts';

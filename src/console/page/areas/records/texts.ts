@@ -1,4 +1,4 @@
-import { texts } from '../../language.ts';
+import { texts } from '../../common/language.ts';
 
 /** The word stands before the numbers: a lone number behind a colon reads as a count. */
 const partitions = (some: string) => `${some.includes(',') ? 'partitions' : 'partition'} ${some}`;

@@ -1,6 +1,6 @@
 import type { TopicRow } from '../../../api/topics.ts';
-import { go, href } from '../../address.ts';
-import { call } from '../../calls.ts';
+import { go, href } from '../../common/address.ts';
+import { call } from '../../common/calls.ts';
 import { ChangeButton, Field } from '../../ui/forms.tsx';
 import { t } from './texts.ts';
 

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import { call } from '../../calls.ts';
-import { useAbout, useAction, useRead } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useAbout, useAction, useRead } from '../../common/hooks.ts';
 import { count } from '../../ui/format.ts';
 import { Trouble } from '../../ui/notices.tsx';
 import { t } from './texts.ts';

@@ -1,6 +1,6 @@
 import type { PartitionRow } from '../../../api/topics.ts';
-import { type Address, href } from '../../address.ts';
-import { useAbout, useRead } from '../../hooks.ts';
+import { type Address, href } from '../../common/address.ts';
+import { useAbout, useRead } from '../../common/hooks.ts';
 import { bytes, count, NONE } from '../../ui/format.ts';
 import { ListPager, listAt } from '../../ui/lists.tsx';
 import { Loaded } from '../../ui/notices.tsx';

@@ -1,13 +1,13 @@
 import { useState } from 'preact/hooks';
-import { type Address, href } from '../../address.ts';
-import type { Output } from '../../calls.ts';
-import { useAbout, useRead } from '../../hooks.ts';
+import { type Address, href } from '../../common/address.ts';
+import type { Output } from '../../common/calls.ts';
+import { useAbout, useRead } from '../../common/hooks.ts';
+import type { View } from '../../common/view.ts';
 import { Configs } from '../../ui/configs.tsx';
 import { bytes, count, NONE } from '../../ui/format.ts';
 import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
 import { Loaded } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';
-import type { View } from '../../view.ts';
 import { GroupList } from '../groups/groups.tsx';
 import { Records } from '../records/records.tsx';
 import { TopicChanges } from './changes.tsx';

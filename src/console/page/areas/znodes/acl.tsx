@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { ZnodeAclEntry, ZnodeStat } from '../../../api/znodes.ts';
-import { call } from '../../calls.ts';
-import { useAbout } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useAbout } from '../../common/hooks.ts';
 import { NONE } from '../../ui/format.ts';
 import { FormDialog } from '../../ui/forms.tsx';
 import { Table } from '../../ui/table.tsx';

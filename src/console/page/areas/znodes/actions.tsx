@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Znode, ZnodeStat } from '../../../api/znodes.ts';
-import { go } from '../../address.ts';
-import { call, type Input, save } from '../../calls.ts';
-import { useAbout, useRead } from '../../hooks.ts';
+import { go } from '../../common/address.ts';
+import { call, type Input, save } from '../../common/calls.ts';
+import { useAbout, useRead } from '../../common/hooks.ts';
 import { count } from '../../ui/format.ts';
 import { Field, FormDialog } from '../../ui/forms.tsx';
 import { Loaded } from '../../ui/notices.tsx';

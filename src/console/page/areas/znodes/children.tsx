@@ -1,4 +1,4 @@
-import type { Address } from '../../address.ts';
+import type { Address } from '../../common/address.ts';
 import { bytes, count, time } from '../../ui/format.ts';
 import { listAt, SearchBox } from '../../ui/lists.tsx';
 import { Loaded } from '../../ui/notices.tsx';

@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import type { ZnodeStat } from '../../../api/znodes.ts';
-import { call } from '../../calls.ts';
+import { call } from '../../common/calls.ts';
 import { BytesView } from '../../ui/bytes.tsx';
 import { FormDialog } from '../../ui/forms.tsx';
 import { Text } from '../../ui/text.tsx';

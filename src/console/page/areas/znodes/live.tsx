@@ -2,8 +2,8 @@ import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Failure } from '../../../api/call.ts';
 import { MOST_WATCHED, type WatchState, type ZnodeMark } from '../../../api/znodes.ts';
-import { failureOf, follow, type Input, type Output } from '../../calls.ts';
-import { type Reading, useRead } from '../../hooks.ts';
+import { failureOf, follow, type Input, type Output } from '../../common/calls.ts';
+import { type Reading, useRead } from '../../common/hooks.ts';
 
 /** Branches that open together ask for one stream. */
 const SETTLE_MS = 40;

@@ -1,4 +1,4 @@
-import { texts } from '../../language.ts';
+import { texts } from '../../common/language.ts';
 
 const t = texts({
   topic: [(name: string) => `Topic ${name}`, (name: string) => `主题 ${name}`],

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { MOST_DATA_BYTES, type Znode, type ZnodeStat } from '../../../api/znodes.ts';
-import { call } from '../../calls.ts';
-import { useAbout, useAction } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useAbout, useAction } from '../../common/hooks.ts';
 import { BytesView } from '../../ui/bytes.tsx';
 import { count, time } from '../../ui/format.ts';
 import { Facts } from '../../ui/layout.tsx';

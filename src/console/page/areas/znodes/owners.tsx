@@ -1,6 +1,6 @@
 import type { Znode } from '../../../api/znodes.ts';
-import { href } from '../../address.ts';
-import { useAbout, useRead } from '../../hooks.ts';
+import { href } from '../../common/address.ts';
+import { useAbout, useRead } from '../../common/hooks.ts';
 import { fromBase64, utf8Of } from '../../ui/byte-forms.ts';
 import { Text } from '../../ui/text.tsx';
 import { meaningOf, type Target } from './meanings.ts';

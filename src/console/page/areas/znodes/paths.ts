@@ -1,4 +1,4 @@
-import { href } from '../../address.ts';
+import { href } from '../../common/address.ts';
 
 export function nodeHref(path: string, tab?: string): string {
   return href('znodes', { path, tab });

@@ -1,8 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Failure } from '../../../api/call.ts';
 import type { SearchProgress } from '../../../api/znodes.ts';
-import { type Address, go, href } from '../../address.ts';
-import { failureOf, follow, type Input } from '../../calls.ts';
+import { type Address, go, href } from '../../common/address.ts';
+import { failureOf, follow, type Input } from '../../common/calls.ts';
 import { count } from '../../ui/format.ts';
 import { Trouble } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';

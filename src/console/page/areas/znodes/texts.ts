@@ -1,4 +1,4 @@
-import { texts } from '../../language.ts';
+import { texts } from '../../common/language.ts';
 
 export const t = texts({
   znodes: ['Znodes', 'Znode'],

@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ZnodeStat } from '../../../api/znodes.ts';
-import { go } from '../../address.ts';
+import { go } from '../../common/address.ts';
 import { count } from '../../ui/format.ts';
 import { Text } from '../../ui/text.tsx';
 import { useHeard, useLive } from './live.tsx';

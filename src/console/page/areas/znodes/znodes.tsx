@@ -1,13 +1,13 @@
 import { useRef } from 'preact/hooks';
 import type { Znode } from '../../../api/znodes.ts';
-import { type Address, go } from '../../address.ts';
-import type { Reading } from '../../hooks.ts';
+import { type Address, go } from '../../common/address.ts';
+import type { Reading } from '../../common/hooks.ts';
+import type { View } from '../../common/view.ts';
 import { fromCodes, withCodes } from '../../ui/codes.ts';
 import { count } from '../../ui/format.ts';
 import { Tabs } from '../../ui/layout.tsx';
 import { Loaded } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';
-import type { View } from '../../view.ts';
 import { CreateButton, DeleteButton, ExportButton } from './actions.tsx';
 import { Children } from './children.tsx';
 import { isInterrupted, useHeard, useLive, Watching } from './live.tsx';

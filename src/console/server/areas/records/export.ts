@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { recordJson, type StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import type { Cursor, Decoded, Origin } from '../../../api/records.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 import type { Reading } from './reading.ts';
 import { givenCursor, goesBackwards, type Lane, lanesAt, scan } from './scan.ts';
 

@@ -1,11 +1,11 @@
 import { bytesOfHex } from '../../../../base/hex.ts';
 import { Producer } from '../../../../clients/kafka/producer/producer.ts';
-import type { ProducerRecord } from '../../../../clients/kafka/producer/producer-record.ts';
+import type { ProducerRecord } from '../../../../clients/kafka/producer/state/producer-record.ts';
 import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
 import type { Content, Written } from '../../../api/records.ts';
-import { ConsoleError } from '../../console-error.ts';
-import type { AreaParts } from '../../handlers.ts';
-import { parseInput } from '../../json-input.ts';
+import { ConsoleError } from '../../common/console-error.ts';
+import type { AreaParts } from '../../common/handlers.ts';
+import { parseInput } from '../../common/json-input.ts';
 import { refusedByRegistry } from './schemas.ts';
 
 const PATIENCE_MS = 10_000;

@@ -1,8 +1,8 @@
 import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
 import { Sandbox } from '../../../../env/node/sandbox.ts';
 import type { ScanReport, Selection } from '../../../api/records.ts';
-import { ConsoleError } from '../../console-error.ts';
-import type { AreaParts } from '../../handlers.ts';
+import { ConsoleError } from '../../common/console-error.ts';
+import type { AreaParts } from '../../common/handlers.ts';
 import { RecordFilter } from './record-filter.ts';
 import { type Lane, offsetsLeft } from './scan.ts';
 import { Schemas } from './schemas.ts';

@@ -1,7 +1,7 @@
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import { type Sandbox, SandboxError } from '../../../../env/node/sandbox.ts';
 import type { Filter, ScanReport } from '../../../api/records.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 import type { Schemas } from './schemas.ts';
 
 /** For a slice of records, which a sound expression does in milliseconds; and as much again for each MiB. */

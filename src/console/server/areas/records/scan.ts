@@ -1,8 +1,8 @@
 import { MalformedError } from '../../../../base/malformed-error.ts';
+import { KafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
+import { timestampFields } from '../../../../clients/kafka/common/timestamp-fields.ts';
 import { AbortedTransactions } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
-import { KafkaError } from '../../../../clients/kafka/kafka-error.ts';
-import { timestampFields } from '../../../../clients/kafka/timestamp-fields.ts';
 import { batchesIn, type RecordBatch } from '../../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../../wire/kafka/records/records.ts';
 import type { Cursor, Origin } from '../../../api/records.ts';

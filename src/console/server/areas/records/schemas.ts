@@ -1,12 +1,12 @@
-import { Pace } from '../../../../base/pace.ts';
-import { SchemaRegistryError } from '../../../../clients/schema-registry/registry-error.ts';
+import { Pace } from '../../../../base/time-slicer.ts';
+import { SchemaRegistryError } from '../../../../clients/schema-registry/common/registry-error.ts';
 import type { Schema } from '../../../../clients/schema-registry/schema.ts';
 import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
 import { schemaIdOf } from '../../../../clients/schema-registry/wire-format.ts';
 import type { Clock } from '../../../../env/clock.ts';
 import type { Env } from '../../../../env/env.ts';
 import type { Decoded } from '../../../api/records.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 
 /** Any binary value may begin with a zero: a topic of those must not become a request for each. */
 const MOST_FAILED_IDS = 50;

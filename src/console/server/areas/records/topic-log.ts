@@ -3,19 +3,19 @@ import { pause } from '../../../../base/pause.ts';
 import { Cluster } from '../../../../clients/kafka/cluster/cluster.ts';
 import type { ClusterMetadata } from '../../../../clients/kafka/cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../../../../clients/kafka/cluster/cluster-options.ts';
+import { BrokerError, isRetriable, throwIfError } from '../../../../clients/kafka/common/kafka-error.ts';
 import type { AbortedTransaction } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
 import {
   EARLIEST_TIMESTAMP,
   findOffsets,
   LATEST_TIMESTAMP,
   listOffsets,
-} from '../../../../clients/kafka/consumer/list-offsets.ts';
-import { BrokerError, isRetriable, throwIfError } from '../../../../clients/kafka/kafka-error.ts';
+} from '../../../../clients/kafka/consumer/state/list-offsets.ts';
 import type { Env } from '../../../../env/env.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../../wire/kafka/messages/01-fetch.ts';
 import type { Selection } from '../../../api/records.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
 /** With isolation levels, and topics by name. */

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { hex } from '../../../../base/hex.ts';
-import { OPEN_ACL } from '../../../../clients/zookeeper/multi-operations.ts';
-import { checkSequentialPath } from '../../../../clients/zookeeper/path.ts';
-import { parentOf } from '../../../../clients/zookeeper/retry.ts';
-import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
+import { OPEN_ACL } from '../../../../clients/zookeeper/core/multi-operations.ts';
+import { checkSequentialPath } from '../../../../clients/zookeeper/core/path.ts';
+import { parentOf } from '../../../../clients/zookeeper/core/retry.ts';
+import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/core/zookeeper-error.ts';
 import type { ACL, Stat } from '../../../../wire/zookeeper/data.ts';
 import type { Taken } from '../../../api/call.ts';
 import type { znodeCalls } from '../../../api/znodes.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 import type { Tree } from './nodes.ts';
 import { walk } from './walk.ts';
 

@@ -1,7 +1,7 @@
-import { mapInLanes } from '../../../../base/lanes.ts';
+import { mapInLanes } from '../../../../base/concurrency-limiter.ts';
 import { shortened } from '../../../../base/shortened.ts';
+import { childOf } from '../../../../clients/zookeeper/core/retry.ts';
 import { standingsAmong } from '../../../../clients/zookeeper/recipes/standings.ts';
-import { childOf } from '../../../../clients/zookeeper/retry.ts';
 import type { Contender, Contest } from '../../../api/znodes.ts';
 import { isSecret, orMissing, shownStat, type Tree } from './nodes.ts';
 

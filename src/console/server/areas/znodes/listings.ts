@@ -1,11 +1,11 @@
 import type { ByteReader } from '../../../../base/byte-reader.ts';
-import type { ZooKeeperOperations } from '../../../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
+import type { ZooKeeperOperations } from '../../../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/core/zookeeper-error.ts';
 import type { Env } from '../../../../env/env.ts';
 import type { Timer } from '../../../../env/timers.ts';
 import { Stat } from '../../../../wire/zookeeper/data.ts';
 import type { FromListing } from '../../../api/znodes.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 import { LARGE, Names } from './names.ts';
 import { stampOf } from './nodes.ts';
 

@@ -1,12 +1,12 @@
 import { pause } from '../../../../base/pause.ts';
 import { unlessAborted } from '../../../../base/unless-aborted.ts';
-import { checkPath } from '../../../../clients/zookeeper/path.ts';
+import { checkPath } from '../../../../clients/zookeeper/core/path.ts';
+import type { ZooKeeperClient } from '../../../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/core/zookeeper-error.ts';
 import { watchOnce } from '../../../../clients/zookeeper/recipes/contender.ts';
-import type { ZooKeeperClient } from '../../../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
 import type { Given } from '../../../api/call.ts';
 import type { ZnodeMark, znodeCalls } from '../../../api/znodes.ts';
-import type { AreaParts } from '../../handlers.ts';
+import type { AreaParts } from '../../common/handlers.ts';
 import { orMissing, stampOf } from './nodes.ts';
 import { SharedWatches } from './shared-watches.ts';
 

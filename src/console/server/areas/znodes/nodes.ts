@@ -1,7 +1,7 @@
 import { hex } from '../../../../base/hex.ts';
-import type { ZooKeeperOperations } from '../../../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
-import { holdsSecrets } from '../../../../kafka/zk/node-acls.ts';
+import type { ZooKeeperOperations } from '../../../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../../../clients/zookeeper/core/zookeeper-error.ts';
+import { holdsSecrets } from '../../../../kafka/zk/znodes/node-acls.ts';
 import type { ACL, Stat } from '../../../../wire/zookeeper/data.ts';
 import type { ZnodeAclEntry, ZnodeStat } from '../../../api/znodes.ts';
 

@@ -1,7 +1,7 @@
 import { MalformedError } from '../../../../base/malformed-error.ts';
-import { secureRootPaths } from '../../../../kafka/zk/node-acls.ts';
 import { clusterIdPath, decodeClusterId } from '../../../../kafka/zk/znodes/cluster-id.ts';
 import { consumersPath } from '../../../../kafka/zk/znodes/consumer-offset.ts';
+import { secureRootPaths } from '../../../../kafka/zk/znodes/node-acls.ts';
 import { MOST_DATA_BYTES, type Znode } from '../../../api/znodes.ts';
 import { isSecret, orMissing, shownAcl, shownStat, splitsOf, stampOf, type Tree } from './nodes.ts';
 

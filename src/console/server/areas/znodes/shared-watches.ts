@@ -1,6 +1,6 @@
 import { getOrPut } from '../../../../base/get-or-put.ts';
-import type { ZooKeeperClient } from '../../../../clients/zookeeper/zookeeper-client.ts';
-import { endsSession } from '../../../../clients/zookeeper/zookeeper-error.ts';
+import type { ZooKeeperClient } from '../../../../clients/zookeeper/core/zookeeper-client.ts';
+import { endsSession } from '../../../../clients/zookeeper/core/zookeeper-error.ts';
 
 type Listener = (path: string) => void;
 

@@ -1,4 +1,4 @@
-import { childOf } from '../../../../clients/zookeeper/retry.ts';
+import { childOf } from '../../../../clients/zookeeper/core/retry.ts';
 import type { Stat } from '../../../../wire/zookeeper/data.ts';
 import { MOST_CHILDREN } from './listings.ts';
 import { sorted } from './names.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../../../../src/clients/kafka/producer/producer.ts';
 import { administer } from './admin-world.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import { administer } from './admin-world.ts';
 
 const TOPIC = { type: 'TOPIC', name: 'orders' } as const;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Cluster } from '../../../../../src/clients/kafka/cluster/cluster.ts';
-import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import type { BrokerSimulation } from '../../../../support/kafka/broker-simulation.ts';
 import { joinClassicGroup } from '../../../../support/kafka/group-members.ts';
 import { administer } from './admin-world.ts';

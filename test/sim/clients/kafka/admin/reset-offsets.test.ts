@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { pause } from '../../../../../src/base/pause.ts';
 import { resetOffsets } from '../../../../../src/cli/kafka/reset-offsets.ts';
 import { kafkaConsumerGroupsOptions as specs } from '../../../../../src/cli/options/kafka-consumer-groups.ts';
-import { parseToolArgs } from '../../../../../src/cli/tool.ts';
+import { parseToolArgs } from '../../../../../src/cli/tool/tool.ts';
 import { Admin } from '../../../../../src/clients/kafka/admin/admin.ts';
 import { Consumer } from '../../../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../../../src/clients/kafka/producer/producer.ts';

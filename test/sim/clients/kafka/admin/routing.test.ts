@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Admin } from '../../../../../src/clients/kafka/admin/admin.ts';
-import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import { ErrorCode } from '../../../../../src/wire/kafka/errors.ts';
 import {
   CreateTopicsRequest,

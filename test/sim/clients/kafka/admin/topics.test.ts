@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import { administer } from './admin-world.ts';
 
 const isCode = (code: KafkaError['code']) => (error: unknown) => isKafkaError(error, code);

@@ -1,6 +1,6 @@
 import { getOrPut } from '../../../../../src/base/get-or-put.ts';
 import type { TopicPartition } from '../../../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import type { ModelRecord, PartitionLog, StoredOffset } from '../../log-model.ts';
 import type { World } from '../../world.ts';
 import type { GroupShape } from './options.ts';

@@ -1,5 +1,5 @@
 import type { TopicPartition } from '../../../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { ApiKey } from '../../../../../src/wire/kafka/apis.ts';
 import type { ListOffsetsResponse } from '../../../../../src/wire/kafka/messages/02-list-offsets.ts';

@@ -1,4 +1,4 @@
-import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import type {
   BatchOptions,
   DeadLetters,

@@ -1,7 +1,7 @@
 import type { TopicPartition } from '../../../../../src/clients/kafka/cluster/cluster-metadata.ts';
 import { Consumer } from '../../../../../src/clients/kafka/consumer/consumer.ts';
-import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
-import { SubscriptionPattern } from '../../../../../src/clients/kafka/consumer/subscription-pattern.ts';
+import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/state/consumer-record.ts';
+import { SubscriptionPattern } from '../../../../../src/clients/kafka/consumer/state/subscription-pattern.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import type { ClientProcess } from '../../client-process.ts';
 import type { ModelRecord, PartitionLog } from '../../log-model.ts';

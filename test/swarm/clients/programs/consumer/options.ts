@@ -1,4 +1,4 @@
-import type { ConsumerOptions } from '../../../../../src/clients/kafka/consumer/consumer-options.ts';
+import type { ConsumerOptions } from '../../../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { CallbackError, type ClientProcess } from '../../client-process.ts';
 import { inRange, pick, weighted } from '../../draw.ts';

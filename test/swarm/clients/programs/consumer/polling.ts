@@ -1,5 +1,5 @@
-import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
-import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
+import { isKafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
+import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { CallbackError } from '../../client-process.ts';
 import { inRange, pick } from '../../draw.ts';

@@ -1,6 +1,6 @@
 import { getOrPut } from '../../../../../src/base/get-or-put.ts';
 import type { TopicPartition } from '../../../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import type { IsolationLevel } from '../../../../../src/clients/kafka/consumer/consumer-options.ts';
+import type { IsolationLevel } from '../../../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { ApiKey } from '../../../../../src/wire/kafka/apis.ts';
 import type {
   ListOffsetsRequest,

@@ -1,5 +1,4 @@
 import type { TopicPartition } from '../../../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import { KafkaJSError } from '../../../../../src/clients/kafkajs/errors.ts';
 import { CompatKafka } from '../../../../../src/clients/kafkajs/kafka.ts';
 import type { KafkaConfig, KafkaMessage } from '../../../../../src/clients/kafkajs/types/common.ts';
 import type {
@@ -9,6 +8,7 @@ import type {
   EachBatchPayload,
   EachMessagePayload,
 } from '../../../../../src/clients/kafkajs/types/consumer.ts';
+import { KafkaJSError } from '../../../../../src/clients/kafkajs/types/errors.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { ApiKey } from '../../../../../src/wire/kafka/apis.ts';
 import { CallbackError, type ClientProcess } from '../../client-process.ts';

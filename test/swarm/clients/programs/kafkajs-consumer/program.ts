@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../../../src/base/get-or-put.ts';
 import type { TopicPartition } from '../../../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import { cooperativeSticky } from '../../../../../src/clients/kafkajs/cooperative-assigner.ts';
-import { roundRobin } from '../../../../../src/clients/kafkajs/round-robin-assigner.ts';
+import { cooperativeSticky } from '../../../../../src/clients/kafkajs/common/cooperative-assigner.ts';
+import { roundRobin } from '../../../../../src/clients/kafkajs/common/round-robin-assigner.ts';
 import type { PartitionAssigner } from '../../../../../src/clients/kafkajs/types/consumer.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import type { Call } from '../../call.ts';

@@ -1,5 +1,5 @@
+import { partitionerWith } from '../../../../../src/clients/kafkajs/common/partitioners.ts';
 import { CompatKafka } from '../../../../../src/clients/kafkajs/kafka.ts';
-import { partitionerWith } from '../../../../../src/clients/kafkajs/partitioners.ts';
 import type { Admin } from '../../../../../src/clients/kafkajs/types/admin.ts';
 import type { KafkaConfig } from '../../../../../src/clients/kafkajs/types/common.ts';
 import type {

@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../../../src/base/get-or-put.ts';
-import { KafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
-import type { RecordMetadata } from '../../../../../src/clients/kafka/producer/prepared-record.ts';
+import { KafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../../../../src/clients/kafka/producer/producer.ts';
+import type { RecordMetadata } from '../../../../../src/clients/kafka/producer/state/prepared-record.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { ApiKey } from '../../../../../src/wire/kafka/apis.ts';
 import type { ProduceRequest } from '../../../../../src/wire/kafka/messages/00-produce.ts';

@@ -1,5 +1,5 @@
 import { getOrPut } from '../../../../../src/base/get-or-put.ts';
-import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import { AcknowledgeCode } from '../../../../../src/clients/kafka/share/acknowledge-type.ts';
 import { forEachRun } from '../../../../../src/kafka/share/acknowledgements.ts';
 import { ApiKey } from '../../../../../src/wire/kafka/apis.ts';

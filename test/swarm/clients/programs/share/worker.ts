@@ -1,11 +1,11 @@
-import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
-import { deadLetters } from '../../../../../src/clients/kafka/handlers/dead-letters.ts';
+import { isKafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
+import type { ConsumerRecord } from '../../../../../src/clients/kafka/consumer/state/consumer-record.ts';
+import { deadLetters } from '../../../../../src/clients/kafka/dead-letters.ts';
 import type {
   HandlerContext,
   ShareErrorAction,
   ShareRunOptions,
 } from '../../../../../src/clients/kafka/handlers/handler-types.ts';
-import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
 import type { AcknowledgeType } from '../../../../../src/clients/kafka/share/acknowledge-type.ts';
 import { ShareConsumer } from '../../../../../src/clients/kafka/share/share-consumer.ts';
 import type { ShareConsumerOptions } from '../../../../../src/clients/kafka/share/share-options.ts';

@@ -1,8 +1,8 @@
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { type Simulation, SimulationError } from '../../../../../src/env/sim/simulation.ts';
 import { isDeath, type SupervisedServer } from '../../../../../src/env/sim/supervised-server.ts';
-import { type TopicPartition, topicPartitionKey } from '../../../../../src/kafka/log/topic-partition.ts';
 import { settledEpochsPath } from '../../../../../src/kafka/zk/znodes/settled-epochs.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../../../src/wire/kafka/topic-partition.ts';
 import type { OvertakingProducer } from '../../overtaking-producer.ts';
 import { STREAMING_HOST } from '../../streaming-producer.ts';
 import type { AdminRequests } from '../admin-requests.ts';

@@ -10,7 +10,7 @@ import { parseConsumerConfig } from '../../../../../src/clients/kafka/config/con
 import { consumerDefs } from '../../../../../src/clients/kafka/config/consumer-defs.ts';
 import { parseProducerConfig } from '../../../../../src/clients/kafka/config/producer-config.ts';
 import { producerDefs } from '../../../../../src/clients/kafka/config/producer-defs.ts';
-import { consumerSettings } from '../../../../../src/clients/kafka/consumer/consumer-options.ts';
+import { consumerSettings } from '../../../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { producerSettings } from '../../../../../src/clients/kafka/producer/producer-options.ts';
 
 const bootstrap = { 'bootstrap.servers': 'a:9092' };

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type {
-  ConsumerRecord,
-  UnparsablePolicy,
-} from '../../../../../src/clients/kafka/consumer/consumer-record.ts';
+import { isKafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
+import { type Deserializer, stringSerde } from '../../../../../src/clients/kafka/common/serde.ts';
 import type { AbortedTransaction } from '../../../../../src/clients/kafka/consumer/fetch/aborted-transactions.ts';
 import { recordMaker } from '../../../../../src/clients/kafka/consumer/fetch/make-record.ts';
 import { RecordDecoder } from '../../../../../src/clients/kafka/consumer/fetch/record-decoder.ts';
-import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
-import { type Deserializer, stringSerde } from '../../../../../src/clients/kafka/serde.ts';
+import type {
+  ConsumerRecord,
+  UnparsablePolicy,
+} from '../../../../../src/clients/kafka/consumer/state/consumer-record.ts';
 import { type BatchOptions, buildBatch } from '../../../../../src/wire/kafka/records/builder.ts';
 import { buildEndTransactionMarker } from '../../../../../src/wire/kafka/records/control.ts';
 import { buildLegacySet } from '../../../../support/kafka/legacy-set.ts';

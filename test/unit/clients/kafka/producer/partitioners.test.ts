@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { TopicInfo } from '../../../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
-import { PartitionQueue } from '../../../../../src/clients/kafka/producer/partition-queue.ts';
+import { isKafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import {
   availablePartitions,
   createPartitioner,
@@ -10,8 +9,9 @@ import {
   type PartitionerName,
   partitionOfKey,
 } from '../../../../../src/clients/kafka/producer/partitioners.ts';
-import { PreparedRecord } from '../../../../../src/clients/kafka/producer/prepared-record.ts';
-import { ProducerBatch } from '../../../../../src/clients/kafka/producer/producer-batch.ts';
+import { PartitionQueue } from '../../../../../src/clients/kafka/producer/state/partition-queue.ts';
+import { PreparedRecord } from '../../../../../src/clients/kafka/producer/state/prepared-record.ts';
+import { ProducerBatch } from '../../../../../src/clients/kafka/producer/state/producer-batch.ts';
 import { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 
 const NOBODY = { acknowledged: () => undefined, failed: () => undefined };

@@ -5,8 +5,8 @@ import {
   type HeaderValue,
   PreparedRecord,
   type RecordMetadata,
-} from '../../../../../src/clients/kafka/producer/prepared-record.ts';
-import { ProducerBatch } from '../../../../../src/clients/kafka/producer/producer-batch.ts';
+} from '../../../../../src/clients/kafka/producer/state/prepared-record.ts';
+import { ProducerBatch } from '../../../../../src/clients/kafka/producer/state/producer-batch.ts';
 import { batchesIn } from '../../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../../src/wire/kafka/records/builder.ts';
 import { readAll } from '../../../../../src/wire/kafka/records/records.ts';

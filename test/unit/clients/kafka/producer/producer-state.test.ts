@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BrokerError } from '../../../../../src/clients/kafka/kafka-error.ts';
-import { PartitionQueue } from '../../../../../src/clients/kafka/producer/partition-queue.ts';
-import { PreparedRecord } from '../../../../../src/clients/kafka/producer/prepared-record.ts';
-import { ProducerBatch } from '../../../../../src/clients/kafka/producer/producer-batch.ts';
-import { ProducerState } from '../../../../../src/clients/kafka/producer/producer-state.ts';
+import { BrokerError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
+import { PartitionQueue } from '../../../../../src/clients/kafka/producer/state/partition-queue.ts';
+import { PreparedRecord } from '../../../../../src/clients/kafka/producer/state/prepared-record.ts';
+import { ProducerBatch } from '../../../../../src/clients/kafka/producer/state/producer-batch.ts';
+import { ProducerState } from '../../../../../src/clients/kafka/producer/state/producer-state.ts';
 import { ErrorCode } from '../../../../../src/wire/kafka/errors.ts';
 
 const NOBODY = { acknowledged: () => undefined, failed: () => undefined };

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BrokerError, isKafkaError, KafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
-import { PartitionQueue } from '../../../../../src/clients/kafka/producer/partition-queue.ts';
+import {
+  BrokerError,
+  isKafkaError,
+  KafkaError,
+} from '../../../../../src/clients/kafka/common/kafka-error.ts';
+import { PartitionQueue } from '../../../../../src/clients/kafka/producer/state/partition-queue.ts';
 import {
   TransactionState,
   transactionVerdict,
-} from '../../../../../src/clients/kafka/producer/transaction-state.ts';
+} from '../../../../../src/clients/kafka/producer/state/transaction-state.ts';
 import { ErrorCode, errorOf } from '../../../../../src/wire/kafka/errors.ts';
 
 const partition = new PartitionQueue('t', 0);

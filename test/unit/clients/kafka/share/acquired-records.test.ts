@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { KafkaError } from '../../../../../src/clients/kafka/kafka-error.ts';
-import { stringSerde } from '../../../../../src/clients/kafka/serde.ts';
+import { KafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
+import { stringSerde } from '../../../../../src/clients/kafka/common/serde.ts';
 import { readAcquired } from '../../../../../src/clients/kafka/share/acquired-records.ts';
 import { buildBatch } from '../../../../../src/wire/kafka/records/builder.ts';
 

@@ -4,7 +4,7 @@ import {
   type CleanerConfig,
   DEFAULT_CLEANER_CONFIG,
 } from '../../../../../src/kafka/log/cleaner/cleaner-config.ts';
-import type { LogConfig } from '../../../../../src/kafka/log/log-config.ts';
+import type { LogConfig } from '../../../../../src/kafka/log/common/log-config.ts';
 import { readBatch } from '../../../../../src/wire/kafka/records/records.ts';
 import {
   appendKeyed,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { LeaderEpochCache } from '../../../../../src/kafka/log/leader-epoch-cache.ts';
+import { LeaderEpochCache } from '../../../../../src/kafka/log/local/leader-epoch-cache.ts';
 import { truncationFor } from '../../../../../src/kafka/replica/fetcher/truncation.ts';
 
 /** A log with these starts of epochs and this end. */

@@ -7,8 +7,8 @@ import {
   checkTopicConfigs,
   replaceBrokerConfigs,
   replaceTopicConfigs,
-} from '../../../../../src/kafka/server/config/alter-configs.ts';
-import { loadBrokerConfig } from '../../../../../src/kafka/server/config/broker-config.ts';
+} from '../../../../../src/kafka/config/alter-configs.ts';
+import { loadBrokerConfig } from '../../../../../src/kafka/config/broker-config.ts';
 import { ErrorCode } from '../../../../../src/wire/kafka/errors.ts';
 
 const { config } = loadBrokerConfig([

@@ -7,8 +7,8 @@ import {
   loadBrokerConfig,
   readServerProperties,
   withDynamicConfig,
-} from '../../../../../src/kafka/server/config/broker-config.ts';
-import { describeBroker } from '../../../../../src/kafka/server/config/describe-configs.ts';
+} from '../../../../../src/kafka/config/broker-config.ts';
+import { describeBroker } from '../../../../../src/kafka/config/describe-configs.ts';
 
 function load(text: string) {
   return loadBrokerConfig(

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { replaceGroupConfigs } from '../../../../../src/kafka/server/config/alter-configs.ts';
-import { loadBrokerConfig } from '../../../../../src/kafka/server/config/broker-config.ts';
-import { describeGroup } from '../../../../../src/kafka/server/config/describe-configs.ts';
-import { groupSettings } from '../../../../../src/kafka/server/config/group-config.ts';
+import { replaceGroupConfigs } from '../../../../../src/kafka/config/alter-configs.ts';
+import { loadBrokerConfig } from '../../../../../src/kafka/config/broker-config.ts';
+import { describeGroup } from '../../../../../src/kafka/config/describe-configs.ts';
+import { groupSettings } from '../../../../../src/kafka/config/group-config.ts';
 import { ErrorCode } from '../../../../../src/wire/kafka/errors.ts';
 
 type Texts = Readonly<Record<string, string>>;

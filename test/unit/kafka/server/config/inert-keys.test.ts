@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type ConfigDef, camelCase } from '../../../../../src/base/config-keys/config-def.ts';
 import { KAFKA_TLS_KEYS } from '../../../../../src/clients/zookeeper/security-properties.ts';
-import { brokerDefs } from '../../../../../src/kafka/server/config/broker-defs/index.ts';
-import { groupBounds } from '../../../../../src/kafka/server/config/group-rules.ts';
-import { topicDefs } from '../../../../../src/kafka/server/config/topic-defs.ts';
+import { brokerDefs } from '../../../../../src/kafka/config/broker-defs/index.ts';
+import { groupBounds } from '../../../../../src/kafka/config/group-rules.ts';
+import { topicDefs } from '../../../../../src/kafka/config/topic-defs.ts';
 
 const root = new URL('../../../../../../', import.meta.url);
 

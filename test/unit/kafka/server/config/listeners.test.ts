@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
 import { describe, test } from 'node:test';
 import { ConfigError } from '../../../../../src/base/config-keys/config-error.ts';
-import { type ListenerSettings, resolveListeners } from '../../../../../src/kafka/server/config/listeners.ts';
+import { type ListenerSettings, resolveListeners } from '../../../../../src/kafka/config/listeners.ts';
 
 const defaults: ListenerSettings = {
   listeners: 'PLAINTEXT://:9092',

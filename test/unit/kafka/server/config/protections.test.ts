@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { loadBrokerConfig } from '../../../../../src/kafka/server/config/broker-config.ts';
+import { loadBrokerConfig } from '../../../../../src/kafka/config/broker-config.ts';
 
 function load(key: string, value: string) {
   const properties = { 'zookeeper.connect': 'zk:2181', [key]: value };

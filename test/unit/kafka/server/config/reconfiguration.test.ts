@@ -5,9 +5,9 @@ import {
   type BrokerConfig,
   loadBrokerConfig,
   withDynamicConfig,
-} from '../../../../../src/kafka/server/config/broker-config.ts';
-import { connectionLimits } from '../../../../../src/kafka/server/config/connection-limits.ts';
-import { checkReconfiguration } from '../../../../../src/kafka/server/config/reconfiguration.ts';
+} from '../../../../../src/kafka/config/broker-config.ts';
+import { connectionLimits } from '../../../../../src/kafka/config/connection-limits.ts';
+import { checkReconfiguration } from '../../../../../src/kafka/config/reconfiguration.ts';
 
 type Settings = Readonly<Record<string, string>>;
 

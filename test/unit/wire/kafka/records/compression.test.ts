@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import * as snappy from 'snappy';
-import { COMPRESSION_NAMES } from '../../../../../src/wire/kafka/records/batch.ts';
-import { compress, decompress } from '../../../../../src/wire/kafka/records/compression.ts';
 import {
   DecompressionError,
   DecompressionLimitError,
-} from '../../../../../src/wire/kafka/records/decompression-errors.ts';
+} from '../../../../../src/wire/kafka/compression/errors.ts';
+import { COMPRESSION_NAMES } from '../../../../../src/wire/kafka/records/batch.ts';
+import { compress, decompress } from '../../../../../src/wire/kafka/records/compression.ts';
 
 const text = Buffer.from('streams of records, '.repeat(12_000));
 

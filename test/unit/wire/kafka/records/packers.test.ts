@@ -3,16 +3,16 @@ import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { atOnce } from '../../../../../src/base/steps.ts';
 import { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
-import { compress, decompress } from '../../../../../src/wire/kafka/records/compression.ts';
-import { compressInSteps } from '../../../../../src/wire/kafka/records/compression-steps.ts';
-import { packerOf } from '../../../../../src/wire/kafka/records/packers.ts';
 import {
   BlockType,
   blockHeader,
   frameHeader,
   measureFrame,
-} from '../../../../../src/wire/kafka/records/zstd-frame.ts';
-import { splicedBlocks } from '../../../../../src/wire/kafka/records/zstd-splice.ts';
+} from '../../../../../src/wire/kafka/compression/zstd-frame.ts';
+import { splicedBlocks } from '../../../../../src/wire/kafka/compression/zstd-splice.ts';
+import { compress, decompress } from '../../../../../src/wire/kafka/records/compression.ts';
+import { compressInSteps } from '../../../../../src/wire/kafka/records/compression-steps.ts';
+import { packerOf } from '../../../../../src/wire/kafka/records/packers.ts';
 
 const noise = createHash('shake256', { outputLength: 300_000 }).digest();
 

@@ -5,6 +5,11 @@ import fc from 'fast-check';
 import { ByteWriter } from '../../../../../src/base/byte-writer.ts';
 import { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import {
+  DecompressionError,
+  DecompressionLimitError,
+} from '../../../../../src/wire/kafka/compression/errors.ts';
+import { isStoredLz4 } from '../../../../../src/wire/kafka/compression/lz4-frame.ts';
+import {
   BATCH_OVERHEAD,
   BatchField,
   batchAt,
@@ -18,12 +23,7 @@ import {
   decompress,
   decompressInPieces,
 } from '../../../../../src/wire/kafka/records/compression.ts';
-import {
-  DecompressionError,
-  DecompressionLimitError,
-} from '../../../../../src/wire/kafka/records/decompression-errors.ts';
 import { InvalidRecordError } from '../../../../../src/wire/kafka/records/errors.ts';
-import { isStoredLz4 } from '../../../../../src/wire/kafka/records/lz4-frame.ts';
 import { writeRecord } from '../../../../../src/wire/kafka/records/record.ts';
 import { RecordScanner, type ScannedRecord } from '../../../../../src/wire/kafka/records/record-scanner.ts';
 import { RecordWalk } from '../../../../../src/wire/kafka/records/record-walk.ts';

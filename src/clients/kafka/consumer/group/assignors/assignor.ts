@@ -1,5 +1,5 @@
 import type { TopicPartition } from '../../../cluster/cluster-metadata.ts';
-import { KafkaError } from '../../../kafka-error.ts';
+import { KafkaError } from '../../../common/kafka-error.ts';
 
 /**
  * How members give partitions up. `eager`: all before each rebalance. `cooperative`: only those that go to others, and

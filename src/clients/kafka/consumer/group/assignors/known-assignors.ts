@@ -1,4 +1,4 @@
-import { KafkaError } from '../../../kafka-error.ts';
+import { KafkaError } from '../../../common/kafka-error.ts';
 import type { Assignor } from './assignor.ts';
 import { rangeAssignor } from './range.ts';
 import { roundRobinAssignor } from './round-robin.ts';

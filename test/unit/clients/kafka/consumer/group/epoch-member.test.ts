@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { KafkaError } from '../../../../../../src/clients/kafka/common/kafka-error.ts';
 import {
   type EpochAnswer,
   EpochMember,
 } from '../../../../../../src/clients/kafka/consumer/group/epoch-member.ts';
-import { KafkaError } from '../../../../../../src/clients/kafka/kafka-error.ts';
 
 const TOPIC = 'AAAAAAAAAAAAAAAAAAAAAQ';
 const OPTIONS = {

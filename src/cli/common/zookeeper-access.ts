@@ -1,0 +1,50 @@
+/** How every command learns to secure its way to ZooKeeper. */
+
+import {
+  KAFKA_TLS_KEYS,
+  type LoadedSecurity,
+  loadZooKeeperSecurity,
+} from '../../clients/zookeeper/security-properties.ts';
+import type { Env } from '../../env/env.ts';
+import { parseSettingsFile } from '../../security/stray-settings.ts';
+import { CliError } from './failure.ts';
+import { type Environment, javaProperties, type Script } from './java-flags.ts';
+import { providedSettings } from './provided-settings.ts';
+
+export interface PropertySources {
+  /** The script whose `-D` flags apply. */
+  readonly script?: Script;
+  readonly environment?: Environment;
+  /** Any properties of the client, as `zkCli.sh -client-configuration` takes them. */
+  readonly file?: string | undefined;
+  /** `--zk-tls-config-file`, of which only Kafka's settings of TLS count: it may be a server.properties. */
+  readonly tlsFile?: string | undefined;
+}
+
+/** Files win over flags. */
+export function zooKeeperProperties(env: Env, sources: PropertySources): Map<string, string> {
+  const { script, environment, file, tlsFile } = sources;
+  return new Map([
+    ...(script === undefined ? [] : javaProperties(env.disk, script, environment)),
+    ...propertiesIn(env, file),
+    ...providedSettings(propertiesIn(env, tlsFile), (key) => Object.hasOwn(KAFKA_TLS_KEYS, key)),
+  ]);
+}
+
+/** For Kafka's commands. */
+export function securityOfTool(env: Env, tlsFile?: string): Promise<LoadedSecurity> {
+  return loadZooKeeperSecurity(env, zooKeeperProperties(env, { script: 'kafka-run-class', tlsFile }));
+}
+
+/** For the verbs of `streamkeeper`; `file` is their `--zookeeper-config`. */
+export function securityOfVerb(env: Env, file: string | undefined): Promise<LoadedSecurity> {
+  return loadZooKeeperSecurity(env, zooKeeperProperties(env, { script: 'streamkeeper', file }));
+}
+
+function propertiesIn({ disk }: Env, path: string | undefined): [string, string][] {
+  if (path === undefined) return [];
+  if (disk.stat(path)?.kind !== 'file') {
+    throw new CliError(`${path}: no such file: name a file of client properties`);
+  }
+  return parseSettingsFile(disk.readFile(path), path).map(({ key, value }) => [key, value.trim()]);
+}

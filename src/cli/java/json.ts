@@ -1,0 +1,51 @@
+import { JsonLimitError, parseJson as parseLimited } from '../../base/json.ts';
+import { shortened } from '../../base/shortened.ts';
+import { JavaError } from './java-error.ts';
+import { jsonMistake } from './json-mistake.ts';
+
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+const MAPPING = 'com.fasterxml.jackson.databind.JsonMappingException';
+
+/** JSON of a file. Throws what `refused` makes of the place and kind of the mistake where it is none. */
+export function parseJson(text: string, refused: (mistake: string) => JavaError): unknown {
+  try {
+    return parseLimited(text);
+  } catch (error) {
+    throw refused(error instanceof JsonLimitError ? error.message : jsonMistake(text));
+  }
+}
+
+/** A value for an error message: its beginning, because it may be of any size. */
+function shown(value: unknown): string {
+  return shortened(JSON.stringify(value));
+}
+
+export function asObject(value: unknown): JsonObject {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as JsonObject;
+  throw new JavaError(MAPPING, `Expected JSON object, received ${shown(value)}`);
+}
+
+export function asArray(value: unknown): readonly unknown[] {
+  if (Array.isArray(value)) return value as readonly unknown[];
+  throw new JavaError(MAPPING, `Expected JSON array, received ${shown(value)}`);
+}
+
+/** A field of an object that must be there. */
+export function field(object: JsonObject, name: string): unknown {
+  if (Object.hasOwn(object, name)) return object[name];
+  throw new JavaError(MAPPING, `No such field exists: \`${name}\``);
+}
+
+export function textField(object: JsonObject, name: string): string {
+  const value = field(object, name);
+  if (typeof value === 'string') return value;
+  throw new JavaError(MAPPING, `Expected \`String\` value, received ${shown(value)}`);
+}
+
+/** `Integer` or `Long`. */
+export function integerField(object: JsonObject, name: string, type: 'Integer' | 'Long' = 'Integer'): number {
+  const value = field(object, name);
+  if (typeof value === 'number' && Number.isInteger(value)) return value;
+  throw new JavaError(MAPPING, `Expected \`${type}\` value, received ${shown(value)}`);
+}

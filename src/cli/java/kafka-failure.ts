@@ -1,0 +1,92 @@
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import {
+  BrokerError,
+  BufferFullError,
+  type ClientErrorCode,
+  KafkaError,
+} from '../../clients/kafka/common/kafka-error.ts';
+import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
+import { UnsupportedApiError } from '../../clients/kafka/network/network-error.ts';
+import { brokerErrors } from './broker-errors.ts';
+import { JavaError } from './java-error.ts';
+
+const COMMON = 'org.apache.kafka.common';
+const ERRORS = `${COMMON}.errors`;
+
+/** Exceptions for what fails on this side: people search for them by name. */
+const CLIENT_ERRORS: Readonly<Record<ClientErrorCode, string>> = {
+  CLOSED: `${COMMON}.KafkaException`,
+  DISCONNECTED: `${ERRORS}.DisconnectException`,
+  INVALID_ARGUMENT: `${ERRORS}.InvalidRequestException`,
+  INVALID_STATE: 'java.lang.IllegalStateException',
+  MALFORMED: `${COMMON}.protocol.types.SchemaException`,
+  SERIALIZATION: `${ERRORS}.SerializationException`,
+  SSL_AUTHENTICATION_FAILED: `${ERRORS}.SslAuthenticationException`,
+  TIMED_OUT: `${ERRORS}.TimeoutException`,
+  TRANSACTION_ABORTED: `${ERRORS}.TransactionAbortedException`,
+  UNREACHABLE: `${ERRORS}.TimeoutException`,
+  UNSUPPORTED: `${ERRORS}.UnsupportedVersionException`,
+};
+
+/** The class of an error that no broker told. Some have the name of one that brokers tell, too. */
+function clientErrorClass(error: KafkaError): string {
+  if (error instanceof BufferFullError) return 'org.apache.kafka.clients.producer.BufferExhaustedException';
+  const own = Object.entries(CLIENT_ERRORS).find(([code]) => code === error.code)?.[1];
+  return own ?? `${ERRORS}.${brokerErrors[error.code]?.[0] ?? 'ApiException'}`;
+}
+
+/** Errors of the clients and of configurations as the exceptions that Apache's tools would meet; others as they are. */
+export function asJavaError(error: unknown): unknown {
+  if (error instanceof BrokerError) {
+    const [javaClass, text] = brokerErrors[error.code] ?? ['ApiException', error.message];
+    return new JavaError(`${ERRORS}.${javaClass}`, error.brokerMessage ?? text);
+  }
+  if (error instanceof AuthenticationError) return authenticationException(error);
+  if (error instanceof UnsupportedApiError) {
+    return new JavaError(`${ERRORS}.UnsupportedVersionException`, unsupportedText(error));
+  }
+  if (error instanceof KafkaError) {
+    return new JavaError(clientErrorClass(error), error.message);
+  }
+  if (error instanceof ConfigError) {
+    return new JavaError('org.apache.kafka.common.config.ConfigException', error.message);
+  }
+  return error;
+}
+
+/** As {@link asJavaError}, for producers and consumers: Java's name the topic or group that they may not use. */
+export function asRecordsError(error: unknown): unknown {
+  const known = asJavaError(error);
+  if (!(error instanceof BrokerError && known instanceof JavaError)) return known;
+  const { code, subject } = error;
+  const topic = /^topic (\S+)$/.exec(subject) ?? /(\S+)-\d+(?: at offset \d+)?$/.exec(subject);
+  const group = /group (?:coordinator of )?(.+)$/.exec(subject);
+  if (code === 'TOPIC_AUTHORIZATION_FAILED' && topic !== null)
+    return new JavaError(known.javaClass, `Not authorized to access topics: [${topic[1]}]`);
+  if (code === 'GROUP_AUTHORIZATION_FAILED' && group !== null)
+    return new JavaError(known.javaClass, `Not authorized to access group: ${group[1]}`);
+  return known;
+}
+
+function authenticationException(error: AuthenticationError): JavaError {
+  if (error.code !== 'SSL_AUTHENTICATION_FAILED') return new JavaError(clientErrorClass(error), error.reason);
+  const why = error.cause instanceof Error ? error.cause.message : error.reason;
+  const cause = new JavaError('javax.net.ssl.SSLHandshakeException', why);
+  return new JavaError(clientErrorClass(error), 'SSL handshake failed', { cause });
+}
+
+/** As Java's `NodeApiVersions` says it: `The node does not support DESCRIBE_ACLS`. */
+function unsupportedText({ api, wanted, served }: UnsupportedApiError): string {
+  const name = api.replace(/(?<=[a-z])(?=[A-Z])/g, '_').toUpperCase();
+  const text = `The node does not support ${name}`;
+  if (wanted === undefined || served === undefined) return text;
+  const range = ({ min, max }: { readonly min: number; readonly max: number }) => `[${min},${max}]`;
+  return `${text} with version in range ${range(wanted)}. The supported range is ${range(served)}.`;
+}
+
+/** As {@link asJavaError}, wrapped as Java's futures do when nobody unwraps what they failed with. */
+export function asExecutionError(error: unknown): unknown {
+  const cause = asJavaError(error);
+  if (!(cause instanceof JavaError)) return error;
+  return new JavaError('java.util.concurrent.ExecutionException', cause.toJavaString(), { cause });
+}

@@ -1,0 +1,22 @@
+import { logLine } from '../common/log-line.ts';
+import {
+  type ReplicaVerificationOptions,
+  kafkaReplicaVerificationOptions as specs,
+} from '../options/kafka-replica-verification.ts';
+import { requireHostPorts } from '../tool/host-ports.ts';
+import { forbidBeside, messageAndTrace, parseToolArgs, requireOptions, runTool } from '../tool/tool.ts';
+
+const PURPOSE = 'Validate that all replicas for a set of topics have the same data.';
+const LOGGER = 'org.apache.kafka.tools.ReplicaVerificationTool';
+
+/** `kafka-replica-verification.sh`: compares the replicas of partitions until it is stopped. */
+await runTool(async (args) => {
+  logLine('WARN', 'This tool is deprecated and may be removed in a future major release.', LOGGER);
+  const options: ReplicaVerificationOptions = parseToolArgs(specs, PURPOSE, args);
+  requireOptions(specs, options, ['broker-list']);
+  forbidBeside(specs, options, 'topics-include', ['topic-white-list']);
+  const bootstrapServers = options.required('broker-list');
+  requireHostPorts(specs, bootstrapServers);
+  const { runVerification } = await import('../kafka/verify-replicas.ts');
+  return runVerification(options, bootstrapServers);
+}, messageAndTrace);

@@ -1,0 +1,102 @@
+import { resolve } from 'node:path';
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import type { ConfigSources } from '../../env/config-sources.ts';
+import type { Disk } from '../../env/disk.ts';
+import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
+import { environmentOf, listProcesses, type RunningProcess, terminate } from '../../env/node/processes.ts';
+import { parsePropertiesFile } from '../../storage/properties.ts';
+import { CliError, runCommand } from '../common/failure.ts';
+import { providedSettings } from '../common/provided-settings.ts';
+import { scriptOf } from '../process/script-of.ts';
+
+const usage = 'usage: kafka-server-stop.sh [--node-id=ID] [--process-role=ROLE]';
+
+interface Filter {
+  readonly nodeId: string | undefined;
+  readonly role: string | undefined;
+}
+
+function parse(args: readonly string[]): Filter {
+  let filter: Filter = { nodeId: undefined, role: undefined };
+  for (const arg of args) {
+    const [, name, value] = /^--(node-id|process-role)=(.*)$/.exec(arg) ?? [];
+    if (name === undefined || value === undefined) throw new CliError(usage);
+    filter = name === 'node-id' ? { ...filter, nodeId: value } : { ...filter, role: value };
+  }
+  if (filter.nodeId !== undefined && filter.role !== undefined) {
+    console.log(
+      'When both node-id and process-role are provided, the value for node-id will take precedence',
+    );
+  }
+  return filter;
+}
+
+/** The properties that a broker was started with, as far as its command line tells; its overrides come last. */
+function propertiesOf(disk: Disk, { command, directory }: RunningProcess): Map<string, string> {
+  const args = (scriptOf(command)?.args ?? []).filter((arg) => arg !== '-daemon');
+  const [path = '', ...rest] = args;
+  const file = resolve(directory ?? '.', path);
+  if (disk.stat(file)?.kind !== 'file') {
+    throw new CliError(
+      `cannot find ${path}, which a running broker was started with: call this in the directory it was started in`,
+    );
+  }
+  const lines = parsePropertiesFile(disk.readFile(file), file).map(({ key, value }): [string, string] => [
+    key,
+    value,
+  ]);
+  const overrides = [...rest.join(' ').matchAll(/--override[ =]([^=\s]+)=(\S*)/g)];
+  return new Map([...lines, ...overrides.map(([, key = '', value = '']): [string, string] => [key, value])]);
+}
+
+/** What the broker's config providers read: its own variables, never those of this command. */
+function sourcesOf({ pid, directory }: RunningProcess): ConfigSources {
+  return {
+    readFile: (path) => nodeConfigSources.readFile(resolve(directory ?? '.', path)),
+    variable: (name) => {
+      const environment = environmentOf(pid);
+      if (environment === undefined) throw new ConfigError('its environment cannot be read');
+      return environment.get(name);
+    },
+  };
+}
+
+/** Throws ConfigError if the setting comes from a config provider that cannot be read. */
+function matches(disk: Disk, broker: RunningProcess, { nodeId, role }: Filter): boolean {
+  if (nodeId === undefined && role === undefined) return true;
+  const properties = propertiesOf(disk, broker);
+  const idKey = properties.has('node.id') ? 'node.id' : 'broker.id';
+  const wanted = nodeId === undefined ? 'process.roles' : idKey;
+  const value = providedSettings(properties, (key) => key === wanted, sourcesOf(broker)).get(wanted);
+  return value?.trim() === (nodeId ?? role);
+}
+
+/** Ends the brokers that `kafka-server-start.sh` runs on this machine, as Apache's script does. */
+await runCommand(async () => {
+  const filter = parse(process.argv.slice(2));
+  const { disk } = createNodeEnv({ logLevel: 'silent' });
+  const brokers = listProcesses().filter(
+    ({ pid, command }) => pid !== process.pid && scriptOf(command)?.name === 'kafka-server-start',
+  );
+  if (brokers.length === 0) {
+    console.log('No kafka server to stop');
+    return 1;
+  }
+  const signal = process.env['SIGNAL'] ?? 'TERM';
+  let [hasMatch, hasUnknown] = [false, false];
+  for (const broker of brokers) {
+    try {
+      if (!matches(disk, broker, filter)) continue;
+      terminate(broker.pid, /^\d+$/.test(signal) ? Number(signal) : `SIG${signal}`);
+      hasMatch = true;
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      console.error(
+        `process ${broker.pid} is an unidentified broker (${error.message}): if you mean it, run kill ${broker.pid}`,
+      );
+      hasUnknown = true;
+    }
+  }
+  return hasUnknown && !hasMatch ? 1 : 0;
+});

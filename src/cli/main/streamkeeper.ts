@@ -1,0 +1,67 @@
+import { Command, CommanderError } from 'commander';
+import { SOFTWARE_VERSION } from '../../base/software-version.ts';
+import { allowClosedOutput } from '../../env/node/standard-output.ts';
+import { endUnprinted } from '../common/failure.ts';
+import {
+  declareAdminVerbs,
+  declareCompletion,
+  declareConsole,
+  declareDoctor,
+  declareRecordVerbs,
+  declareStart,
+  declareZooKeeperVerbs,
+} from '../verbs/declare.ts';
+import { createOutput, EXIT } from '../verbs/verb.ts';
+
+/** `streamkeeper`: one command with verbs. Alone, or with options of `start`, it starts the servers. */
+function createProgram(json: boolean): Command {
+  const program = new Command('streamkeeper')
+    .description('Apache ZooKeeper and Kafka without a JVM')
+    .version(SOFTWARE_VERSION)
+    .exitOverride()
+    // With --json, what is wrong with the command line is an object, too.
+    .configureOutput({ outputError: (text, write) => (json ? undefined : write(withHint(text))) });
+  if (!json) program.showHelpAfterError('(--help behind the verb tells what it takes)');
+  declareStart(program);
+  declareAdminVerbs(program);
+  declareRecordVerbs(program);
+  declareZooKeeperVerbs(program);
+  declareConsole(program);
+  declareDoctor(program);
+  declareCompletion(program);
+  return program;
+}
+
+/** Options that are not those of `start`. */
+const OWN_OPTIONS: ReadonlySet<string> = new Set(['--help', '-h', '--version', '-V']);
+
+function withDefaultVerb(args: readonly string[]): readonly string[] {
+  const [first] = args;
+  const isOfStart = first === undefined || (first.startsWith('-') && !OWN_OPTIONS.has(first));
+  return isOfStart ? ['start', ...args] : args;
+}
+
+/** `start` has the flags of `console` behind a prefix, which is too far for Commander's own suggestions. */
+function withHint(message: string): string {
+  return message.replace(/(unknown option '--([\w-]+).*')(?:\n\(Did you mean .*)?/, (whole, said, name) => {
+    const isMeant = (flag: string) =>
+      args[0] === 'start' ? flag.endsWith(`-${name}`) : `--${name}` === `--console${flag.slice(1)}`;
+    const options = program.commands.find((verb) => verb.name() === args[0])?.options ?? [];
+    const meant = options.flatMap(({ long, negate }) => (long && !negate && isMeant(long) ? long : []));
+    if (meant.length === 0) return whole;
+    return `${said}\n(Did you mean ${meant.length > 1 ? 'one of ' : ''}${meant.join(', ')}?)`;
+  });
+}
+
+allowClosedOutput(endUnprinted);
+const args = withDefaultVerb(process.argv.slice(2));
+const json = args.includes('--json');
+const program = createProgram(json);
+try {
+  await program.parseAsync(args, { from: 'user' });
+} catch (error) {
+  if (!(error instanceof CommanderError)) throw error;
+  const isHelp = error.exitCode === 0 || error.code === 'commander.help';
+  if (!isHelp && json) createOutput(true).error('USAGE', withHint(error.message).replace(/^error: /, ''));
+  process.exitCode = isHelp ? error.exitCode && EXIT.usage : EXIT.usage;
+}

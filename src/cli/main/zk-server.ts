@@ -1,0 +1,294 @@
+import { dirname, join, resolve } from 'node:path';
+import { systemProperties } from '../../base/system-properties.ts';
+import type { ZooKeeperSecurity } from '../../clients/zookeeper/core/security.ts';
+import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
+import type { Env } from '../../env/env.ts';
+import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { isRunning, listProcesses, startDetached, terminate } from '../../env/node/processes.ts';
+import { isSecretKey } from '../../security/secret-settings.ts';
+import { parsePropertiesFile } from '../../storage/properties.ts';
+import { SERVER_VERSION } from '../../zookeeper/server/admin/version.ts';
+import { completeConfig } from '../../zookeeper/server/config/config.ts';
+import { loadServerConfig, type ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
+import { CliError, runCommand } from '../common/failure.ts';
+import { type Environment, isOptionalFlag, javaProperties } from '../common/java-flags.ts';
+import { isSafeToSource, readEnvironment } from '../common/shell-files.ts';
+import { waitUntil } from '../common/wait-until.ts';
+import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from '../process/zookeeper-foreground.ts';
+
+const usage =
+  'Usage: zkServer.sh [--config <conf-dir>] [-Dproperty=value]* [--json] ' +
+  '{start|start-foreground|stop|version|restart|status|print-cmd} [zoo.cfg]';
+/** A server that lives so long after its start counts as started, as in Apache's script; ensembles take longer. */
+const START_LIMIT_MS = 5_000;
+const STOP_LIMIT_MS = 30_000;
+/** Hands flags with passwords to the server that `start` leaves behind, a line each: anybody can read its arguments. */
+const SECRET_FLAGS = 'STREAMKEEPER_SECRET_FLAGS';
+
+interface Invocation {
+  readonly verb: string;
+  readonly configPath: string;
+  /** Undefined for a default directory that the user did not choose. */
+  readonly configDir: string | undefined;
+  readonly environment: Environment;
+  /** Without what only a shell computes. */
+  readonly plain: Environment;
+  /** `-D` of the command line. */
+  readonly flags: readonly string[];
+  /** Whether `status` answers in JSON. */
+  readonly json: boolean;
+}
+
+function parse(args: readonly string[], env: Env): Invocation {
+  const rest = args.filter((arg) => !arg.startsWith('-D') && arg !== '--json');
+  let configDir = process.env['ZOOCFGDIR'] ?? 'conf';
+  const isDirNamed = 'ZOOCFGDIR' in process.env || rest[0] === '--config';
+  if (rest[0] === '--config') {
+    if (rest[1] === undefined) throw new CliError(usage);
+    configDir = rest[1];
+    rest.splice(0, 2);
+  }
+  const [verb, named] = rest;
+  if (verb === undefined || rest.length > 2) throw new CliError(usage);
+  const pathOf = (given: string): string => {
+    // A bare name lies in the configuration directory, as in Apache's script, unless it is here.
+    const inPlace = dirname(given) !== '.' || (named !== undefined && env.disk.stat(given) !== undefined);
+    return resolve(inPlace ? given : join(configDir, given));
+  };
+  const usesDir = dirname(pathOf(named ?? process.env['ZOOCFG'] ?? 'zoo.cfg')) === resolve(configDir);
+  const isChosen = isDirNamed || (usesDir && verb !== 'version' && isSafeToSource(env.disk, configDir));
+  const { environment, plain } = readEnvironment(env.disk, configDir, process.env, {
+    script: 'zkServer',
+    isChosen,
+    warn: (text) => console.error(text),
+    refuse: (text) => {
+      // A running server can still be stopped and queried.
+      if (verb.includes('start')) throw new CliError(text);
+      console.error(text);
+    },
+  });
+  const configPath = pathOf(named ?? environment['ZOOCFG'] ?? 'zoo.cfg');
+  const flags = [...(process.env[SECRET_FLAGS]?.split('\n') ?? []), ...args].filter((arg) =>
+    arg.startsWith('-D'),
+  );
+  return {
+    verb,
+    configPath,
+    configDir: isChosen ? resolve(configDir) : undefined,
+    environment,
+    plain,
+    flags,
+    json: args.includes('--json'),
+  };
+}
+
+/** `-Dname=value` settings, where Apache's script takes them from; later ones win. */
+function propertiesOf(env: Env, { environment, flags }: Invocation): Map<string, string> {
+  const autocreate =
+    (environment['ZOO_DATADIR_AUTOCREATE_DISABLE'] ?? '') === ''
+      ? []
+      : ['-Dzookeeper.datadir.autocreate=false'];
+  return new Map([
+    ...systemProperties(autocreate),
+    ...javaProperties(env.disk, 'zkServer', environment),
+    ...systemProperties(flags),
+  ]);
+}
+
+function requireFile(env: Env, path: string): void {
+  if (env.disk.stat(path)?.kind === 'file') return;
+  throw new CliError(`${path}: no such file: name a zoo.cfg, or the directory that has one by --config`);
+}
+
+/**
+ * Where the server is that is to stop. Nothing else in its file has to be right: one that `reconfig` has taken out of
+ * its ensemble finds no line of its own there.
+ */
+function dataDirOf(env: Env, invocation: Invocation): string {
+  const path = invocation.configPath;
+  requireFile(env, path);
+  const lines = parsePropertiesFile(env.disk.readFile(path), path);
+  const dataDir = lines.findLast(({ key }) => key.trim() === 'dataDir')?.value.trim();
+  return dataDir ?? load(env, invocation).options.dataDir;
+}
+
+function load(env: Env, invocation: Invocation): ServerConfigFile {
+  const path = invocation.configPath;
+  requireFile(env, path);
+  const { plain, flags } = invocation;
+  const direct = [plain['SERVER_JVMFLAGS'], plain['JVMFLAGS'], ...flags].join(' ');
+  return loadServerConfig(env.disk, path, propertiesOf(env, invocation), isOptionalFlag(direct));
+}
+
+function pidFile(dataDir: string, environment: Environment): string {
+  return environment['ZOOPIDFILE'] ?? join(dataDir, 'zookeeper_server.pid');
+}
+
+function readPid(env: Env, path: string): number | undefined {
+  if (env.disk.stat(path) === undefined) return undefined;
+  const pid = Number(env.disk.readFile(path).toString().trim());
+  if (!Number.isInteger(pid) || pid <= 0 || !isRunning(pid)) return undefined;
+  // The number may have gone to another program since the server died.
+  const isServer = listProcesses().some(
+    (each) => each.pid === pid && each.command.includes('start-foreground'),
+  );
+  return isServer ? pid : undefined;
+}
+
+function outputFile(env: Env, environment: Environment): string {
+  const name = `zookeeper-${environment['USER'] ?? ''}-server-${env.net.hostname()}.out`;
+  return resolve(environment['ZOO_LOG_DIR'] ?? 'logs', name);
+}
+
+/** Verb and all, as given but for the verb: the new process reads the same files and flags. */
+function foregroundArguments({ configPath, configDir, flags }: Invocation): string[] {
+  return [
+    ...(configDir === undefined ? [] : ['--config', configDir]),
+    ...flags,
+    'start-foreground',
+    configPath,
+  ];
+}
+
+async function start(env: Env, invocation: Invocation): Promise<number> {
+  const { environment } = invocation;
+  const file = load(env, invocation);
+  const pidPath = pidFile(file.options.dataDir, environment);
+  const running = readPid(env, pidPath);
+  if (running !== undefined) {
+    console.log(`Starting zookeeper ... already running as process ${running}.`);
+    return 1;
+  }
+  // Before the server is there: it could not be stopped without its pid.
+  env.disk.makeDirectory(dirname(pidPath));
+  const record = env.disk.open(pidPath, 'write');
+  const before = env.disk.readFile(pidPath);
+  try {
+    const output = outputFile(env, environment);
+    const secret = invocation.flags.filter((flag) => isSecretKey(flag.split('=', 1)[0] ?? ''));
+    process.env[SECRET_FLAGS] = secret.join('\n');
+    const args = foregroundArguments(invocation).filter((arg) => !secret.includes(arg));
+    const child = startDetached(process.argv[1] ?? '', args, output);
+    record.truncate(0);
+    record.write([Buffer.from(`${child.pid}`)], 0);
+    const outcome = await child.settled(START_LIMIT_MS);
+    if (outcome !== 'ended') {
+      console.log('Starting zookeeper ... STARTED');
+      return 0;
+    }
+    // It may be that of a server in another container, whose directory this is.
+    record.truncate(0);
+    record.write([before], 0);
+    console.log('Starting zookeeper ... FAILED TO START');
+    console.error(child.lastLine() ?? `see ${output}`);
+    return 1;
+  } finally {
+    record.close();
+  }
+}
+
+async function stop(env: Env, invocation: Invocation): Promise<number> {
+  const pidPath = pidFile(dataDirOf(env, invocation), invocation.environment);
+  const pid = readPid(env, pidPath);
+  if (pid === undefined) {
+    console.log(`Stopping zookeeper ... no zookeeper to stop (could not find file ${pidPath})`);
+    env.disk.remove(pidPath);
+    return 0;
+  }
+  terminate(pid);
+  const ended = await waitUntil(env, STOP_LIMIT_MS, () => !isRunning(pid));
+  if (!ended)
+    throw new CliError(`Stopping zookeeper ... process ${pid} does not end: kill it by kill -9 ${pid}`);
+  env.disk.remove(pidPath);
+  console.log('Stopping zookeeper ... STOPPED');
+  return 0;
+}
+
+async function status(env: Env, invocation: Invocation): Promise<number> {
+  const config = completeConfig(load(env, invocation).options);
+  const isSecure = config.clientPort < 0 && config.secureClientPort !== undefined;
+  const clientPort = isSecure ? (config.secureClientPort ?? 0) : config.clientPort;
+  const address = isSecure ? config.secureClientPortAddress : config.clientPortAddress;
+  const clientAddress = address ?? 'localhost';
+  if (!invocation.json)
+    console.log(
+      `Client port found: ${clientPort}. Client address: ${clientAddress}. Client SSL: ${isSecure}.`,
+    );
+  const security = isSecure ? await statusSecurity(env, invocation) : {};
+  const text = await fourLetterWord(
+    env,
+    isSecure ? clientAddress : address,
+    clientPort,
+    'srvr',
+    security,
+    (error) =>
+      console.error(
+        `no TLS: ${error.message}: name a client's stores by -Dzookeeper.ssl.* in CLIENT_JVMFLAGS`,
+      ),
+  );
+  const lineOf = (name: string) => text?.match(new RegExp(`^${name}: (.*)$`, 'm'))?.[1] ?? null;
+  const mode = lineOf('Mode');
+  if (invocation.json) {
+    const [version, zxid] = [lineOf('Zookeeper version'), lineOf('Zxid')];
+    console.log(
+      JSON.stringify({ clientAddress, clientPort, running: text !== undefined, mode, version, zxid }),
+    );
+  } else {
+    console.log(mode === null ? 'Error contacting service. It is probably not running.' : `Mode: ${mode}`);
+  }
+  return mode === null ? 1 : 0;
+}
+
+/** Apache's script needs a client's stores. Without them the server's own do here, whose names may lack this address. */
+async function statusSecurity(env: Env, invocation: Invocation): Promise<ZooKeeperSecurity> {
+  const { zooKeeperProperties } = await import('../common/zookeeper-access.ts');
+  const { loadZooKeeperSecurity } = await import('../../clients/zookeeper/security-properties.ts');
+  const { environment, configPath } = invocation;
+  const given = zooKeeperProperties(env, { script: 'zkCli', environment });
+  const ofFile = zooKeeperProperties(env, { file: configPath });
+  const own = [
+    ...propertiesOf(env, invocation),
+    ...Array.from(ofFile, ([key, value]) => [`zookeeper.${key}`, value] as const),
+    ['zookeeper.ssl.hostnameVerification', 'false'] as const,
+  ];
+  const hasStores = [...given.keys()].some((key) => /^zookeeper\.ssl\.(key|trust)Store\./.test(key));
+  const always = Object.entries({ 'zookeeper.client.secure': 'true', 'zookeeper.sasl.client': 'false' });
+  return loadZooKeeperSecurity(env, new Map([...(hasStores ? [] : own), ...given, ...always]));
+}
+
+function printCommand(env: Env, invocation: Invocation): number {
+  const words = [process.execPath, process.argv[1] ?? '', ...foregroundArguments(invocation)];
+  const quoted = words.map((word) => `"${word}"`).join(' ');
+  console.log(`${quoted} &>"${outputFile(env, invocation.environment)}" </dev/null`);
+  return 0;
+}
+
+/** `zkServer.sh`: one ZooKeeper server from a zoo.cfg, with the verbs and messages of Apache's script. */
+async function main(): Promise<number> {
+  const env = createNodeEnv({ logLevel: 'info' });
+  const invocation = parse(process.argv.slice(2), env);
+  if (invocation.verb === 'version') {
+    console.log(`Streamkeeper, compatible with Apache ZooKeeper, version ${SERVER_VERSION}`);
+    return 0;
+  }
+  console.error(`Using config: ${invocation.configPath}`);
+  switch (invocation.verb) {
+    case 'start-foreground':
+      return serveZooKeeper(env, load(env, invocation));
+    case 'start':
+      return start(env, invocation);
+    case 'stop':
+      return stop(env, invocation);
+    case 'restart':
+      await stop(env, invocation);
+      return start(env, invocation);
+    case 'status':
+      return status(env, invocation);
+    case 'print-cmd':
+      return printCommand(env, invocation);
+    default:
+      throw new CliError(usage);
+  }
+}
+
+await runCommand(main, process.argv.includes('start-foreground') ? ZOOKEEPER_EXIT_CODES : {});

@@ -1,0 +1,19 @@
+import { CliError, runCommand } from '../common/failure.ts';
+
+const usage = 'USAGE: zookeeper-shell.sh zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]';
+
+/** `zookeeper-shell.sh` of Kafka: the shell of ZooKeeper with the address in front. */
+await runCommand(async () => {
+  const [server, ...rest] = process.argv.slice(2);
+  if (server === undefined) {
+    console.log(usage);
+    return 1;
+  }
+  // It may stand behind the command too.
+  const at = rest.indexOf('-zk-tls-config-file');
+  const tls = at < 0 ? [] : rest.splice(at, 2);
+  if (tls.length === 1) throw new CliError('Error: no filename provided with option -zk-tls-config-file');
+  process.argv.splice(2, Infinity, '-zookeeper-shell', '-server', server, ...tls, ...rest);
+  await import('./zk-cli.ts');
+  return Number(process.exitCode ?? 0);
+});

@@ -1,0 +1,37 @@
+import type { Env } from '../../env/env.ts';
+import { nodeProcessFacts } from '../../env/node/node-process-facts.ts';
+import { announceReady, closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
+import { ZooKeeperConfigError } from '../../zookeeper/server/config/config.ts';
+import type { ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
+import { reportStandstills } from './pause-monitor.ts';
+
+/** As Apache's: an invalid invocation, a data directory that cannot be used, a port of elections that is taken. */
+export const ZOOKEEPER_EXIT_CODES = { ZooKeeperConfigError: 2, PersistenceError: 3, ElectionPortError: 14 };
+
+/** Runs a ZooKeeper server in this process, until a signal ends it or it fails. */
+export async function serveZooKeeper(
+  env: Env,
+  { path, options, warnings }: ServerConfigFile,
+): Promise<number> {
+  if (options.clientPort === undefined && options.secureClientPort === undefined) {
+    throw new ZooKeeperConfigError(`${path}: clientPort is missing: add a line such as clientPort=2181`);
+  }
+  tuneEngineForServer();
+  for (const warning of warnings) env.log.warn(warning);
+  // What does not serve answers sooner for not loading the server.
+  const { startZooKeeperServer } = await import('../../zookeeper/server/start.ts');
+  const server = await startZooKeeperServer(env, options, { process: nodeProcessFacts });
+  closeOnSignal(
+    () => server.close(),
+    (error) => env.log.error('the server could not be closed cleanly', { error }),
+  );
+  server.failure.then((error) => {
+    env.log.error('the server has failed and ends', { error });
+    process.exit(1);
+  });
+  reportStandstills(env);
+  console.log(`ZooKeeper  ${server.address}`);
+  console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);
+  announceReady();
+  return 0;
+}

@@ -1,0 +1,170 @@
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
+import type { ConfigNote, SystemProperties } from '../../clients/kafka/config/client-config.ts';
+import type { ConsumerConfig } from '../../clients/kafka/config/consumer-config.ts';
+import type { ProducerConfig } from '../../clients/kafka/config/producer-config.ts';
+import {
+  parseAdminConfig,
+  parseConsumerConfig,
+  parseProducerConfig,
+} from '../../clients/kafka/node-config.ts';
+import type { Env } from '../../env/env.ts';
+import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { isKnownHost } from '../../env/node/host-names.ts';
+import { NodeDisk } from '../../env/node/node-disk.ts';
+import { TlsError } from '../../env/tls.ts';
+import { parseSettingsFile } from '../../security/stray-settings.ts';
+import { textOfFile } from '../../storage/text-file.ts';
+import { javaProperties } from '../common/java-flags.ts';
+import { logLine } from '../common/log-line.ts';
+import { JavaError } from '../java/java-error.ts';
+import { tellTrouble } from './network-warnings.ts';
+
+const CLIENT_UTILS = 'org.apache.kafka.clients.ClientUtils';
+const ADMIN_CONFIG = 'org.apache.kafka.clients.admin.AdminClientConfig';
+
+/** A properties file as `Utils.loadProps` reads it. Throws {@link JavaError} where there is none. */
+export function loadProperties(env: Env, path: string): Map<string, string> {
+  const properties = new Map<string, string>();
+  for (const { key, value } of parseSettingsFile(readOrThrow(env, path), path)) properties.set(key, value);
+  return properties;
+}
+
+/** A file's bytes; {@link JavaError} with Java's class and message where it cannot be read. */
+export function readOrThrow(env: Env, path: string): Buffer {
+  try {
+    return env.disk.readFile(path);
+  } catch (error) {
+    const code = error instanceof Error && 'code' in error ? error.code : undefined;
+    if (code === 'ENOENT') throw new JavaError('java.nio.file.NoSuchFileException', path);
+    if (code === 'EACCES') throw new JavaError('java.nio.file.AccessDeniedException', path);
+    throw error;
+  }
+}
+
+/** A file's text as `Utils.readFileAsString` reads it, with its words for one that is not there. */
+export function readTextOrThrow(env: Env, path: string): string {
+  try {
+    return textOfFile(readOrThrow(env, path));
+  } catch (error) {
+    if (!(error instanceof JavaError)) throw error;
+    throw new JavaError('java.io.IOException', `Unable to read file ${path}`, { cause: error });
+  }
+}
+
+/** What Apache's scripts hand to the JVM of a tool: the JAAS file is named there. */
+export function kafkaOpts(): SystemProperties {
+  return javaProperties(new NodeDisk(), 'kafka-run-class');
+}
+
+/** Stores and logins that cannot be used fail the making of the client, as in Java; refusals are logged as there. */
+async function secured<Options extends ClusterOptions>(
+  options: Options,
+  what: string,
+  client: string,
+): Promise<Options> {
+  const { securityConfig } = options;
+  if (securityConfig !== undefined) {
+    const env = createNodeEnv({ logLevel: 'silent' });
+    try {
+      securityConfig.login?.(env).close?.();
+      await securityConfig.tls?.(env);
+    } catch (error) {
+      if (!(error instanceof ConfigError || error instanceof TlsError)) throw error;
+      throw failedCreating(what, error.message);
+    }
+  }
+  return { ...options, onConnectionTrouble: tellTrouble(client) };
+}
+
+function failedCreating(what: string, reason: string): JavaError {
+  const cause = new JavaError('org.apache.kafka.common.config.ConfigException', reason);
+  return new JavaError('org.apache.kafka.common.KafkaException', what, { cause });
+}
+
+/** Tells on standard error what a configuration gives rise to, as the tools' log4j.properties let it through. */
+function tellNotes(notes: readonly ConfigNote[], logger: string): void {
+  for (const { level, text } of notes) if (level === 'warn') logLine('WARN', text, logger);
+}
+
+/**
+ * How the admin client of a tool connects: to `bootstrapServers`, with the properties of its `--command-config`.
+ * `defaults` are the tool's own, for properties that the file does not set. Throws JavaError and ConfigError.
+ */
+export async function adminOptionsFor(
+  env: Env,
+  from: BootstrapFrom,
+  defaults: Readonly<Record<string, string>> = {},
+): Promise<ClusterOptions> {
+  const { bootstrapServers, commandConfig } = from;
+  const properties =
+    commandConfig === undefined ? new Map<string, string>() : loadProperties(env, commandConfig);
+  for (const [key, value] of Object.entries(defaults)) {
+    if (!properties.has(key)) properties.set(key, value);
+  }
+  properties.set('bootstrap.servers', bootstrapServers);
+  const { options, notes, given } = creating('Failed to create new KafkaAdminClient', () =>
+    parseAdminConfig(properties, kafkaOpts()),
+  );
+  tellNotes(notes, ADMIN_CONFIG);
+  await checkHostNames(given.get('bootstrap.servers') ?? '', 'Failed to create new KafkaAdminClient');
+  return secured(
+    options,
+    'Failed to create new KafkaAdminClient',
+    `AdminClient clientId=${options.clientId ?? 'adminclient-1'}`,
+  );
+}
+
+/** Where a tool finds its cluster, and the file of its `--command-config`. */
+export interface BootstrapFrom {
+  readonly bootstrapServers: string;
+  readonly commandConfig?: string | undefined;
+}
+
+/** Addresses that make no sense are found out when the client is made: that is what the error says first. */
+function creating<T>(what: string, action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    if (!(error instanceof ConfigError) || error.key !== 'bootstrap.servers') throw error;
+    throw failedCreating(what, error.message);
+  }
+}
+
+/** Fails at once where no name of a host is known, as `ClientUtils.parseAndValidateAddresses`. */
+async function checkHostNames(bootstrapServers: string, what: string): Promise<void> {
+  const servers = bootstrapServers.split(',').filter((server) => server.trim() !== '');
+  const known = await Promise.all(
+    servers.map(async (server) => {
+      const host = /^(?:\w+:\/\/)?\[?(.*?)\]?:\d+$/.exec(server.trim())?.[1] ?? server;
+      if (await isKnownHost(host)) return true;
+      const failed = `as DNS resolution failed for ${host}`;
+      logLine('WARN', `Couldn't resolve server ${server} from bootstrap.servers ${failed}`, CLIENT_UTILS);
+      return false;
+    }),
+  );
+  if (known.includes(true)) return;
+  throw failedCreating(what, 'No resolvable bootstrap urls given in bootstrap.servers');
+}
+
+/** The options of a tool's producer. Throws JavaError and ConfigError. */
+export async function producerOptionsFor(
+  properties: ReadonlyMap<string, string>,
+): Promise<ProducerConfig['options']> {
+  const what = 'Failed to construct kafka producer';
+  const { options, notes, given } = creating(what, () => parseProducerConfig(properties, kafkaOpts()));
+  tellNotes(notes, 'org.apache.kafka.clients.producer.ProducerConfig');
+  await checkHostNames(given.get('bootstrap.servers') ?? '', what);
+  return secured(options, what, `Producer clientId=${options.clientId ?? 'producer-1'}`);
+}
+
+/** The options of a tool's consumer. Throws JavaError and ConfigError. */
+export async function consumerOptionsFor(
+  properties: ReadonlyMap<string, string>,
+): Promise<ConsumerConfig['options']> {
+  const what = 'Failed to construct kafka consumer';
+  const { options, notes, given } = creating(what, () => parseConsumerConfig(properties, kafkaOpts()));
+  tellNotes(notes, 'org.apache.kafka.clients.consumer.ConsumerConfig');
+  await checkHostNames(given.get('bootstrap.servers') ?? '', what);
+  return secured(options, what, `Consumer clientId=${options.clientId ?? 'consumer-1'}`);
+}

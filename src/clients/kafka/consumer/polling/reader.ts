@@ -1,0 +1,169 @@
+import { KafkaError } from '../../common/kafka-error.ts';
+import type { GroupSide } from '../group/group-side.ts';
+import type { ConsumerContext } from '../state/consumer-ports.ts';
+import type { RecordSource } from './record-source.ts';
+import type { Sleepers } from './rhythm.ts';
+
+interface ReaderParts {
+  readonly context: ConsumerContext;
+  readonly source: Pick<RecordSource<unknown, unknown>, 'consume' | 'goBack'>;
+  readonly group: GroupSide | undefined;
+  readonly sleepers: Sleepers;
+}
+
+interface ReadOptions {
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  /** What was handed out before is not dealt with yet. */
+  readonly keep?: boolean;
+}
+
+/** After so many records in one go, sockets and timers get their turn. */
+const RECORDS_PER_TURN = 1000;
+
+/** Errors that concern one topic or partition, and recur with every retry until somebody removes the cause. */
+const RECURRING: ReadonlySet<string> = new Set<KafkaError['code']>([
+  'TOPIC_AUTHORIZATION_FAILED',
+  'INVALID_TOPIC_EXCEPTION',
+  'OFFSET_OUT_OF_RANGE',
+  'CORRUPT_MESSAGE',
+]);
+/** For so long after such an error was thrown, records of other partitions take precedence over its repetitions. */
+const RECORDS_FIRST_MS = 30_000;
+
+/** Waits for records on behalf of one caller at a time, who hears of failures; the membership has its turns meanwhile. */
+export class Reader {
+  /** While the membership changes the assignment, nothing is handed out. */
+  turning: Promise<void> | undefined;
+  private readonly parts: ReaderParts;
+  private failure: { readonly error: unknown } | undefined;
+  /** Thrown only by a read that finds no records. */
+  private repeated: KafkaError | undefined;
+  /** By error code. Infinite until the next read, from which the time counts. */
+  private readonly recordsFirstUntilMs = new Map<string, number>();
+  private reading = false;
+  private recordsInTurn = 0;
+  private isClosed = false;
+
+  constructor(parts: ReaderParts) {
+    this.parts = parts;
+  }
+
+  /** Of which nobody has heard yet. */
+  get error(): unknown {
+    return this.failure?.error;
+  }
+
+  /** Whether records may be handed out without looking at anything else first. Called for every record. */
+  mayGoOn(signal: AbortSignal | undefined): boolean {
+    const member = this.parts.group?.member;
+    member?.polled();
+    return (
+      this.failure === undefined &&
+      !this.isClosed &&
+      !this.reading &&
+      this.turning === undefined &&
+      this.parts.group?.isLeaving !== true &&
+      member?.needsTurn !== true &&
+      signal?.aborted !== true &&
+      ++this.recordsInTurn < RECORDS_PER_TURN
+    );
+  }
+
+  /** Throws unless a read can begin. */
+  check(): void {
+    if (this.isClosed) throw new KafkaError('CLOSED', 'the consumer is closed');
+    if (this.reading) {
+      throw new KafkaError('INVALID_STATE', 'records are waited for already: one reader at a time');
+    }
+    if (this.parts.context.subscription.kind === 'none') {
+      throw new KafkaError('INVALID_STATE', 'nothing is read: call subscribe or assign first');
+    }
+  }
+
+  /** What `take` gives, once it gives something; undefined when the time is up or the consumer closed. */
+  async read<T>(take: () => T | undefined, options: ReadOptions): Promise<T | undefined> {
+    this.check();
+    const { context, source, group, sleepers } = this.parts;
+    const { clock } = context.cluster.env;
+    const endMs = clock.monotonicMs() + (options.timeoutMs ?? Number.POSITIVE_INFINITY);
+    for (const [code, untilMs] of this.recordsFirstUntilMs) {
+      if (untilMs === Number.POSITIVE_INFINITY)
+        this.recordsFirstUntilMs.set(code, clock.monotonicMs() + RECORDS_FIRST_MS);
+    }
+    this.reading = true;
+    if (group !== undefined) {
+      group.isWaiting = true;
+      group.isStreamed = options.keep === true;
+    }
+    try {
+      if (this.recordsInTurn >= RECORDS_PER_TURN) await this.breathe();
+      if (options.keep === true) source.goBack();
+      else source.consume();
+      for (;;) {
+        options.signal?.throwIfAborted();
+        if (this.isClosed) return undefined;
+        if (this.failure !== undefined) this.throwFailure();
+        if (context.subscription.beginRechecks()) context.drive();
+        const taken = this.takeTurn() ? undefined : take();
+        if (taken !== undefined) {
+          // The cause may be gone by now; if it is not, the error recurs.
+          this.repeated = undefined;
+          return taken;
+        }
+        if (this.turning === undefined) this.throwFailure();
+        if (clock.monotonicMs() >= endMs) return undefined;
+        context.drive();
+        await sleepers.sleep(endMs, options.signal);
+      }
+    } finally {
+      this.reading = false;
+      if (group !== undefined) group.isWaiting = false;
+    }
+  }
+
+  fail(error: unknown): void {
+    const nowMs = this.parts.context.cluster.env.clock.monotonicMs();
+    if (error instanceof KafkaError && nowMs < (this.recordsFirstUntilMs.get(error.code) ?? 0))
+      this.repeated = error;
+    else this.failure ??= { error };
+    this.parts.sleepers.wake();
+  }
+
+  /** Once for each failure. */
+  throwFailure(): void {
+    if (this.failure === undefined && this.repeated === undefined) return;
+    const error = this.failure === undefined ? this.repeated : this.failure.error;
+    this.failure = undefined;
+    this.repeated = undefined;
+    if (error instanceof KafkaError && RECURRING.has(error.code))
+      this.recordsFirstUntilMs.set(error.code, Number.POSITIVE_INFINITY);
+    throw error;
+  }
+
+  close(): void {
+    this.isClosed = true;
+  }
+
+  /** Lets the membership do what it needs a turn for. Returns whether it is at that. */
+  private takeTurn(): boolean {
+    const { group } = this.parts;
+    group?.member?.polled();
+    if (group?.isLeaving === true) return true;
+    if (this.turning === undefined && group?.member?.needsTurn === true) {
+      this.turning = group
+        .turn()
+        .catch((error: unknown) => this.fail(error))
+        .finally(() => {
+          this.turning = undefined;
+          this.parts.sleepers.wake();
+        });
+    }
+    return this.turning !== undefined;
+  }
+
+  private breathe(): Promise<void> {
+    this.recordsInTurn = 0;
+    return new Promise((resolve) => this.parts.context.cluster.env.timers.soon(resolve));
+  }
+}

@@ -1,0 +1,136 @@
+import type { ClusterMetadata, TopicPartition } from '../../cluster/cluster-metadata.ts';
+import { KafkaError } from '../../common/kafka-error.ts';
+import { AssignedPartition } from './assigned-partition.ts';
+import { SubscriptionPattern } from './subscription-pattern.ts';
+
+export type SubscriptionKind = 'none' | 'topics' | 'pattern' | 'manual';
+
+/**
+ * What the consumer wants to read, and what it reads: topics or a pattern whose partitions its group divides, or
+ * partitions that it names itself.
+ *
+ *     none --subscribe(topics)--> topics, --subscribe(pattern)--> pattern, --assign--> manual --unsubscribe--> none
+ */
+export class Subscription {
+  kind: SubscriptionKind = 'none';
+  /** Wanted topics: those named, or those that the pattern matches so far. */
+  topics: ReadonlySet<string> = new Set();
+  pattern: RegExp | undefined;
+  /** A pattern that the brokers match (RE2J), in groups of the new protocol. */
+  brokerPattern: string | undefined;
+  /** What all members of the group want, while this one divides the partitions among them. */
+  groupTopics: ReadonlySet<string> = new Set();
+  /** By `topic-partition`. */
+  private readonly assigned = new Map<string, AssignedPartition>();
+  private hasRechecks = false;
+
+  get partitions(): IterableIterator<AssignedPartition> {
+    return this.assigned.values();
+  }
+
+  get size(): number {
+    return this.assigned.size;
+  }
+
+  get usesGroup(): boolean {
+    return this.kind === 'topics' || this.kind === 'pattern';
+  }
+
+  /** Those topics of which metadata is needed. */
+  get topicsToKnow(): ReadonlySet<string> {
+    if (this.kind === 'manual') return new Set([...this.partitions].map(({ topic }) => topic));
+    return new Set([...this.topics, ...this.groupTopics]);
+  }
+
+  find({ topic, partition }: TopicPartition): AssignedPartition | undefined {
+    return this.assigned.get(`${topic}-${partition}`);
+  }
+
+  /** Throws INVALID_STATE for a partition that is not assigned. */
+  get(wanted: TopicPartition): AssignedPartition {
+    const partition = this.find(wanted);
+    if (partition !== undefined) return partition;
+    const remedy =
+      typeof wanted.topic !== 'string' || typeof wanted.partition !== 'number'
+        ? "give a partition as { topic: 'orders', partition: 0 }"
+        : 'see assignment(); a group assigns partitions only during a read, so use rebalanceListener.onAssigned to seek or pause at the start';
+    throw new KafkaError(
+      'INVALID_STATE',
+      `${wanted.topic}-${wanted.partition} is not assigned to this consumer: ${remedy}`,
+    );
+  }
+
+  /** As {@link get}, for the user to move its position. */
+  sought(wanted: TopicPartition): AssignedPartition {
+    const partition = this.get(wanted);
+    partition.seeks++;
+    partition.isSought = true;
+    return partition;
+  }
+
+  /** Withholds these partitions until the next read has fetched the group's offsets again. A seek takes precedence. */
+  recheckOnRead(partitions: Iterable<AssignedPartition>): void {
+    for (const partition of partitions) {
+      if (partition.isSought) continue;
+      partition.recheck = 'on-read';
+      this.hasRechecks = true;
+    }
+  }
+
+  /** Called by every read. Returns whether an offset has to be fetched. */
+  beginRechecks(): boolean {
+    if (!this.hasRechecks) return false;
+    this.hasRechecks = false;
+    for (const partition of this.partitions) if (partition.recheck === 'on-read') partition.recheck = 'due';
+    return true;
+  }
+
+  /** Replaces the topics or the pattern that the group divides. */
+  want(topics: ReadonlySet<string> | RegExp | SubscriptionPattern): void {
+    const isPattern = topics instanceof RegExp || topics instanceof SubscriptionPattern;
+    this.kind = isPattern ? 'pattern' : 'topics';
+    this.topics = isPattern ? new Set() : topics;
+    this.pattern = topics instanceof RegExp ? topics : undefined;
+    this.brokerPattern = topics instanceof SubscriptionPattern ? topics.pattern : undefined;
+  }
+
+  /** Nothing is read any more. */
+  clear(): void {
+    this.setAssigned([]);
+    this.kind = 'none';
+    this.topics = new Set();
+    this.groupTopics = new Set();
+    this.pattern = undefined;
+    this.brokerPattern = undefined;
+  }
+
+  /** Reads exactly these from now on; those that stay keep their positions. */
+  setAssigned(partitions: readonly TopicPartition[]): void {
+    const wanted = new Set(partitions.map(({ topic, partition }) => `${topic}-${partition}`));
+    for (const [key, partition] of this.assigned) {
+      if (wanted.has(key)) continue;
+      partition.gone = true;
+      partition.forgetFetched();
+      this.assigned.delete(key);
+    }
+    for (const partition of partitions) {
+      const key = `${partition.topic}-${partition.partition}`;
+      if (!this.assigned.has(key)) this.assigned.set(key, new AssignedPartition(partition));
+    }
+  }
+
+  /** Takes from the metadata what the pattern matches. Returns whether that is something else than before. */
+  matchPattern(metadata: ClusterMetadata, excludeInternal: boolean): boolean {
+    const { pattern } = this;
+    if (pattern === undefined) return false;
+    const matches = new Set<string>();
+    for (const { name, isInternal } of metadata.topics.values()) {
+      // A global or sticky pattern would remember where it stopped.
+      pattern.lastIndex = 0;
+      if (!(isInternal && excludeInternal) && pattern.test(name)) matches.add(name);
+    }
+    const same = matches.size === this.topics.size && [...matches].every((topic) => this.topics.has(topic));
+    if (!same) this.topics = matches;
+    return !same;
+  }
+}

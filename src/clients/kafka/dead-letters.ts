@@ -1,0 +1,32 @@
+import { CLUSTER_OPTIONS } from './cluster/cluster-options.ts';
+import { KafkaError } from './common/kafka-error.ts';
+import type { ConsumerRecord } from './consumer/state/consumer-record.ts';
+import type { DeadLetters } from './handlers/handler-types.ts';
+import { Producer } from './producer/producer.ts';
+
+/** Whatever could be read is to be written: the topic has the last word on sizes. */
+const MOST_BYTES = 100 * 1024 * 1024;
+
+/**
+ * For the option `then`: records that have failed for good are written to another topic of the same cluster, as they
+ * were and with the reason in a header. Default: the name of their own topic and `.dead`.
+ */
+export function deadLetters(
+  topic: string | ((record: ConsumerRecord<unknown, unknown>) => string) = (record) => `${record.topic}.dead`,
+): DeadLetters {
+  if (typeof topic !== 'function' && (typeof topic !== 'string' || topic === '')) {
+    throw new KafkaError('INVALID_ARGUMENT', 'deadLetters takes a topic, or a function that names one');
+  }
+  return {
+    topicOf: typeof topic === 'string' ? () => topic : topic,
+    connect(env, options) {
+      const common = Object.entries(options).filter(([name]) => Object.hasOwn(CLUSTER_OPTIONS, name));
+      return new Producer(env, {
+        ...Object.fromEntries(common),
+        bootstrapServers: options.bootstrapServers,
+        maxRequestBytes: MOST_BYTES,
+        bufferBytes: MOST_BYTES,
+      });
+    },
+  };
+}

@@ -1,0 +1,131 @@
+import { KafkaError } from '../../common/kafka-error.ts';
+import {
+  type AsyncSerializer,
+  isAsyncSerializer,
+  isThenable,
+  mayPass,
+  type SerdeContext,
+  type SerializeContext,
+  type Serializer,
+  stringSerde,
+} from '../../common/serde.ts';
+import { type HeadersInput, headerList } from './prepared-record.ts';
+import type { ProducerRecord } from './producer-record.ts';
+
+type Part = Uint8Array | string | null;
+
+/** Bytes that were serialized once and are written as they are, whatever serializers a producer has. */
+export class Verbatim extends Uint8Array<ArrayBufferLike> {
+  static viewOf({ buffer, byteOffset, length }: Uint8Array): Verbatim {
+    return new Verbatim(buffer, byteOffset, length);
+  }
+}
+
+/** What serializers make of a record. */
+export interface RecordContent {
+  readonly key: Uint8Array | null;
+  readonly value: Part;
+  readonly headers: HeadersInput | undefined;
+}
+
+export interface Serializers<K, V> {
+  readonly key: Serializer<K> | AsyncSerializer<K> | undefined;
+  readonly value: Serializer<V> | AsyncSerializer<V> | undefined;
+}
+
+/** Those that never make a record wait. */
+export interface PromptSerializers<K, V> {
+  readonly key: Serializer<K> | undefined;
+  readonly value: Serializer<V> | undefined;
+}
+
+export function arePrompt<K, V>(serializers: Serializers<K, V>): serializers is PromptSerializers<K, V> {
+  return !isAsyncSerializer(serializers.key) && !isAsyncSerializer(serializers.value);
+}
+
+/** Throws a {@link KafkaError} of code SERIALIZATION. */
+export function contentOf<K, V>(record: ProducerRecord<K, V>, by: PromptSerializers<K, V>): RecordContent {
+  const { topic, headers } = record;
+  const key = serialized(record.key, by.key, { topic, part: 'key' });
+  const value = serialized(record.value, by.value, { topic, part: 'value' });
+  return { key: inBytes(key), value, headers };
+}
+
+/** As {@link contentOf}; a promise only where a serializer gives one. The value's sees the headers of the key's. */
+export function laterContentOf<K, V>(
+  record: ProducerRecord<K, V>,
+  by: Serializers<K, V>,
+): RecordContent | Promise<RecordContent> {
+  const { topic, value: given } = record;
+  const headers = [...headerList(record.headers)];
+  const withKey = (key: Part): RecordContent | Promise<RecordContent> => {
+    const withValue = (value: Part): RecordContent => ({ key: inBytes(key), value, headers });
+    const value = serializedLater(given, by.value, { topic, part: 'value', headers });
+    return value instanceof Promise ? value.then(withValue) : withValue(value);
+  };
+  const key = serializedLater(record.key, by.key, { topic, part: 'key', headers });
+  return key instanceof Promise ? key.then(withKey) : withKey(key);
+}
+
+/** A key or value in bytes, or as the text that it is. Throws a {@link KafkaError} of code SERIALIZATION. */
+export function serialized<T>(
+  value: T | null | undefined,
+  serializer: Serializer<T> | undefined,
+  context: SerdeContext,
+): Part {
+  if (value === undefined || value === null) return null;
+  if (serializer !== undefined && value instanceof Verbatim) return value;
+  if (serializer === undefined || (serializer as unknown) === stringSerde) {
+    // Text is written into the batch directly, without a buffer of its own.
+    if (typeof value === 'string' || (value instanceof Uint8Array && serializer === undefined)) return value;
+    if (serializer !== undefined) throw wrong(context, `${typeof value} is no string`);
+    throw wrong(context, `${typeof value} is neither string nor bytes: give a ${context.part}Serializer`);
+  }
+  let bytes: Uint8Array;
+  try {
+    bytes = serializer.serialize(value, context);
+  } catch (cause) {
+    throw refusal(context, cause, false);
+  }
+  return checked(bytes, context);
+}
+
+function serializedLater<T>(
+  value: T | null | undefined,
+  serializer: Serializer<T> | AsyncSerializer<T> | undefined,
+  context: SerializeContext,
+): Part | Promise<Part> {
+  if (!isAsyncSerializer(serializer)) return serialized(value, serializer, context);
+  if (value === undefined || value === null) return null;
+  if (value instanceof Verbatim) return value;
+  const fail = (cause: unknown): never => {
+    throw refusal(context, cause, mayPass(cause));
+  };
+  try {
+    const given = serializer.serializeAsync(value, context);
+    if (!isThenable(given)) return checked(given, context);
+    return Promise.resolve(given).then((bytes) => checked(bytes, context), fail);
+  } catch (cause) {
+    return fail(cause);
+  }
+}
+
+function inBytes(key: Part): Uint8Array | null {
+  return typeof key === 'string' ? Buffer.from(key, 'utf8') : key;
+}
+
+function checked(bytes: unknown, context: SerdeContext): Uint8Array {
+  if (bytes instanceof Uint8Array) return bytes;
+  if (isThenable(bytes)) throw wrong(context, 'serialize gave a promise: name the method serializeAsync');
+  throw wrong(context, `the serializer gave ${typeof bytes} where bytes are expected`);
+}
+
+function refusal(context: SerdeContext, cause: unknown, retriable: boolean): KafkaError {
+  if (cause instanceof KafkaError) return cause;
+  return wrong(context, cause instanceof Error ? cause.message : String(cause), cause, retriable);
+}
+
+function wrong({ topic, part }: SerdeContext, why: string, cause?: unknown, retriable = false): KafkaError {
+  const text = `the ${part} of a record for topic ${topic}: ${why}`;
+  return new KafkaError('SERIALIZATION', text, { cause, retriable });
+}

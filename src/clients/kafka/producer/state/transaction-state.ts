@@ -1,0 +1,320 @@
+import { ErrorCode, type ErrorName } from '../../../../wire/kafka/errors.ts';
+import { type ClientErrorCode, KafkaError } from '../../common/kafka-error.ts';
+import type { PartitionQueue } from './partition-queue.ts';
+import type { BatchWatcher } from './producer-state.ts';
+
+export type TransactionPhase =
+  /** No producer id yet. */
+  | 'uninitialized'
+  | 'initializing'
+  /** Between transactions. */
+  | 'ready'
+  | 'open'
+  | 'committing'
+  | 'aborting'
+  /** The transaction can only be aborted. */
+  | 'abortable'
+  /** The producer can only be closed. */
+  | 'fatal';
+
+const TRANSITIONS: Readonly<Record<TransactionPhase, readonly TransactionPhase[]>> = {
+  uninitialized: ['initializing', 'fatal'],
+  initializing: ['ready', 'uninitialized', 'abortable', 'fatal'],
+  ready: ['open', 'fatal'],
+  open: ['committing', 'aborting', 'abortable', 'fatal'],
+  committing: ['ready', 'initializing', 'abortable', 'fatal'],
+  aborting: ['ready', 'initializing', 'fatal'],
+  abortable: ['aborting', 'fatal'],
+  fatal: [],
+};
+
+/** For a call that the phase does not allow. */
+const REMEDIES: Readonly<Partial<Record<TransactionPhase, string>>> = {
+  uninitialized: 'call initTransactions first',
+  ready: 'call beginTransaction first; within transaction(), await every send and do not commit or abort',
+  open: 'a producer has one transaction at a time, so await its end or use a producer with another transactionalId',
+};
+
+/** What a transactional producer cannot go on after. */
+const FATAL: ReadonlySet<ErrorName | ClientErrorCode> = new Set<ErrorName | ClientErrorCode>([
+  'CLUSTER_AUTHORIZATION_FAILED',
+  'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+  'PRODUCER_FENCED',
+  'UNSUPPORTED',
+  'UNSUPPORTED_VERSION',
+  'INVALID_PRODUCER_ID_MAPPING',
+]);
+
+interface TransactionLimits {
+  /** After so long a broker aborts what is open. */
+  readonly timeoutMs: number;
+  readonly nowMs: () => number;
+}
+
+/**
+ * Where a producer's transactions are (Apache's `TransactionManager`). Only what is listed can happen:
+ *
+ *     uninitialized --initTransactions--> initializing --id given--> ready --beginTransaction--> open
+ *     open --commitTransaction--> committing --end written--> ready
+ *     open, abortable --abortTransaction--> aborting --end written--> ready
+ *     committing, aborting --end written, a new epoch is needed--> initializing
+ *     open, committing, initializing --a batch or request is lost, TRANSACTION_ABORTABLE--> abortable
+ *     any --fenced, not authorized, no longer known--> fatal
+ */
+export class TransactionState implements BatchWatcher {
+  readonly transactionalId: string;
+  private readonly limits: TransactionLimits;
+  private openedAtMs = 0;
+  private current: TransactionPhase = 'uninitialized';
+  private lastError: KafkaError | undefined;
+  /** Partitions of the transaction. */
+  private readonly members = new Set<PartitionQueue>();
+  /** Partitions that the coordinator is to be told of before they are written; not with new transactions. */
+  private readonly toAdd = new Set<PartitionQueue>();
+  /** There is something that the coordinator has to end. */
+  hasBegun = false;
+  /** A request that begins the transaction at the coordinator has failed, but may have taken effect. */
+  mayHaveBegun = false;
+  /** An EndTxn attempt has failed, but may have taken effect. */
+  mayHaveEnded = false;
+  /** Whether brokers add partitions to the transaction as they are written (KIP-890, transaction version 2). */
+  isNew = false;
+  /** Whether the producer can ask for the next epoch (InitProducerId of version 3, KIP-360). */
+  canBumpEpoch = false;
+  /** Whether brokers reject a batch that arrives after its transaction has ended (KIP-890). */
+  rejectsLateBatches = false;
+  /** Once the transaction is over, the next epoch is to be asked for. */
+  needsBump = false;
+
+  constructor(transactionalId: string, limits: TransactionLimits) {
+    this.transactionalId = transactionalId;
+    this.limits = limits;
+  }
+
+  get phase(): TransactionPhase {
+    return this.current;
+  }
+
+  get error(): KafkaError | undefined {
+    return this.lastError;
+  }
+
+  get isEnding(): boolean {
+    return this.current === 'committing' || this.current === 'aborting';
+  }
+
+  get canAbort(): boolean {
+    return this.current === 'open' || this.current === 'abortable';
+  }
+
+  /** Whether the last transaction began longer ago than its timeout. */
+  get isOverdue(): boolean {
+    return this.limits.nowMs() - this.openedAtMs >= this.limits.timeoutMs;
+  }
+
+  /** Whether records that wait are not to be sent any more. */
+  get drops(): KafkaError | undefined {
+    if (this.current === 'abortable' || this.current === 'fatal') return this.lastError;
+    return this.current === 'aborting' ? aborted() : undefined;
+  }
+
+  get partitionsToAdd(): readonly PartitionQueue[] {
+    return [...this.toAdd];
+  }
+
+  get hasPartitions(): boolean {
+    return this.members.size > 0;
+  }
+
+  /** Throws INVALID_STATE when it cannot happen now, or the error that stands in the way. */
+  to(phase: TransactionPhase, operation: string): void {
+    if (phase !== 'aborting' || this.current === 'fatal') this.throwIfFailed();
+    if (!TRANSITIONS[this.current].includes(phase)) {
+      throw this.outOfOrder(operation);
+    }
+    this.current = phase;
+    if (phase === 'open') this.openedAtMs = this.limits.nowMs();
+    if (phase === 'ready' || phase === 'uninitialized') this.lastError = undefined;
+  }
+
+  /** Throws what keeps a record from being sent in a transaction now. */
+  throwUnlessOpen(operation: string): void {
+    this.throwIfFailed();
+    if (this.current === 'open') return;
+    throw this.outOfOrder(operation);
+  }
+
+  private outOfOrder(operation: string): KafkaError {
+    const isRepeated =
+      operation === 'initTransactions' && (this.current === 'ready' || this.current === 'open');
+    const remedy = isRepeated
+      ? 'call it only once'
+      : (REMEDIES[this.current] ?? 'await the previous call first');
+    return new KafkaError(
+      'INVALID_STATE',
+      `${operation} while the transactions are ${this.current}: ${remedy}`,
+    );
+  }
+
+  /** Throws the error that the producer is in. */
+  throwIfFailed(): void {
+    if (this.current === 'fatal' && this.lastError !== undefined) throw this.lastError;
+    if (this.current === 'abortable') throw abortable(this.lastError);
+  }
+
+  /**
+   * A record was written into a batch of this partition: it is part of the transaction. It may have waited for its
+   * topic, or for room, until after the commit was called.
+   */
+  join(queue: PartitionQueue): void {
+    if (this.members.has(queue) || (this.current !== 'open' && this.current !== 'committing')) return;
+    if (this.isNew) {
+      this.members.add(queue);
+      this.hasBegun = true;
+    } else this.toAdd.add(queue);
+  }
+
+  /** The coordinator knows of these partitions. */
+  added(queues: readonly PartitionQueue[]): void {
+    for (const queue of queues) {
+      this.toAdd.delete(queue);
+      this.members.add(queue);
+    }
+    this.hasBegun = true;
+  }
+
+  /** They need not be told any more: nothing will be written. */
+  dropPartitionsToAdd(): void {
+    this.toAdd.clear();
+  }
+
+  /** The transaction has ended. */
+  ended(): void {
+    this.members.clear();
+    this.toAdd.clear();
+    this.hasBegun = false;
+    this.mayHaveBegun = false;
+    this.mayHaveEnded = false;
+    this.lastError = undefined;
+    this.current = this.needsBump ? 'initializing' : 'ready';
+    this.needsBump = false;
+  }
+
+  mayWrite(queue: PartitionQueue): boolean {
+    return this.current !== 'fatal' && this.members.has(queue);
+  }
+
+  /** Brokers fence a producer for its own transaction that took too long as they do for a newer producer. */
+  explain(errorCode: number): string | undefined {
+    if (!FENCED.has(errorCode)) return undefined;
+    const goesOn = this.isNew && errorCode === ErrorCode.INVALID_PRODUCER_EPOCH;
+    return goesOn
+      ? this.timedOut('the producer goes on after abortTransaction()')
+      : this.explainFatal(errorCode);
+  }
+
+  /** As {@link explain}, of a coordinator's error: the producer does not go on after it, nor does Java's of 4.3. */
+  explainFatal(errorCode: number): string | undefined {
+    const isLateCommit =
+      this.isNew && this.current === 'committing' && errorCode === ErrorCode.INVALID_TXN_STATE;
+    return FENCED.has(errorCode) || isLateCommit ? this.timedOut('this producer is to be closed') : undefined;
+  }
+
+  private timedOut(consequence: string): string | undefined {
+    if (this.current === 'ready') return undefined;
+    const { timeoutMs, nowMs } = this.limits;
+    const openMs = Math.round(nowMs() - this.openedAtMs);
+    if (openMs < timeoutMs) return undefined;
+    return `the transaction took ${openMs} ms, longer than transactionTimeoutMs (${timeoutMs}): the broker has aborted it, and ${consequence}`;
+  }
+
+  batchFailed(error: Error): void {
+    const known =
+      error instanceof KafkaError ? error : new KafkaError('TRANSACTION_ABORTABLE', error.message);
+    if (FATAL.has(known.code)) {
+      this.failForGood(known);
+      return;
+    }
+    // Also during a commit or abort, unlike `TransactionManager` (4.3): the broker may have the batch's sequence numbers.
+    this.wantBump();
+    this.failAbortable(known);
+  }
+
+  sequencesLost(): void {
+    const error = new KafkaError(
+      'TRANSACTION_ABORTABLE',
+      'records may be written or not, and cannot be sent again',
+    );
+    this.failAbortableIfPossible(error);
+  }
+
+  /** The transaction can only be aborted from now on. The first reason stays; during an abort nothing changes. */
+  failAbortable(error: KafkaError): void {
+    if (!TRANSITIONS[this.current].includes('abortable')) return;
+    // Without an id there is nothing to go on with once it is aborted.
+    if (this.current === 'initializing') this.needsBump = true;
+    this.current = 'abortable';
+    this.lastError = error;
+  }
+
+  /** As {@link failAbortable} where the producer can get another epoch; else it is over. */
+  failAbortableIfPossible(error: KafkaError): void {
+    if (this.canBumpEpoch || this.isNew) {
+      this.wantBump();
+      this.failAbortable(error);
+    } else this.failForGood(error);
+  }
+
+  failForGood(error: KafkaError): void {
+    if (this.current === 'fatal') return;
+    this.current = 'fatal';
+    this.lastError = error;
+  }
+
+  /** Requests a new epoch for the next transaction, where the brokers can give one. */
+  wantBump(): void {
+    // New transactions have another epoch each.
+    if (this.canBumpEpoch && !this.isNew) this.needsBump = true;
+  }
+}
+
+/** What calls reject with while the transaction can only be aborted. */
+function abortable(cause: KafkaError | undefined): KafkaError {
+  return new KafkaError(
+    'TRANSACTION_ABORTABLE',
+    `the transaction has failed and can only be aborted: ${cause?.message ?? 'no reason is known'}`,
+    { cause },
+  );
+}
+
+function aborted(): KafkaError {
+  return new KafkaError(
+    'TRANSACTION_ABORTED',
+    'the transaction was aborted before the request was acknowledged',
+  );
+}
+
+const FENCED: ReadonlySet<number> = new Set([ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.PRODUCER_FENCED]);
+
+/** Errors of transactions' requests, by what they mean for the producer. */
+export type TransactionVerdict = 'retry' | 'fenced' | 'abortable' | 'abortable-if-possible' | 'fatal';
+
+const ABORTABLE: ReadonlySet<number> = new Set([
+  ErrorCode.TRANSACTION_ABORTABLE,
+  ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.FENCED_INSTANCE_ID,
+  ErrorCode.UNKNOWN_MEMBER_ID,
+  ErrorCode.ILLEGAL_GENERATION,
+  ErrorCode.STALE_MEMBER_EPOCH,
+  ErrorCode.INVALID_TOPIC_EXCEPTION,
+  ErrorCode.OPERATION_NOT_ATTEMPTED,
+]);
+
+/** `isRetriable` as the table of errors says. */
+export function transactionVerdict(errorCode: number, isRetriable: boolean): TransactionVerdict {
+  if (FENCED.has(errorCode)) return 'fenced';
+  if (errorCode === ErrorCode.UNKNOWN_PRODUCER_ID) return 'abortable-if-possible';
+  if (isRetriable) return 'retry';
+  return ABORTABLE.has(errorCode) ? 'abortable' : 'fatal';
+}

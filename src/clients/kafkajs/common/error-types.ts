@@ -1,0 +1,128 @@
+import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
+import { BrokerError, isKafkaError, KafkaError } from '../../kafka/common/kafka-error.ts';
+import { AuthenticationError } from '../../kafka/network/authentication-error.ts';
+import { NetworkError, OtherProtocolError } from '../../kafka/network/network-error.ts';
+import {
+  KafkaJSConnectionClosedError,
+  KafkaJSConnectionError,
+  KafkaJSError,
+  KafkaJSNonRetriableError,
+  KafkaJSProtocolError,
+  KafkaJSRequestTimeoutError,
+  KafkaJSServerDoesNotSupportApiKey,
+  type ProtocolErrorFacts,
+} from '../types/errors.ts';
+
+/** The names that the protocol had when kafkajs wrote them down, where they have changed since. */
+const FORMER_NAMES: Readonly<Record<number, string>> = {
+  [ErrorCode.UNKNOWN_SERVER_ERROR]: 'UNKNOWN',
+  [ErrorCode.NOT_LEADER_OR_FOLLOWER]: 'NOT_LEADER_FOR_PARTITION',
+  [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS]: 'GROUP_LOAD_IN_PROGRESS',
+  [ErrorCode.COORDINATOR_NOT_AVAILABLE]: 'GROUP_COORDINATOR_NOT_AVAILABLE',
+  [ErrorCode.NOT_COORDINATOR]: 'NOT_COORDINATOR_FOR_GROUP',
+};
+
+/** What kafkajs does not know: errors of later versions of the protocol. */
+const LAST_KNOWN = ErrorCode.UNSTABLE_OFFSET_COMMIT;
+
+/** Newer errors that a broker reports under an older code to clients of kafkajs's protocol versions. */
+const OLDER_CODES: Readonly<Record<number, number>> = {
+  [ErrorCode.PRODUCER_FENCED]: ErrorCode.INVALID_PRODUCER_EPOCH,
+  [ErrorCode.UNKNOWN_TOPIC_ID]: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  [ErrorCode.INCONSISTENT_TOPIC_ID]: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  [ErrorCode.FENCED_MEMBER_EPOCH]: ErrorCode.ILLEGAL_GENERATION,
+  [ErrorCode.STALE_MEMBER_EPOCH]: ErrorCode.ILLEGAL_GENERATION,
+  [ErrorCode.TRANSACTION_ABORTABLE]: ErrorCode.INVALID_TXN_STATE,
+};
+
+/** An error of the protocol under kafkajs's name. */
+export function protocolErrorFacts(reported: number): ProtocolErrorFacts {
+  const code = OLDER_CODES[reported] ?? reported;
+  const { name, text, retriable } = errorOf(code);
+  if (code > LAST_KNOWN || code < ErrorCode.UNKNOWN_SERVER_ERROR) {
+    return {
+      type: 'KAFKAJS_UNKNOWN_ERROR_CODE',
+      code,
+      retriable: false,
+      message: `Unknown error code ${code}`,
+    };
+  }
+  return { type: FORMER_NAMES[code] ?? name, code, retriable, message: text };
+}
+
+export function protocolError(code: number): KafkaJSProtocolError {
+  return new KafkaJSProtocolError(protocolErrorFacts(code));
+}
+
+/** Throws the error of a code, unless it is NONE. */
+export function throwIfCode(code: number): void {
+  if (code !== ErrorCode.NONE) throw protocolError(code);
+}
+
+/** An error of our clients as kafkajs would have thrown it; what is one of its own stays as it is. */
+export function toKafkaJSError(error: unknown): Error {
+  if (isFencing(error)) {
+    // The native message says when the cause is the transaction timeout.
+    return new KafkaJSProtocolError({ ...protocolErrorFacts(error.errorCode), message: error.message });
+  }
+  if (isKafkaError(error, 'TRANSACTION_ABORTABLE') && isFencing(error.cause))
+    return toKafkaJSError(error.cause);
+  if (error instanceof BrokerError) return protocolError(error.errorCode);
+  if (error instanceof AuthenticationError) return authenticationError(error);
+  if (error instanceof NetworkError) return networkError(error);
+  if (error instanceof KafkaError) {
+    return error.retriable ? new KafkaJSError(error) : new KafkaJSNonRetriableError(error);
+  }
+  return error instanceof Error ? error : new KafkaJSError(String(error));
+}
+
+/** Whether a broker has rejected the producer's epoch. */
+export function isFencing(
+  error: unknown,
+): error is BrokerError & { readonly code: 'PRODUCER_FENCED' | 'INVALID_PRODUCER_EPOCH' } {
+  return (
+    error instanceof BrokerError &&
+    (error.code === 'PRODUCER_FENCED' || error.code === 'INVALID_PRODUCER_EPOCH')
+  );
+}
+
+function authenticationError({ code, broker, reason, cause }: AuthenticationError): Error {
+  if (code === 'SSL_AUTHENTICATION_FAILED') {
+    // Programs go by the code and the words of Node, where it is Node that has said no.
+    const ofNode = cause instanceof Error && cause.cause instanceof Error ? cause.cause : undefined;
+    const system = systemCode(ofNode);
+    const metadata = { broker, ...(system !== undefined && { code: system }) };
+    return new KafkaJSConnectionError(`Connection error: ${ofNode?.message ?? reason}`, metadata);
+  }
+  // What a mechanism or a provider of tokens has thrown.
+  if (cause instanceof Error) return cause;
+  const facts = protocolErrorFacts(ErrorCode[code]);
+  return new KafkaJSProtocolError(
+    code === 'SASL_AUTHENTICATION_FAILED' ? { ...facts, message: reason } : facts,
+  );
+}
+
+function networkError(error: NetworkError): Error {
+  const [broker = '', host = '', port = ''] = /([^\s,;]+):(\d+)(?=: )/.exec(error.message) ?? [];
+  switch (error.kind) {
+    case 'unreachable': {
+      const code = systemCode(error.cause) ?? /\b(E[A-Z]{4,})\b/.exec(error.message)?.[1];
+      const what = /^no broker/.test(error.message) ? error.message : `Connection error: ${error.message}`;
+      return new KafkaJSConnectionError(what, { broker, ...(code !== undefined && { code }) });
+    }
+    case 'disconnected': {
+      const closed = new KafkaJSConnectionClosedError('Closed connection', { host, port: Number(port) });
+      return error instanceof OtherProtocolError ? Object.assign(closed, { cause: error }) : closed;
+    }
+    case 'timed-out':
+      return new KafkaJSRequestTimeoutError(error, { broker });
+    case 'unsupported':
+      return new KafkaJSServerDoesNotSupportApiKey(error);
+    case 'malformed':
+      return new KafkaJSNonRetriableError(error);
+  }
+}
+
+function systemCode(cause: unknown): string | undefined {
+  return cause instanceof Error && 'code' in cause && typeof cause.code === 'string' ? cause.code : undefined;
+}

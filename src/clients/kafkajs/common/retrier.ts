@@ -1,0 +1,83 @@
+import { pause } from '../../../base/pause.ts';
+import type { Env } from '../../../env/env.ts';
+import type { RetryOptions } from '../types/common.ts';
+import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../types/errors.ts';
+
+const DEFAULTS = { maxRetryTime: 30_000, initialRetryTime: 300, factor: 0.2, multiplier: 2, retries: 5 };
+
+/** After so many failures every pause is at least {@link MIN_BACKOFF_MS}, whatever the options say. */
+const FAST_RETRIES = 10;
+export const MIN_BACKOFF_MS = 100;
+
+/** Faults of a program: trying again would only hide them. */
+const PROGRAM_FAULTS: ReadonlySet<string> = new Set([
+  'RangeError',
+  'ReferenceError',
+  'SyntaxError',
+  'TypeError',
+]);
+
+/** What a {@link Retrier} does not try again: thrown by an attempt, its error goes to the caller as it is. */
+export class Bail extends Error {
+  readonly error: unknown;
+
+  constructor(error: unknown) {
+    super('not tried again');
+    this.error = error;
+  }
+}
+
+export interface Attempt {
+  readonly retryCount: number;
+  readonly retryTime: number;
+}
+
+export type Retrier = <T>(attempt: (facts: Attempt) => Promise<T>) => Promise<T>;
+
+/**
+ * Tries again what fails, with pauses that grow. What is left after the last attempt is a
+ * KafkaJSNumberOfRetriesExceeded around its failure; what is not to be tried again a KafkaJSNonRetriableError, or the
+ * very error of a {@link Bail}.
+ */
+export function createRetrier(env: Env, options: RetryOptions = {}): Retrier {
+  const { retries = DEFAULTS.retries } = options;
+  return async (attempt) => {
+    let retryTime = retryPauseMs(env, options, 1);
+    for (let retryCount = 0; ; retryCount++) {
+      try {
+        return await attempt({ retryCount, retryTime });
+      } catch (thrown) {
+        if (thrown instanceof Bail) throw thrown.error;
+        const error = thrown instanceof Error ? thrown : new KafkaJSError(String(thrown));
+        if (!mayPass(error)) throw new KafkaJSNonRetriableError(error, { cause: causeOf(error) });
+        if (retryCount >= retries) throw new KafkaJSNumberOfRetriesExceeded(error, { retryCount, retryTime });
+      }
+      await pause(env.timers, retryTime);
+      retryTime = retryPauseMs(env, options, retryCount + 2);
+    }
+  };
+}
+
+/** The pause after so many failures, from 1 on. */
+export function retryPauseMs({ random }: Env, options: RetryOptions, failures: number): number {
+  const {
+    factor = DEFAULTS.factor,
+    multiplier = DEFAULTS.multiplier,
+    maxRetryTime = DEFAULTS.maxRetryTime,
+    initialRetryTime = DEFAULTS.initialRetryTime,
+  } = options;
+  const timeMs = initialRetryTime * Math.min(multiplier ** (failures - 1), Number.MAX_SAFE_INTEGER);
+  const variedMs = Math.ceil(timeMs * (1 - factor + 2 * factor * random.float()));
+  const pauseMs = failures === 1 ? variedMs : Math.min(variedMs, maxRetryTime);
+  return failures <= FAST_RETRIES || pauseMs >= MIN_BACKOFF_MS ? pauseMs : MIN_BACKOFF_MS;
+}
+
+export const INITIAL_RETRY_TIME_MS = DEFAULTS.initialRetryTime;
+
+function mayPass(error: Error): boolean {
+  return (error as KafkaJSError).retriable !== false && !PROGRAM_FAULTS.has(error.name);
+}
+
+function causeOf(error: Error): Error {
+  return error.cause instanceof Error ? error.cause : error;
+}

@@ -1,0 +1,67 @@
+import { ByteWriter } from '../../../base/byte-writer.ts';
+import type { ACL } from '../../../wire/zookeeper/data.ts';
+import type { Auth } from './session.ts';
+import { ZooKeeperError } from './zookeeper-error.ts';
+
+/** What the data of a node may be given as; text is stored as UTF-8. */
+export type DataInput = Uint8Array | string | null;
+
+const INT32 = { least: -(2 ** 31), most: 2 ** 31 - 1 };
+
+/** Programs without types give anything at all: what is neither bytes nor text would be stored as something else. */
+function refuse(path: string, text: string): never {
+  throw new ZooKeeperError('BADARGUMENTS', path, { text });
+}
+
+function shown(value: unknown): string {
+  return value === null ? 'null' : Array.isArray(value) ? 'an array' : `a value of type ${typeof value}`;
+}
+
+export function toBytes(path: string, data: DataInput | undefined): Buffer | null {
+  if (data === null || data === undefined) return null;
+  if (typeof data === 'string') return Buffer.from(data);
+  if (Buffer.isBuffer(data)) return data;
+  if (data instanceof Uint8Array) return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+  return refuse(path, `data is ${shown(data)}: give a Buffer or text, JSON.stringify() makes one`);
+}
+
+export function toAuth({ scheme, auth }: { scheme: string; auth: Uint8Array | string }): Auth {
+  if (typeof scheme !== 'string')
+    return refuse('', `the scheme of an identity is ${shown(scheme)}: give text`);
+  return { scheme, auth: toBytes('', auth) ?? refuse('', `identity of scheme ${scheme}: it is missing`) };
+}
+
+export function checkInt32(path: string, name: string, value: number): number {
+  if (Number.isInteger(value) && value >= INT32.least && value <= INT32.most) return value;
+  return refuse(path, `${name} is ${typeof value === 'number' ? value : shown(value)}: give a whole number`);
+}
+
+/** The value that a name stands for; unknown names are no defaults. */
+export function choose<T>(path: string, what: string, values: Readonly<Record<string, T>>, name: string): T {
+  const value = Object.hasOwn(values, name) ? values[name] : undefined;
+  return value ?? refuse(path, `there is no ${what} ${String(name)}: ${Object.keys(values).join(', ')}`);
+}
+
+export function toAcl(path: string, acl: readonly ACL[]): ACL[] {
+  if (!Array.isArray(acl)) return refuse(path, `acl is ${shown(acl)}: give a list`);
+  return acl.map((entry: ACL) => {
+    const { perms, id } = entry ?? {};
+    if (typeof id?.scheme !== 'string' || typeof id.id !== 'string') {
+      return refuse(path, 'an entry of acl has no { perms, id: { scheme, id } }');
+    }
+    return { perms: checkInt32(path, 'perms', perms), id };
+  });
+}
+
+/** Encodes a request before it counts as sent: what does not encode is refused, and harms no other. */
+export function encoded(path: string, write: (writer: ByteWriter) => void): (writer: ByteWriter) => void {
+  const body = new ByteWriter();
+  try {
+    write(body);
+  } catch (cause) {
+    throw new ZooKeeperError('BADARGUMENTS', path, { text: (cause as Error).message });
+  }
+  return (writer) => {
+    for (const chunk of body.chunks()) writer.bytes(chunk);
+  };
+}

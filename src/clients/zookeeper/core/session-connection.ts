@@ -1,0 +1,361 @@
+import { ByteReader } from '../../../base/byte-reader.ts';
+import { ByteWriter } from '../../../base/byte-writer.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { isTlsAlert } from '../../../base/tls-alert.ts';
+import type { Env } from '../../../env/env.ts';
+import type { Connection } from '../../../env/net.ts';
+import type { Timer } from '../../../env/timers.ts';
+import { TlsError } from '../../../env/tls.ts';
+import { NO_BYTES, type SaslClient } from '../../../security/sasl/common/exchange.ts';
+import { type Handshake, readConnectResponse } from '../../../wire/zookeeper/connect.ts';
+import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
+import { OpCode, SpecialXid } from '../../../wire/zookeeper/op-codes.ts';
+import {
+  ConnectRequest,
+  type ConnectResponse,
+  GetSASLRequest,
+  ReplyHeader,
+  RequestHeader,
+  SetSASLResponse,
+} from '../../../wire/zookeeper/protocol.ts';
+import type { ServerAddress } from './connect-string.ts';
+import { Fifo } from './fifo.ts';
+import { FrameReader } from './frame-reader.ts';
+import type { ZooKeeperSecurity } from './security.ts';
+
+const NOTIFICATION = SpecialXid.notification;
+
+/** A connection that has not come as far as a session, for a reason that its user may be able to remove. */
+export interface HandshakeTrouble {
+  readonly text: string;
+  /** Whether another try at this server will end the same way. */
+  readonly isLasting: boolean;
+}
+
+/** What one connection to one server tells the session. */
+export interface SessionConnectionHandler {
+  /** The server's answer to the connect request; the first thing that comes. */
+  answered(response: ConnectResponse): void;
+  /** Requests may be sent: after that answer and the login. */
+  established(response: ConnectResponse): void;
+  /** The login has failed; the last event. */
+  refused(reason: string): void;
+  nextXid(): number;
+  /** A reply or a notification; `body` stands after the header. */
+  reply(header: ReplyHeader, body: ByteReader): void;
+  /** The connection is gone; the last event. */
+  lost(reason: string, trouble: HandshakeTrouble | undefined): void;
+}
+
+interface Login {
+  readonly steps: SaslClient;
+  readonly response: ConnectResponse;
+  /** Of the message that waits for its answer. */
+  readonly xid: number;
+}
+
+/** How long a connection may be silent. */
+export interface SilenceLimits {
+  /** A ping is sent when nothing else was for this long. */
+  pingMs: number;
+  /** The connection is given up when nothing came for this long. */
+  silenceMs: number;
+}
+
+/**
+ * One connection of a session to one server: connects, shakes hands, frames, pings, notices silence.
+ *
+ *     connecting --connected, by TLS if so asked--> greeting --answer--> logging in, if so asked --> established
+ *     any state  --failure, silence, drop()--> lost
+ */
+export class SessionConnection {
+  readonly server: ServerAddress;
+  private readonly env: Env;
+  private readonly handler: SessionConnectionHandler;
+  private readonly frames: FrameReader;
+  private connection: Connection | undefined;
+  private readonly security: ZooKeeperSecurity;
+  private isShakingHands = false;
+  private isAnswered = false;
+  /** While a login is under way. */
+  private login: Login | undefined;
+  /** Frames that have come and were not handled yet. */
+  private backlog: Buffer[] = [];
+  /** Whether the backlog waits for a turn of its own. */
+  private isDeferred = false;
+  private hasHeard = false;
+  private isOver = false;
+  private limits: SilenceLimits | undefined;
+  private timer: Timer;
+  private leaps: Timer | undefined;
+  private lastSentMs = 0;
+  private lastReceivedMs = 0;
+  /** When each request was sent that has no answer yet. */
+  private readonly unansweredMs = new Fifo<number>();
+  private answeredMs = 0;
+
+  constructor(
+    env: Env,
+    server: ServerAddress,
+    handler: SessionConnectionHandler,
+    options: {
+      greeting: ConnectRequest;
+      timeoutMs: number;
+      maxFrameBytes: number;
+      security: ZooKeeperSecurity;
+    },
+  ) {
+    this.env = env;
+    this.server = server;
+    this.handler = handler;
+    this.security = options.security;
+    this.frames = new FrameReader(options.maxFrameBytes);
+    this.timer = env.timers.after(options.timeoutMs, () => {
+      const reason = `${this.name} did not answer within ${options.timeoutMs} ms`;
+      this.lose(
+        reason,
+        this.isShakingHands ? { text: `${reason} in the TLS handshake`, isLasting: false } : undefined,
+      );
+    });
+    env.net.connect({ ...server, timeoutMs: options.timeoutMs }).then(
+      (connection) => this.secure(connection, options),
+      (error: Error) => this.lose(error.message),
+    );
+  }
+
+  get name(): string {
+    return `${this.server.host}:${this.server.port}`;
+  }
+
+  /**
+   * When a request was sent that is answered by now, a recent one: the server had heard of this end by then. What
+   * comes late, or unasked, is no younger for that.
+   */
+  get heardAtMs(): number {
+    return this.answeredMs;
+  }
+
+  /** Sets the limits of silence, once the session's timeout is agreed. */
+  watchSilence(limits: SilenceLimits): void {
+    this.limits = limits;
+    this.timer.cancel();
+    this.leaps ??= this.env.timers.onLeap?.('signs', () => this.ping());
+    this.tick();
+  }
+
+  /** Sends a request; `writeBody` writes what follows the header. */
+  send(header: RequestHeader, writeBody?: (writer: ByteWriter) => void): void {
+    const writer = new ByteWriter();
+    // The length, known once everything is written.
+    writer.int32(0);
+    RequestHeader.write(writer, header);
+    writeBody?.(writer);
+    this.sendFrame(writer);
+  }
+
+  /** Ends the connection without an event. */
+  drop(): void {
+    this.isOver = true;
+    this.timer.cancel();
+    this.leaps?.cancel();
+    this.connection?.destroy();
+  }
+
+  /** Sends what begins with room for its length. */
+  private sendFrame(writer: ByteWriter): void {
+    const chunks = writer.chunks();
+    chunks[0]?.writeInt32BE(writer.length - 4, 0);
+    this.lastSentMs = this.env.clock.monotonicMs();
+    this.unansweredMs.push(this.lastSentMs);
+    this.connection?.write(chunks);
+  }
+
+  private secure(
+    plain: Connection,
+    { greeting, timeoutMs }: { greeting: ConnectRequest; timeoutMs: number },
+  ): void {
+    const { shakeHands } = this.security;
+    if (shakeHands === undefined || this.isOver) {
+      this.greet(plain, greeting);
+      return;
+    }
+    this.connection = plain;
+    this.isShakingHands = true;
+    shakeHands(plain, { host: this.server.host, timeoutMs }).then(
+      (connection) => this.greet(connection, greeting),
+      (error: Error) => this.closed(error),
+    );
+  }
+
+  private closed(error: Error | undefined): void {
+    const reason = error?.message ?? `${this.name} closed the connection`;
+    this.lose(reason, this.isAnswered ? undefined : this.troubleOf(error));
+  }
+
+  private troubleOf(error: Error | undefined): HandshakeTrouble {
+    if (error instanceof TlsError) {
+      const isLasting = error.kind !== 'closed' && error.kind !== 'timeout';
+      const hint = isLasting ? '' : ' (is this its secureClientPort?)';
+      return { text: `no TLS with ${this.name}: ${error.message}${hint}`, isLasting };
+    }
+    const wish = this.security.shakeHands === undefined ? 'TLS' : 'another certificate';
+    const text = `${this.name} closed the connection without an answer (it may not be serving, or want ${wish})`;
+    return { text, isLasting: false };
+  }
+
+  private greet(connection: Connection, greeting: ConnectRequest): void {
+    this.isShakingHands = false;
+    if (this.isOver) {
+      connection.destroy();
+      return;
+    }
+    this.connection = connection;
+    connection.start({
+      data: (bytes) => this.receive(bytes),
+      close: (error) => this.closed(error),
+    });
+    const writer = new ByteWriter();
+    writer.int32(0);
+    ConnectRequest.write(writer, greeting);
+    this.sendFrame(writer);
+  }
+
+  private receive(bytes: Buffer): void {
+    if (this.isOver) return;
+    this.lastReceivedMs = this.env.clock.monotonicMs();
+    const isFirst = !this.hasHeard;
+    this.hasHeard = true;
+    if (isFirst && this.security.shakeHands === undefined && isTlsAlert(bytes)) {
+      const text = `${this.name} wants TLS (ssl, zookeeper.client.secure, zookeeper.ssl.client.enable)`;
+      this.lose(text, { text, isLasting: true });
+      return;
+    }
+    try {
+      this.backlog.push(...this.frames.push(bytes));
+      if (!this.isDeferred) this.takeFrames();
+    } catch (error) {
+      this.loseMalformed(error);
+    }
+  }
+
+  /**
+   * Handles the frames that have come. A notification behind a reply waits for a turn of its own, so that who
+   * awaits the reply goes on before the watch that the same reply has set is called.
+   */
+  private takeFrames(): void {
+    const frames = this.backlog;
+    this.backlog = [];
+    let replies = 0;
+    for (const [index, frame] of frames.entries()) {
+      if (this.isOver) return;
+      const isNotification = this.isAnswered && frame.length >= 4 && frame.readInt32BE(0) === NOTIFICATION;
+      if (isNotification && replies > 0) {
+        this.backlog = frames.slice(index);
+        this.isDeferred = true;
+        this.env.timers.soon(() => this.takeDeferred());
+        return;
+      }
+      if (!isNotification) replies += 1;
+      this.receiveFrame(new ByteReader(frame));
+    }
+  }
+
+  private takeDeferred(): void {
+    this.isDeferred = false;
+    try {
+      this.takeFrames();
+    } catch (error) {
+      this.loseMalformed(error);
+    }
+  }
+
+  private loseMalformed(error: unknown): void {
+    if (!(error instanceof MalformedError)) throw error;
+    const reason = `${this.name} sent a malformed packet: ${error.message}`;
+    const text = `${reason} (it may want TLS, or be no client port of ZooKeeper)`;
+    this.lose(reason, this.isAnswered ? undefined : { text, isLasting: false });
+  }
+
+  private receiveFrame(reader: ByteReader): void {
+    if (this.login !== undefined) {
+      this.receiveLogin(this.login, reader);
+      return;
+    }
+    if (this.isAnswered) {
+      const header = ReplyHeader.read(reader);
+      if (header.xid !== NOTIFICATION) this.countAnswer();
+      if (header.xid !== SpecialXid.ping) this.handler.reply(header, reader);
+      return;
+    }
+    const { record }: Handshake<ConnectResponse> = readConnectResponse(reader);
+    this.isAnswered = true;
+    this.countAnswer();
+    this.handler.answered(record);
+    if (this.isOver) return;
+    const steps = this.security.logIn?.();
+    if (steps === undefined) this.handler.established(record);
+    else this.stepLogin(steps, record, NO_BYTES);
+  }
+
+  private stepLogin(steps: SaslClient, response: ConnectResponse, challenge: Buffer): void {
+    const step = steps.step(challenge);
+    this.login = undefined;
+    if (step.kind === 'done') this.handler.established(response);
+    else if (step.kind === 'failed') this.refuse(step.reason);
+    else {
+      const xid = this.handler.nextXid();
+      this.login = { steps, response, xid };
+      this.send({ xid, type: OpCode.sasl }, (writer) => GetSASLRequest.write(writer, { token: step.bytes }));
+    }
+  }
+
+  private receiveLogin({ steps, response, xid }: Login, reader: ByteReader): void {
+    const header = ReplyHeader.read(reader);
+    if (header.xid !== xid) throw new MalformedError(`reply to request ${header.xid} during the login`);
+    // A login is no sign of life to the server: it does not count for `heardAtMs`.
+    this.unansweredMs.shift();
+    if (header.err !== ErrorCode.OK) {
+      this.refuse('it does not take this user name and password');
+      return;
+    }
+    const { token } = SetSASLResponse.read(reader);
+    if (token !== null) this.stepLogin(steps, response, token);
+    else this.refuse('it has no SASL (no JAAS section Server), or does not take this user name and password');
+  }
+
+  private refuse(why: string): void {
+    this.drop();
+    this.handler.refused(`no login by SASL at ${this.name}: ${why}`);
+  }
+
+  /** Every request gets one answer: that of the n-th answer was sent no earlier than the n-th request. */
+  private countAnswer(): void {
+    this.answeredMs = this.unansweredMs.shift() ?? this.answeredMs;
+  }
+
+  private ping(): void {
+    this.send({ xid: SpecialXid.ping, type: OpCode.ping });
+  }
+
+  /** Pings or gives up when it is time, and sets the time to look again. */
+  private tick(): void {
+    const limits = this.limits;
+    if (limits === undefined || this.isOver) return;
+    const nowMs = this.env.clock.monotonicMs();
+    const silentMs = nowMs - this.lastReceivedMs;
+    if (silentMs >= limits.silenceMs) {
+      this.lose(`nothing came from ${this.name} for ${Math.round(silentMs)} ms`);
+      return;
+    }
+    if (nowMs - this.lastSentMs >= limits.pingMs) this.ping();
+    const nextMs = Math.min(this.lastSentMs + limits.pingMs, this.lastReceivedMs + limits.silenceMs) - nowMs;
+    // A little late rather than early: an early look would do nothing and come again at once.
+    this.timer = this.env.timers.after(Math.max(1, Math.ceil(nextMs)), () => this.tick());
+  }
+
+  private lose(reason: string, trouble?: HandshakeTrouble): void {
+    if (this.isOver) return;
+    this.drop();
+    this.handler.lost(reason, trouble);
+  }
+}

@@ -1,0 +1,81 @@
+import type { AllCalls } from '../../api/all-calls.ts';
+import type { CallKind, Failure, Given, Sent } from '../../api/call.ts';
+import { texts } from './language.ts';
+import { currentToken, TOKEN_REFUSED } from './token.ts';
+
+export type NameOf<Kind extends CallKind> = {
+  [Name in keyof AllCalls]: AllCalls[Name]['kind'] extends Kind ? Name : never;
+}[keyof AllCalls];
+export type Input<Name extends keyof AllCalls> = Sent<AllCalls[Name]>;
+export type Output<Name extends keyof AllCalls> = Given<AllCalls[Name]>;
+
+const t = texts({
+  unreachable: ['The console does not answer. Is it still running?', '控制台没有响应。它还在运行吗？'],
+});
+
+export class CallError extends Error {
+  readonly code: string;
+
+  constructor({ code, message }: Failure) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** Whatever was thrown, as something to show. */
+export function failureOf(error: unknown): Failure {
+  if (error instanceof CallError) return error;
+  return { code: 'ERROR', message: error instanceof Error ? error.message : String(error) };
+}
+
+function unreachable(): never {
+  throw new CallError({ code: 'UNREACHABLE', message: t.unreachable });
+}
+
+async function post(name: string, input: unknown, signal: AbortSignal | null): Promise<Response> {
+  const token = currentToken();
+  const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
+  const body = JSON.stringify(input);
+  const response = await fetch(`api/${name}`, { method: 'POST', headers, body, signal }).catch(unreachable);
+  if (response.ok) return response;
+  if (response.status === 401) dispatchEvent(new Event(TOKEN_REFUSED));
+  if (response.headers.get('Content-Type') !== 'application/json')
+    throw new CallError({ code: `HTTP_${response.status}`, message: response.statusText });
+  throw new CallError(((await response.json()) as { error: Failure }).error);
+}
+
+export async function call<Name extends NameOf<'read' | 'change' | 'download'>>(
+  name: Name,
+  input: Input<Name>,
+  signal?: AbortSignal,
+): Promise<Output<Name>> {
+  return (await post(name, input, signal ?? null)).json();
+}
+
+/** The server sends no faster than the items are taken. */
+export async function* follow<Name extends NameOf<'stream'>>(
+  name: Name,
+  input: Input<Name>,
+  signal: AbortSignal,
+): AsyncGenerator<Output<Name>> {
+  const { body } = await post(name, input, signal);
+  const reader = (body ?? unreachable()).pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = ''; ; ) {
+    const { done, value } = await reader.read().catch(unreachable);
+    if (done) return;
+    const [first = '', ...others] = value.split('\n');
+    const lines = [rest + first, ...others];
+    rest = lines.pop() ?? '';
+    for (const line of lines) {
+      const parsed = JSON.parse(line) as { item: Output<Name> } | { error: Failure };
+      if ('error' in parsed) throw new CallError(parsed.error);
+      yield parsed.item;
+    }
+  }
+}
+
+/** Has the browser save a file. */
+export async function save<Name extends NameOf<'download'>>(name: Name, input: Input<Name>): Promise<void> {
+  const { url } = (await (await post(name, input, null)).json()) as { url: string };
+  Object.assign(document.createElement('a'), { href: url, download: '' }).click();
+}

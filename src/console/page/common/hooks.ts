@@ -1,0 +1,89 @@
+import { createContext } from 'preact';
+import { useContext, useLayoutEffect, useState } from 'preact/hooks';
+import type { About } from '../../api/about.ts';
+import type { Failure } from '../../api/call.ts';
+import { call, failureOf, type Input, type NameOf, type Output } from './calls.ts';
+
+export const AboutContext = createContext<About>({
+  bootstrapServers: null,
+  zookeeperConnect: null,
+  isReadOnly: true,
+});
+
+export function useAbout(): About {
+  return useContext(AboutContext);
+}
+
+export interface Reading<T> {
+  /** The last that came for this input: it stays while the next is on its way, and when that fails. */
+  readonly data: T | undefined;
+  readonly failure: Failure | undefined;
+  reload(): void;
+}
+
+/**
+ * Calls when the input changes, and with `everyMs` again and again while the page is looked at. With `keepsLast` the data of
+ * the input before stays until the answer comes: for a list that is searched or paged.
+ */
+export function useRead<Name extends NameOf<'read'>>(
+  name: Name,
+  input: Input<Name>,
+  { everyMs, keepsLast = false }: { readonly everyMs?: number; readonly keepsLast?: boolean } = {},
+): Reading<Output<Name>> {
+  const key = JSON.stringify([name, input]);
+  const [state, setState] = useState<{ key?: string; data?: Output<Name> | undefined; failure?: Failure }>(
+    {},
+  );
+  const [round, setRound] = useState(0);
+  // Not useEffect, which would wait for a frame before it asks.
+  useLayoutEffect(() => {
+    const left = new AbortController();
+    let timer: number | undefined;
+    const again = () => {
+      if (everyMs !== undefined) timer = setTimeout(() => (document.hidden ? again() : load()), everyMs);
+    };
+    const load = async () => {
+      const outcome = await call(name, input, left.signal).then(
+        (data) => ({ data }),
+        (error: unknown) => ({ failure: failureOf(error) }),
+      );
+      if (left.signal.aborted) return;
+      setState((before) => ({ key, data: before.key === key ? before.data : undefined, ...outcome }));
+      again();
+    };
+    void load();
+    return () => {
+      left.abort();
+      clearTimeout(timer);
+    };
+  }, [key, round, everyMs]);
+  const { data, failure } = state.key === key || keepsLast ? state : {};
+  return { data, failure, reload: () => setRound((count) => count + 1) };
+}
+
+export interface Action {
+  readonly isBusy: boolean;
+  readonly failure: Failure | undefined;
+  /** Resolves to whether it went well. */
+  run(work: () => Promise<unknown>): Promise<boolean>;
+}
+
+/** For what a button does. */
+export function useAction(): Action {
+  const [state, setState] = useState<{ isBusy: boolean; failure?: Failure }>({ isBusy: false });
+  return {
+    isBusy: state.isBusy,
+    failure: state.failure,
+    async run(work) {
+      setState({ isBusy: true });
+      try {
+        await work();
+        setState({ isBusy: false });
+        return true;
+      } catch (error) {
+        setState({ isBusy: false, failure: failureOf(error) });
+        return false;
+      }
+    },
+  };
+}

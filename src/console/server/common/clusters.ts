@@ -1,0 +1,86 @@
+import { Admin } from '../../../clients/kafka/admin/admin.ts';
+import type { ClusterOptions } from '../../../clients/kafka/cluster/cluster-options.ts';
+import type { SchemaRegistryOptions } from '../../../clients/schema-registry/options.ts';
+import type { ZooKeeperClientOptions } from '../../../clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../../../clients/zookeeper/core/zookeeper-client.ts';
+import type { Env } from '../../../env/env.ts';
+import { ConsoleError } from './console-error.ts';
+
+/** Somebody is waiting in front of the page. */
+const PATIENCE_MS = 10_000;
+
+/** What a console looks at: any may be missing. */
+export interface ClusterAddresses {
+  readonly kafka?: ClusterOptions | undefined;
+  readonly zookeeper?: ZooKeeperClientOptions | undefined;
+  readonly schemaRegistry?: SchemaRegistryOptions | undefined;
+}
+
+/** The clients that all calls share. None connects before a call needs it. */
+export class Clusters {
+  private readonly env: Env;
+  private readonly addresses: ClusterAddresses;
+  private isClosed = false;
+  private sharedAdmin: Admin | undefined;
+  private session: Promise<ZooKeeperClient> | undefined;
+  private readonly unfinished = new Set<Promise<void>>();
+
+  constructor(env: Env, addresses: ClusterAddresses) {
+    this.env = env;
+    this.addresses = addresses;
+  }
+
+  /** For clients of a call's own. */
+  kafkaOptions(): ClusterOptions {
+    this.refuseClosed();
+    const { kafka } = this.addresses;
+    if (kafka === undefined)
+      throw new ConsoleError('NO_KAFKA', 'this console knows no brokers: start it with -b');
+    return { clientId: 'streamkeeper-console', apiTimeoutMs: PATIENCE_MS, isImpatient: true, ...kafka };
+  }
+
+  admin(): Admin {
+    this.sharedAdmin ??= new Admin(this.env, this.kafkaOptions());
+    return this.sharedAdmin;
+  }
+
+  /** With a new session when the last one has ended. */
+  async zookeeper(): Promise<ZooKeeperClient> {
+    this.refuseClosed();
+    const { zookeeper } = this.addresses;
+    if (zookeeper === undefined)
+      throw new ConsoleError('NO_ZOOKEEPER', 'this console knows no ZooKeeper: start it with -z');
+    if (this.session !== undefined) return this.session;
+    const forget = (): void => {
+      if (this.session === session) this.session = undefined;
+    };
+    const session = ZooKeeperClient.connect(this.env, {
+      connectTimeoutMs: PATIENCE_MS,
+      readOnly: true,
+      ...zookeeper,
+      onEvent: (event) => (event === 'expired' || event === 'authFailed' ? forget() : undefined),
+    });
+    this.session = session;
+    session.catch(forget);
+    return session;
+  }
+
+  /** For work that has to put something in order when the console ends. It must not reject, nor take long then. */
+  keepOpenFor(work: Promise<void>): void {
+    this.unfinished.add(work);
+    void work.then(() => this.unfinished.delete(work));
+  }
+
+  /** A call that outlives the console must not open a client that nobody would close. */
+  private refuseClosed(): void {
+    if (this.isClosed) throw new ConsoleError('CLOSED', 'the console has ended', 503);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.unfinished);
+    this.isClosed = true;
+    // Whoever waited for a session that never came has been told.
+    const client = await this.session?.catch(() => undefined);
+    await Promise.all([this.sharedAdmin?.close(), client?.close()]);
+  }
+}

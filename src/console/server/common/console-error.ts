@@ -1,0 +1,30 @@
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
+import { ZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-error.ts';
+import { HttpError } from '../../../http/http-server.ts';
+import type { Failure } from '../../api/call.ts';
+
+/** A call that the console itself refuses; its text names the remedy. */
+export class ConsoleError extends HttpError {
+  readonly code: string;
+
+  constructor(code: string, text: string, status = 400) {
+    super(status, text);
+    this.code = code;
+  }
+}
+
+/** An error without what else it carries: as a part of an answer, or in its place. */
+export function told({ code, message }: Failure): Failure {
+  return { code, message };
+}
+
+/** What the page is told of an error; undefined for a bug. */
+export function failureOf(error: unknown): (Failure & { readonly status: number }) | undefined {
+  if (error instanceof HttpError) {
+    const code = error instanceof ConsoleError ? error.code : 'BAD_REQUEST';
+    return { status: error.status, code, message: error.message };
+  }
+  if (error instanceof KafkaError || error instanceof ZooKeeperError)
+    return { status: 409, code: error.code, message: error.message };
+  return undefined;
+}

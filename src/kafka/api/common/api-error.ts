@@ -1,0 +1,31 @@
+import { type Operation, pascalCase } from '../../../wire/kafka/acl.ts';
+import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
+
+/** An error of the protocol as an answer carries it. */
+export interface ApiError {
+  errorCode: ErrorCode;
+  /** Null where Kafka sends none. */
+  errorMessage: string | null;
+}
+
+export const noError: ApiError = { errorCode: ErrorCode.NONE, errorMessage: null };
+
+export function apiError(errorCode: ErrorCode, errorMessage: string | null = null): ApiError {
+  return { errorCode, errorMessage };
+}
+
+/** With the sentence that the protocol has for it. */
+export function withText(errorCode: ErrorCode): ApiError {
+  return apiError(errorCode, errorOf(errorCode).text);
+}
+
+/** Where Apache's answer repeats the request, and says that it is not authorized. */
+export function lacksOnCluster(operation: Operation): ApiError {
+  const text = `The request is not authorized: it takes ${pascalCase(operation)} on the cluster.`;
+  return apiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, text);
+}
+
+/** Tells an error from the value that a function would have given. */
+export function isApiError(value: object): value is ApiError {
+  return 'errorCode' in value && 'errorMessage' in value;
+}

@@ -1,0 +1,14 @@
+import type { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import type { CommandResult } from '../../metadata/controller-commands.ts';
+
+/** The same error for a controller's command and for each of its partitions. */
+export function refusedCommand(
+  { partitions }: { readonly partitions: readonly TopicPartition[] },
+  errorCode: ErrorCode,
+): CommandResult {
+  return {
+    errorCode,
+    partitions: partitions.map(({ topic, partition }) => ({ topic, partition, errorCode })),
+  };
+}

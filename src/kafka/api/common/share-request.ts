@@ -1,0 +1,165 @@
+import { getOrPut } from '../../../base/get-or-put.ts';
+import type { Env } from '../../../env/env.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { type Asker, may } from '../../authorizer/access.ts';
+import type { SharePartitionId } from '../../coordinator/share/share-states.ts';
+import type { GroupSettings } from '../../metadata/group-settings.ts';
+import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import {
+  type AcknowledgementBatch,
+  areWellFormed,
+  NO_PROBLEM,
+  type Problem,
+  problem,
+} from '../../share/acknowledgements.ts';
+import { partitionIdText, type SharePartitions } from '../../share/share-partitions.ts';
+import type { ShareMember, ShareSessions } from '../../share/share-sessions.ts';
+import { LeaderHints } from './leader-hints.ts';
+import { fitsStateKey } from './share-state-request.ts';
+
+/** What ShareFetch and ShareAcknowledge need. */
+export interface ShareDeliveryApi {
+  readonly env: Pick<Env, 'clock' | 'timers'>;
+  readonly metadata: MetadataCache;
+  readonly sessions: ShareSessions;
+  readonly partitions: SharePartitions;
+  readonly settingsOf: (groupId: string) => GroupSettings;
+  /** `fetch.max.bytes` */
+  readonly maxBytes: number;
+}
+
+/** What both requests have. */
+interface ShareRequest {
+  readonly groupId: string | null;
+  readonly memberId: string | null;
+  readonly isRenewAck: boolean;
+  readonly topics: readonly {
+    readonly topicId: string;
+    readonly partitions: readonly {
+      readonly partitionIndex: number;
+      readonly acknowledgementBatches: readonly AcknowledgementBatch[];
+    }[];
+  }[];
+}
+
+export interface NamedPartition extends SharePartitionId {
+  readonly batches: AcknowledgementBatch[];
+}
+
+export interface Acknowledged extends SharePartitionId {
+  readonly problem: Problem;
+}
+
+/** That of a UUID with dashes. */
+const MAX_MEMBER_ID_LENGTH = 36;
+
+/** Undefined for ids that cannot be. */
+export function memberOf({ groupId, memberId }: ShareRequest): ShareMember | undefined {
+  if (groupId === null || !fitsStateKey(groupId)) return undefined;
+  if (memberId === null || memberId === '' || memberId.length > MAX_MEMBER_ID_LENGTH) return undefined;
+  return { groupId, memberId };
+}
+
+/** Each once, with all that is acknowledged in it. */
+export function partitionsOf({ topics }: ShareRequest): NamedPartition[] {
+  const named = new Map<string, NamedPartition>();
+  for (const { topicId, partitions } of topics) {
+    for (const { partitionIndex: partition, acknowledgementBatches } of partitions) {
+      const text = partitionIdText({ topicId, partition });
+      const entry = named.get(text) ?? { topicId, partition, batches: [] };
+      named.set(text, entry);
+      for (const batch of acknowledgementBatches) entry.batches.push(batch);
+    }
+  }
+  return [...named.values()];
+}
+
+/** A request without a group is wrong in another way. */
+export function isGroupDenied(asker: Asker, { groupId }: ShareRequest): boolean {
+  return groupId !== null && !may(asker, 'READ', 'GROUP', groupId);
+}
+
+/** Why a member gets nothing of a partition, wherever that is led; undefined when nothing stands in the way. */
+export type Barrier = (id: SharePartitionId) => Problem | undefined;
+
+/** For one request. Whether a topic has a partition is told only to who may read it. */
+export function barrierFor({ metadata, partitions }: ShareDeliveryApi, asker: Asker): Barrier {
+  if (asker.authorizer === undefined) return (id) => partitions.absenceOf(id);
+  const verdicts = new Map<string, boolean>();
+  return (id) => {
+    const topic = metadata.image.topicById(id.topicId)?.name;
+    const isDenied =
+      topic !== undefined && !getOrPut(verdicts, topic, () => may(asker, 'READ', 'TOPIC', topic));
+    return isDenied ? problem(ErrorCode.TOPIC_AUTHORIZATION_FAILED) : partitions.absenceOf(id);
+  };
+}
+
+/** Takes effect at once, and resolves when that is durable. */
+export async function acknowledge(
+  { partitions }: ShareDeliveryApi,
+  member: ShareMember,
+  named: readonly NamedPartition[],
+  { mayRenew, barrier }: { mayRenew: boolean; barrier: Barrier },
+): Promise<Acknowledged[]> {
+  let isAnyPassedOn = false;
+  const outcomes = named.map(async ({ topicId, partition, batches }) => {
+    const id = { topicId, partition };
+    const absence = barrier(id);
+    const isMalformed =
+      absence?.errorCode !== ErrorCode.UNKNOWN_TOPIC_ID && !areWellFormed(batches, mayRenew);
+    const refusal = isMalformed ? problem(ErrorCode.INVALID_REQUEST) : absence;
+    if (refusal !== undefined || batches.length === 0) return { problem: refusal ?? NO_PROBLEM, ...id };
+    isAnyPassedOn = true;
+    return { problem: await partitions.acknowledge(member, id, batches), ...id };
+  });
+  const all = await Promise.all(outcomes);
+  // As Apache: partitions without acknowledgements are named only beside those with some.
+  return isAnyPassedOn ? all : all.filter((each) => each.problem !== NO_PROBLEM);
+}
+
+/** Collects what an answer says of partitions, by topic, and where their leaders are if they are not here. */
+export class ShareAnswer<P> {
+  private readonly metadata: MetadataCache;
+  private readonly hints: LeaderHints;
+  private readonly topics = new Map<string, Map<number, P>>();
+
+  constructor(metadata: MetadataCache, listenerName: string) {
+    this.metadata = metadata;
+    this.hints = new LeaderHints(metadata, listenerName, true);
+  }
+
+  get({ topicId, partition }: SharePartitionId): P | undefined {
+    return this.topics.get(topicId)?.get(partition);
+  }
+
+  set({ topicId, partition }: SharePartitionId, answer: P): void {
+    this.topics.set(topicId, (this.topics.get(topicId) ?? new Map()).set(partition, answer));
+  }
+
+  leaderOf(
+    { topicId, partition }: SharePartitionId,
+    errorCode: number,
+  ): { leaderId: number; leaderEpoch: number } {
+    const topic = errorCode === ErrorCode.NONE ? undefined : this.metadata.image.topicById(topicId)?.name;
+    const leader = topic === undefined ? undefined : this.hints.leaderOf(errorCode, topic, partition);
+    if (leader !== undefined) return leader;
+    // Beside this error clients would take 0 for a broker.
+    const none = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? -1 : 0;
+    return { leaderId: none, leaderEpoch: none };
+  }
+
+  body() {
+    return {
+      responses: Array.from(this.topics, ([topicId, partitions]) => ({
+        topicId,
+        partitions: [...partitions.values()],
+      })),
+      nodeEndpoints: this.hints.nodeEndpoints(),
+    };
+  }
+}
+
+/** The answer to a request that is refused as a whole. */
+export function refused(errorCode: number) {
+  return { throttleTimeMs: 0, errorCode, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
+}

@@ -1,0 +1,66 @@
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { type Asker, mayOnCluster } from '../../authorizer/access.ts';
+import {
+  bareAnswer,
+  type StateAnswer,
+  type StateKeeper,
+  type StateQuestion,
+  type StateQuestions,
+} from '../../coordinator/share/state-requests.ts';
+import { withText } from './api-error.ts';
+
+/** What the requests about the state of share partitions have in common. */
+interface StateRequest<Q extends StateQuestion> {
+  readonly groupId: string;
+  readonly topics: readonly {
+    readonly topicId: string;
+    readonly partitions: readonly (StateQuestions[Q] & { readonly partition: number })[];
+  }[];
+}
+
+interface StateResponse {
+  readonly results: readonly {
+    readonly topicId: string;
+    readonly partitions: readonly (StateAnswer & { readonly partition: number })[];
+  }[];
+}
+
+/** What the key of a record holds. */
+const MAX_GROUP_ID_BYTES = 0x7fff;
+
+/** Whether state can be kept under it. */
+export function fitsStateKey(groupId: string): boolean {
+  return Buffer.byteLength(groupId) <= MAX_GROUP_ID_BYTES;
+}
+
+/** Answers every partition in the order of the request; as in Apache, a request that lacks something gets no results. */
+export async function answerEach<Q extends StateQuestion>(
+  keeper: StateKeeper,
+  asker: Asker,
+  question: Q,
+  { groupId, topics }: StateRequest<Q>,
+): Promise<StateResponse> {
+  if (!mayOnCluster(asker, 'CLUSTER_ACTION')) {
+    const { errorCode, errorMessage } = withText(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+    const denied = bareAnswer(errorCode, errorMessage);
+    return {
+      results: topics.map(({ topicId, partitions }) => ({
+        topicId,
+        partitions: partitions.map(({ partition }) => ({ partition, ...denied })),
+      })),
+    };
+  }
+  const lacksPartitions =
+    question !== 'initialize' && topics.some(({ partitions }) => partitions.length === 0);
+  if (groupId === '' || !fitsStateKey(groupId) || lacksPartitions) return { results: [] };
+  const results = topics
+    .filter(({ partitions }) => partitions.length > 0)
+    .map(async ({ topicId, partitions }) => {
+      const answers = partitions.map(async (details) => {
+        const { partition } = details;
+        return { partition, ...(await keeper.ask(question, { groupId, topicId, partition }, details)) };
+      });
+      return { topicId, partitions: await Promise.all(answers) };
+    });
+  return { results: await Promise.all(results) };
+}

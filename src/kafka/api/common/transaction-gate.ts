@@ -1,0 +1,68 @@
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
+import type { ProtocolRequest } from '../../coordinator/transaction/verdicts.ts';
+import type { ReplicaManager } from '../../replica/replica-manager.ts';
+
+export interface Admission {
+  readonly error: ErrorCode;
+  /** What the first records have to come with; see {@link ReplicaManager.beginVerification}. */
+  readonly verification: symbol | undefined;
+}
+
+/** Records on their way to a partition. */
+export interface Entering {
+  readonly topicPartition: TopicPartition;
+  readonly firstSequence: number;
+}
+
+export interface TransactionGateOptions {
+  readonly replicas: Pick<ReplicaManager, 'beginVerification'>;
+  readonly verifier: {
+    /** In protocol 2 it has the partitions added. */
+    verify(
+      request: ProtocolRequest,
+      partitions: readonly TopicPartition[],
+    ): Promise<ReadonlyMap<string, ErrorCode>>;
+  };
+  readonly servesProtocol2: boolean;
+}
+
+/** Lets records of a transaction into a partition once the transaction's coordinator knows of it. */
+export class TransactionGate {
+  readonly servesProtocol2: boolean;
+  private readonly options: TransactionGateOptions;
+
+  constructor(options: TransactionGateOptions) {
+    this.options = options;
+    this.servesProtocol2 = options.servesProtocol2;
+  }
+
+  /** In the order of what enters. `knowsAbortable`: whether the client knows what to do with TRANSACTION_ABORTABLE. */
+  async open(
+    request: ProtocolRequest,
+    entering: readonly Entering[],
+    { knowsAbortable }: { readonly knowsAbortable: boolean },
+  ): Promise<Admission[]> {
+    const { replicas, verifier } = this.options;
+    const { producerId, producerEpoch, protocol } = request;
+    const begun = entering.map(({ topicPartition, firstSequence }) => {
+      const write = { producerId, producerEpoch, firstSequence, hasOwnEpoch: protocol === 2 };
+      return { topicPartition, verification: replicas.beginVerification(topicPartition, write) };
+    });
+    const unsure = begun.filter(({ verification }) => typeof verification === 'symbol');
+    const errors =
+      unsure.length === 0
+        ? new Map<string, ErrorCode>()
+        : await verifier.verify(
+            request,
+            unsure.map(({ topicPartition }) => topicPartition),
+          );
+    return begun.map(({ topicPartition, verification }) => {
+      // This broker may lead the partition by now, of which the coordinator has not been asked.
+      if (typeof verification === 'object') return { error: verification.error, verification: undefined };
+      const error = errors.get(topicPartitionKey(topicPartition)) ?? ErrorCode.NONE;
+      const isAbortable = error === ErrorCode.TRANSACTION_ABORTABLE && !knowsAbortable;
+      return { error: isAbortable ? ErrorCode.INVALID_TXN_STATE : error, verification };
+    });
+  }
+}

@@ -1,0 +1,279 @@
+import { MalformedError } from '../../base/malformed-error.ts';
+import type { LogFields } from '../../env/log.ts';
+import type { Connection } from '../../env/net.ts';
+import type { Timer } from '../../env/timers.ts';
+import { TlsError } from '../../env/tls.ts';
+import type { Guest, Lobby } from '../../security/pre-auth/lobby.ts';
+import type { VersionsAnswer } from '../api/18-api-versions.ts';
+import { type ConnectionInfo, closeConnection } from '../api/common/handler.ts';
+import { type Client, ClientConnection, type ClientConnectionOptions } from '../network/client-connection.ts';
+import { FrameByFrame } from './frame-by-frame.ts';
+import type { ListenerGuard } from './listener-guard.ts';
+import type { ListenerSasl } from './listener-sasl.ts';
+import { type LoginFailure, oversized, SaslSession } from './sasl-session.ts';
+
+/** For a client that is refused to take its answer and go. */
+const FAREWELL_MS = 2000;
+
+export interface GuardedClientOptions {
+  /** For when it has logged in. */
+  readonly client: ClientConnectionOptions;
+  readonly guard: Pick<ListenerGuard, 'tls' | 'sasl' | 'userOf'>;
+  readonly lobby: Lobby;
+  readonly apiVersions: VersionsAnswer;
+  /** `streamkeeper.login.timeout.ms` */
+  readonly loginTimeoutMs: number;
+  /** `connection.failed.authentication.delay.ms` */
+  readonly failureDelayMs: number;
+  readonly onLogin: () => void;
+}
+
+/** The first login by SASL. */
+interface Login {
+  readonly sasl: ListenerSasl;
+  readonly session: SaslSession;
+  readonly frames: FrameByFrame;
+  /** A frame waits for its turn. */
+  isBusy: boolean;
+}
+
+/**
+ * A client of a listener other than PLAINTEXT. Until it has logged in there is nothing that could serve it: only then a
+ * {@link ClientConnection} is made, whose requests pass the session first.
+ *
+ *     new -> (there is a place for it) TLS handshake -> SASL login -> served;  any -> refused -> closed
+ */
+export class GuardedClient implements Client, Guest {
+  readonly info: ConnectionInfo;
+  private readonly options: GuardedClientOptions;
+  /** That of TLS, once there is one. */
+  private connection: Connection;
+  private login: Login | undefined;
+  private served: ClientConnection | undefined;
+  private timer: Timer | undefined;
+  private readonly sinceMs: number;
+  private isRefused = false;
+  private isClosed = false;
+
+  constructor(options: GuardedClientOptions) {
+    this.options = options;
+    this.info = options.client.info;
+    this.connection = options.client.connection;
+    this.sinceMs = options.client.env.clock.monotonicMs();
+  }
+
+  get host(): string {
+    return this.info.clientHost;
+  }
+
+  start(): void {
+    const { lobby, loginTimeoutMs } = this.options;
+    lobby.enter(this);
+    this.after(loginTimeoutMs, () => {
+      this.warn('closing a connection: it has not logged in in time', {
+        'streamkeeper.login.timeout.ms': loginTimeoutMs,
+      });
+      this.destroy();
+    });
+  }
+
+  admit(): void {
+    const { guard, lobby, loginTimeoutMs: timeoutMs } = this.options;
+    if (guard.tls === undefined) {
+      this.secured(this.connection);
+      return;
+    }
+    const turn = () => lobby.turnForHandshake(this);
+    guard.tls.server
+      .accept(this.connection, { clientAuth: guard.tls.clientAuth, timeoutMs, turn })
+      .then((connection) => this.secured(connection))
+      .catch((error: unknown) => this.fail(error));
+  }
+
+  idleMs(nowMs: number): number {
+    return this.served?.idleMs(nowMs) ?? nowMs - this.sinceMs;
+  }
+
+  destroy(): void {
+    if (this.served !== undefined) this.served.destroy();
+    else this.connection.destroy();
+    this.gone();
+  }
+
+  makeWay(reason: string): void {
+    this.warn('closing a connection that has not logged in, to make room', { reason });
+    this.destroy();
+  }
+
+  private secured(connection: Connection): void {
+    const { guard, client, apiVersions } = this.options;
+    const { sasl } = guard;
+    this.connection = connection;
+    if (this.isClosed) {
+      connection.destroy();
+    } else if (sasl === undefined) {
+      this.serveByCertificate();
+    } else {
+      const session = new SaslSession({ clock: client.env.clock, sasl, apiVersions, info: this.info });
+      this.login = { sasl, session, frames: new FrameByFrame(sasl.maxFrameBytes), isBusy: false };
+      connection.start({
+        copies: true,
+        data: (bytes) => (this.served === undefined ? this.receive(bytes) : this.served.data(bytes)),
+        drain: () => this.served?.drain(),
+        close: () => (this.served === undefined ? this.gone() : this.served.close()),
+      });
+    }
+  }
+
+  private serveByCertificate(): void {
+    const user = this.options.guard.userOf(this.connection.tls);
+    if (user === undefined) {
+      this.warn('refused a login', { reason: 'none of ssl.principal.mapping.rules fits its certificate' });
+      this.destroy();
+      return;
+    }
+    this.info.principal = `User:${user}`;
+    this.serve(this.options.client.dispatcher, (served) => served.start());
+  }
+
+  private receive(bytes: Buffer): void {
+    if (this.isRefused) return;
+    this.options.lobby.received(this, bytes.length);
+    const { login } = this;
+    login?.frames.push(bytes);
+    if (login?.isBusy) this.connection.pause();
+    else if (login !== undefined) this.takeFrame(login);
+  }
+
+  private takeFrame(login: Login): void {
+    const frame = login.frames.next();
+    if (frame === undefined) {
+      this.connection.resume();
+    } else if (frame === 'too long') {
+      this.refuse(oversized(login.frames.rest, login.sasl));
+    } else {
+      login.isBusy = true;
+      this.options.lobby.inTurn(this, frame.length, () => {
+        login.isBusy = false;
+        try {
+          if (!this.isClosed) this.step(login, frame);
+        } catch (error) {
+          this.fail(error);
+        }
+      });
+    }
+  }
+
+  private step(login: Login, frame: Buffer): void {
+    const step = login.session.step(frame);
+    if (step.kind === 'failed') {
+      this.refuse(step);
+      return;
+    }
+    // Nothing waits for the client to take it: a login has few answers, and none much longer than its request.
+    this.connection.write(step.answer);
+    if (!login.session.isLoggedIn) {
+      this.takeFrame(login);
+      return;
+    }
+    this.login = undefined;
+    this.connection.resume();
+    this.serve(this.dispatcherOf(login.session), (served) => served.data(login.frames.rest));
+  }
+
+  private serve(
+    dispatcher: ClientConnectionOptions['dispatcher'],
+    feed: (served: ClientConnection) => void,
+  ): void {
+    const { client, lobby, onLogin } = this.options;
+    this.timer?.cancel();
+    this.timer = undefined;
+    lobby.loggedIn(this);
+    client.env.log.debug('a client has logged in', { principal: this.info.principal, ...this.where() });
+    const { connection } = this;
+    const served = new ClientConnection({ ...client, connection, dispatcher, onClose: () => this.gone() });
+    this.served = served;
+    feed(served);
+    served.admit();
+    if (!this.isClosed) onLogin();
+  }
+
+  /** Each request is judged when its turn has come, as in Apache, which reads no other while it serves one. */
+  private dispatcherOf(session: SaslSession): ClientConnectionOptions['dispatcher'] {
+    const { dispatcher } = this.options.client;
+    let farewell: Promise<typeof closeConnection> | undefined;
+    return {
+      dispatch: (bytes, info, room, trace) => {
+        const route = session.route(bytes);
+        if (route === 'serve') return dispatcher.dispatch(bytes, info, room, trace);
+        if (farewell !== undefined) return farewell;
+        if (route === 'expired') {
+          this.warn('closing a connection: its session has ended, and the client has not logged in again', {
+            principal: info.principal,
+          });
+          return closeConnection;
+        }
+        const step = session.step(bytes);
+        if (step.kind === 'answer') return step.answer;
+        farewell = new Promise((resolve) => info.closeListeners.add(() => resolve(closeConnection)));
+        this.refuse(step);
+        return farewell;
+      },
+    };
+  }
+
+  private refuse({ reason, answer, isDelayed }: LoginFailure): void {
+    this.warn('refused a login', { reason });
+    this.isRefused = true;
+    this.login = undefined;
+    this.after(isDelayed ? this.options.failureDelayMs : 0, () => {
+      if (answer !== undefined) this.connection.write(answer);
+      this.connection.end();
+      this.after(FAREWELL_MS, () => this.destroy());
+    });
+  }
+
+  private fail(error: unknown): void {
+    if (this.isClosed) return;
+    const { log } = this.options.client.env;
+    if (error instanceof TlsError) {
+      // Whoever only looks whether the port is open closes.
+      if (error.kind === 'closed') log.debug(error.message, this.where());
+      else this.warn('a TLS handshake has failed', { reason: error.message });
+      // It is closed already, or will be when its alert has left.
+      this.gone();
+      return;
+    }
+    if (error instanceof MalformedError) {
+      this.warn('refused a login', { reason: `its certificate cannot be read: ${error.message}` });
+    } else {
+      this.warn('closing a connection: its login met an unexpected error', {
+        error: error instanceof Error ? error.stack : String(error),
+      });
+    }
+    this.destroy();
+  }
+
+  private gone(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.login = undefined;
+    this.timer?.cancel();
+    this.options.lobby.leave(this);
+    this.options.client.onClose();
+  }
+
+  private after(delayMs: number, action: () => void): void {
+    this.timer?.cancel();
+    this.timer = this.options.client.env.timers.after(delayMs, action);
+  }
+
+  private warn(text: string, fields: LogFields): void {
+    this.options.client.refusals.warn(text, { ...this.where(), ...fields });
+  }
+
+  private where(): LogFields {
+    const { listenerName, clientHost, clientPort } = this.info;
+    return { listener: listenerName, client: `${clientHost}:${clientPort}` };
+  }
+}

@@ -1,0 +1,90 @@
+import { assert } from '../../base/assert.ts';
+import { lazyImport } from '../../base/lazy-import.ts';
+import { BrokerConnection } from '../../clients/kafka/network/broker-connection.ts';
+import type { VersionsAnswer } from '../api/18-api-versions.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import type { Dial } from '../inter-broker/broker-link.ts';
+import type { Entrance } from '../network/socket-server.ts';
+import type { SecuredListeners, SecurityParts } from './secured-listeners.ts';
+
+const importSecuredListeners = lazyImport(() => import('./secured-listeners.ts'));
+
+/** TLS and SASL of one broker, coming and going. Their code is loaded with the first listener that has either. */
+export class ListenerSecurity {
+  private readonly parts: SecurityParts;
+  private readonly config: () => BrokerConfig;
+  private secured: SecuredListeners | undefined;
+  private tail: Promise<unknown> = Promise.resolve();
+  private isClosed = false;
+
+  /** `config` gives it as it is now. */
+  constructor(parts: SecurityParts, config: () => BrokerConfig) {
+    this.parts = parts;
+    this.config = config;
+  }
+
+  /** Makes all listeners ready. Rejects with a ConfigError. */
+  open(): Promise<void> {
+    const config = this.config();
+    return this.inOrder(config, (secured) => secured.open(config));
+  }
+
+  /** Follows the configuration. */
+  update(): Promise<void> {
+    return this.inOrder(this.config(), (secured) => secured.update(this.config()));
+  }
+
+  /** Takes the key and trust stores of a configuration that is on its way, also those written anew under their old names. */
+  exchangeStores(config: BrokerConfig): Promise<void> {
+    return this.inOrder(config, (secured) => secured.exchangeStores(config));
+  }
+
+  /** Whether the listeners could go on with a configuration. Rejects with a ConfigError. */
+  check(config: BrokerConfig): Promise<void> {
+    return this.inOrder(config, (secured) => secured.check(config));
+  }
+
+  entrance(apiVersions: VersionsAnswer): Entrance {
+    return {
+      isReadyFor: (endpoint) => this.secured?.isReadyFor(endpoint) === true,
+      receive: (client, onLogin) => this.loaded().receive(client, apiVersions, onLogin),
+    };
+  }
+
+  /** The way to that listener of other brokers. */
+  dialOf(listenerName: string): Dial {
+    const { endpoints } = this.config().resolvedListeners;
+    const own = endpoints.find((endpoint) => endpoint.listenerName === listenerName);
+    if (own?.securityProtocol === 'PLAINTEXT') {
+      return (options) => BrokerConnection.connect(this.parts.env, options);
+    }
+    return (options) => this.loaded().connect(listenerName, options);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.secured?.close();
+  }
+
+  private loaded(): SecuredListeners {
+    assert(this.secured !== undefined, 'listeners are made ready before they are used');
+    return this.secured;
+  }
+
+  private inOrder(config: BrokerConfig, action: (secured: SecuredListeners) => Promise<void>): Promise<void> {
+    const { endpoints } = config.resolvedListeners;
+    const isPlain = endpoints.every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
+    if (isPlain && this.secured === undefined) return Promise.resolve();
+    const done = this.tail.then(async () => {
+      this.secured ??= new (await importSecuredListeners()).SecuredListeners(this.parts, config);
+      try {
+        await action(this.secured);
+      } finally {
+        if (this.isClosed) this.secured.close();
+      }
+    });
+    // Its caller hears of a failure.
+    this.tail = done.catch(() => undefined);
+    return done;
+  }
+}

@@ -1,0 +1,193 @@
+import { createHash, X509Certificate } from 'node:crypto';
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import type { Env } from '../../env/env.ts';
+import {
+  type TlsAcceptOptions,
+  type TlsContext,
+  TlsError,
+  type TlsIdentity,
+  type TlsSettings,
+  tlsContext,
+} from '../../env/tls.ts';
+import { alternativeNamesOf, subjectOf } from '../../security/tls/certificate-names.ts';
+import { withJdkSettings } from '../../security/tls/jdk-settings.ts';
+import { kafkaTlsSettings } from '../../security/tls/kafka-settings.ts';
+import { readNamedFile, settingOf, withJvmTrustStore } from '../../security/tls/store-settings.ts';
+import type { SecurityProtocol } from '../config/listeners.ts';
+import { connectionPair } from './connection-pair.ts';
+import type { ListenerSource } from './listener-source.ts';
+
+const STORE_LOCATIONS = ['ssl.keystore.location', 'ssl.truststore.location'];
+const CLIENT_AUTH = 'ssl.client.auth';
+const CLIENT_AUTHS: Readonly<Record<string, TlsAcceptOptions['clientAuth']>> = {
+  required: 'need',
+  requested: 'want',
+};
+/** Nothing but this process takes part, which may have other things to do. */
+const TRIAL_TIMEOUT_MS = 60_000;
+
+/** The keys and certificates of a listener, as they were read once. */
+export interface ListenerTls {
+  readonly source: ListenerSource;
+  readonly server: TlsContext;
+  /** For this broker's connections to the same listener of others; absent where it makes none. */
+  readonly client: TlsContext | undefined;
+  readonly clientAuth: TlsAcceptOptions['clientAuth'];
+  readonly certificate: Buffer;
+  /** Whether `ssl.truststore.*` names one. */
+  readonly hasTrustStore: boolean;
+  /** Whether peers are verified against the system's CAs, because the JVM flags name no trust store either. */
+  readonly trustsSystem: boolean;
+  /** Of what the files of the stores held. */
+  readonly filesDigest: string;
+}
+
+/** What a listener is there for. */
+export interface ListenerRole {
+  readonly securityProtocol: SecurityProtocol;
+  /** Brokers reach each other by it. */
+  readonly linksBrokers: boolean;
+}
+
+/** Throws ConfigError. */
+export async function loadListenerTls(
+  env: Env,
+  source: ListenerSource,
+  { securityProtocol, linksBrokers }: ListenerRole,
+  systemProperties: ReadonlyMap<string, string>,
+): Promise<ListenerTls> {
+  const { setting, nameOf } = source;
+  // First: a file that changes meanwhile is taken for changed next time.
+  const filesDigest = await digestOfFiles(env, source);
+  const flag = (name: string): string | undefined => systemProperties.get(name);
+  const settingsOf = async (side: 'server' | 'client'): Promise<TlsSettings> =>
+    withJdkSettings(env, await kafkaTlsSettings(env, setting, { side, nameOf }), side, flag);
+  const settings = await settingsOf('server');
+  if (settings.identity === undefined) {
+    throw new ConfigError(
+      `listener ${source.listenerName} speaks TLS and has no key: set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain`,
+    );
+  }
+  const asClient = linksBrokers && (await settingsOf('client'));
+  // Before 2.8 the key meant nothing to SASL_SSL, so it has to be set for the listener itself (KIP-684).
+  const asks = securityProtocol === 'SSL' || source.isOwn(CLIENT_AUTH);
+  const clientAuth = (asks && CLIENT_AUTHS[setting(CLIENT_AUTH) ?? '']) || 'none';
+  // A listener that verifies no peer does not depend on the JVM's trust store.
+  const { trusted, trustStore } =
+    linksBrokers || clientAuth !== 'none'
+      ? await withJvmTrustStore(env, settings, flag, clientAuth === 'none' ? 'servers' : 'clients')
+      : settings;
+  try {
+    return {
+      source,
+      server: tlsContext(env, { ...settings, trusted, trustStore }),
+      client: asClient ? tlsContext(env, { ...asClient, trusted, trustStore }) : undefined,
+      clientAuth,
+      certificate: ownCertificate(settings.identity),
+      hasTrustStore: settings.trusted !== undefined,
+      trustsSystem: trusted === undefined,
+      filesDigest,
+    };
+  } catch (error) {
+    if (!(error instanceof TlsError)) throw error;
+    throw new ConfigError(`listener ${source.listenerName}: ${error.message}${storeFilesOf(source)}`);
+  }
+}
+
+/** What is likely to be meant otherwise. */
+export function tlsWarnings({ source, clientAuth, trustsSystem }: ListenerTls): string[] {
+  const { listenerName } = source;
+  if (clientAuth === 'none' && source.setting(CLIENT_AUTH) !== 'none') {
+    return [
+      `${CLIENT_AUTH} does not hold for SASL_SSL: set ${source.prefixed(CLIENT_AUTH)} to ask clients of ${listenerName} for certificates`,
+    ];
+  }
+  if (clientAuth === 'none' || !trustsSystem) return [];
+  return [
+    `listener ${listenerName} takes the certificates of clients from every authority that this system trusts: set ssl.truststore.location`,
+  ];
+}
+
+export async function digestOfFiles({ disk }: Env, { setting, nameOf }: ListenerSource): Promise<string> {
+  const digest = createHash('sha256');
+  for (const key of STORE_LOCATIONS) {
+    const location = settingOf(nameOf(key), setting(key));
+    if (location.value !== undefined) digest.update(await readNamedFile(disk, location));
+  }
+  return digest.digest('hex');
+}
+
+/**
+ * Whether new stores may take the place of those in use. `SslFactory` (3.9) compares every entry of the two key stores;
+ * here it is the certificate that is shown. Throws ConfigError.
+ */
+export async function checkExchange(env: Env, old: ListenerTls, next: ListenerTls): Promise<void> {
+  const refuse = (problem: string): never => {
+    throw new ConfigError(`Validation of dynamic config update of SSLFactory failed: ${problem}`);
+  };
+  const allows = (key: string) => old.source.setting(key)?.toLowerCase() === 'true';
+  const [oldName, newName] = [subjectOf(old.certificate), subjectOf(next.certificate)];
+  if (!allows('ssl.allow.dn.changes') && oldName.toLowerCase() !== newName.toLowerCase()) {
+    refuse(
+      `Keystore DistinguishedName does not match: existing={DN=${oldName}}, new={DN=${newName}}: keep the name, or start the broker with ssl.allow.dn.changes=true`,
+    );
+  }
+  const [oldNames, newNames] = [namesOf(old), namesOf(next)];
+  if (!allows('ssl.allow.san.changes') && !oldNames.every((name) => newNames.includes(name))) {
+    refuse(
+      `Keystore SubjectAltNames do not match: existing={SAN=${oldNames}}, new={SAN=${newNames}}: keep all names, or start the broker with ssl.allow.san.changes=true`,
+    );
+  }
+  if (next.hasTrustStore && !old.hasTrustStore) {
+    refuse(
+      'Cannot add SSL truststore to an existing listener for which no truststore was configured: restart the broker with it',
+    );
+  }
+  const failure = (await trial(env, old, next)) ?? (await trial(env, next, old));
+  if (failure === undefined) return;
+  refuse(
+    `brokers with the old and with the new stores could not connect to each other (${failure}): have the trust stores of all brokers take the new authority first`,
+  );
+}
+
+/** Brokers with the same stores have to take each other. Throws ConfigError. */
+export async function checkOwnHandshake(env: Env, tls: ListenerTls): Promise<void> {
+  const failure = await trial(env, tls, tls);
+  if (failure === undefined) return;
+  throw new ConfigError(
+    `listener ${tls.source.listenerName} links the brokers, and a client with its settings cannot connect to a server with them (${failure}): let its trust store have the authority of its key store${storeFilesOf(tls.source)}`,
+  );
+}
+
+/** Why a broker with the one cannot connect to a broker with the other. Names of hosts are not looked at. */
+async function trial(env: Env, { client }: ListenerTls, to: ListenerTls): Promise<string | undefined> {
+  if (client === undefined) return undefined;
+  const [near, far] = connectionPair(env.timers);
+  const timeoutMs = TRIAL_TIMEOUT_MS;
+  const outcomes = await Promise.allSettled([
+    client.connect(near, { host: 'localhost', verifies: 'chain', timeoutMs }),
+    to.server.accept(far, { clientAuth: to.clientAuth, timeoutMs }),
+  ]);
+  const failures: TlsError[] = [];
+  for (const outcome of outcomes) {
+    if (outcome.status === 'fulfilled') outcome.value.destroy();
+    else if (outcome.reason instanceof TlsError) failures.push(outcome.reason);
+    else throw outcome.reason;
+  }
+  // Of the side that has judged; the other has only been left.
+  return (failures.find(({ kind }) => kind === 'certificate') ?? failures[0])?.message;
+}
+
+/** For the end of an error message; empty when both stores are inline. */
+function storeFilesOf({ setting, nameOf }: ListenerSource): string {
+  const files = STORE_LOCATIONS.filter((key) => setting(key)).map((key) => `${nameOf(key)}=${setting(key)}`);
+  return files.length === 0 ? '' : ` (${files.join(', ')})`;
+}
+
+function ownCertificate({ chain }: TlsIdentity): Buffer {
+  return new X509Certificate(chain[0] ?? '').raw;
+}
+
+function namesOf({ certificate }: ListenerTls): string[] {
+  return alternativeNamesOf(certificate).map(({ kind, value }) => `${kind}:${value}`);
+}

@@ -1,0 +1,297 @@
+import { ByteReader } from '../../base/byte-reader.ts';
+import { ByteWriter } from '../../base/byte-writer.ts';
+import { MalformedError } from '../../base/malformed-error.ts';
+import type { Clock } from '../../env/clock.ts';
+import {
+  invalidCredentials,
+  NO_BYTES,
+  type SaslIdentity,
+  type SaslServer,
+  shownName,
+} from '../../security/sasl/common/exchange.ts';
+import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { frame } from '../../wire/kafka/frame.ts';
+import { ResponseHeader, readRequestHeader } from '../../wire/kafka/headers.ts';
+import { MetadataRequest, MetadataResponse } from '../../wire/kafka/messages/03-metadata.ts';
+import { SaslHandshakeRequest, SaslHandshakeResponse } from '../../wire/kafka/messages/17-sasl-handshake.ts';
+import { ApiVersionsRequest, ApiVersionsResponse } from '../../wire/kafka/messages/18-api-versions.ts';
+import {
+  SaslAuthenticateRequest,
+  SaslAuthenticateResponse,
+} from '../../wire/kafka/messages/36-sasl-authenticate.ts';
+import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
+import { servesApiVersions, unsupportedApiVersions, type VersionsAnswer } from '../api/18-api-versions.ts';
+import type { ConnectionInfo } from '../api/common/handler.ts';
+import type { ListenerSasl } from './listener-sasl.ts';
+
+/** A handshake that comes sooner after the last renewal is none (`KafkaChannel`, 3.9). */
+const LEAST_RENEWAL_GAP_MS = 1000;
+/** Of one login; the longest has five. Apache answers a wrong ApiVersions as often as it comes. */
+const MOST_FRAMES = 16;
+/** Of a Metadata request that is refused topic by topic; its answer, which is longer, is kept for the time of the delay. */
+const MOST_REFUSED_BYTES = 512;
+
+export interface LoginFailure {
+  readonly kind: 'failed';
+  /** For the log; never holds a secret. */
+  readonly reason: string;
+  /** The last thing that the client is told, if anything. */
+  readonly answer?: readonly Buffer[] | undefined;
+  /** Whether `connection.failed.authentication.delay.ms` passes first. */
+  readonly isDelayed: boolean;
+}
+
+export type LoginStep = { readonly kind: 'answer'; readonly answer: readonly Buffer[] } | LoginFailure;
+
+interface Request {
+  readonly api: Api;
+  readonly version: number;
+  readonly correlationId: number;
+  /** Stands at the body. */
+  readonly reader: ByteReader;
+}
+
+interface Exchange {
+  readonly name: 'exchange';
+  readonly mechanism: string;
+  readonly server: SaslServer;
+  readonly maxSessionMs: number;
+  /** After a handshake of version 0 tokens come and go as bare frames. */
+  readonly isBare: boolean;
+}
+
+type State =
+  | { readonly name: 'greeting' | 'handshake' | 'in' | 'failed' }
+  | Exchange
+  | { readonly name: 'other mechanism'; readonly mechanism: string };
+
+export interface SaslSessionParts {
+  readonly clock: Clock;
+  readonly sasl: ListenerSasl;
+  readonly apiVersions: VersionsAnswer;
+  /** Gets its principal here. */
+  readonly info: ConnectionInfo;
+}
+
+/**
+ * The logins of one connection, frame by frame, as `SaslServerAuthenticator` (3.9) leads them.
+ *
+ *     greeting --ApiVersions--> handshake --SaslHandshake--> exchange --tokens--> in --SaslHandshake--> handshake
+ *     greeting --SaslHandshake--> exchange;  handshake --(renewing)--> other mechanism;  any --> failed
+ */
+export class SaslSession {
+  private readonly parts: SaslSessionParts;
+  private state: State = { name: 'greeting' };
+  private frames = 0;
+  /** Of the first login: later ones have to be the same. */
+  private first: { readonly mechanism: string; readonly user: string } | undefined;
+  /** On the monotonic clock; undefined for a session without an end, which cannot be renewed either. */
+  private endsAtMs: number | undefined;
+  private renewedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: SaslSessionParts) {
+    this.parts = parts;
+  }
+
+  get isLoggedIn(): boolean {
+    return this.state.name === 'in';
+  }
+
+  /** What becomes of a frame: it is served as a request, is for {@link SaslSession.step}, or has come too late. */
+  route(bytes: Buffer): 'serve' | 'login' | 'expired' {
+    if (this.state.name !== 'in') return 'login';
+    if (this.endsAtMs === undefined) return 'serve';
+    const nowMs = this.parts.clock.monotonicMs();
+    const isHandshake = bytes.length >= 2 && bytes.readInt16BE(0) === ApiKey.SaslHandshake;
+    if (!isHandshake || nowMs - this.renewedAtMs < LEAST_RENEWAL_GAP_MS) {
+      return nowMs < this.endsAtMs ? 'serve' : 'expired';
+    }
+    this.renewedAtMs = nowMs;
+    this.state = { name: 'handshake' };
+    this.frames = 0;
+    return 'login';
+  }
+
+  /** Takes any bytes. After a failure every step fails. */
+  step(bytes: Buffer): LoginStep {
+    const { state } = this;
+    // Whatever does not lead on, be it an exception, is the end.
+    this.state = { name: 'failed' };
+    try {
+      return this.advance(state, bytes);
+    } catch (error) {
+      if (!(error instanceof MalformedError)) throw error;
+      // Without the error's words, which may quote a password that was sent in place of a request.
+      return failure('what came in is no request that can be served', { isDelayed: false });
+    }
+  }
+
+  private advance(state: State, bytes: Buffer): LoginStep {
+    if (bytes.length > this.parts.sasl.maxFrameBytes) return oversized(bytes, this.parts.sasl);
+    if (++this.frames > MOST_FRAMES) return failure('it takes too many requests', { isDelayed: false });
+    switch (state.name) {
+      case 'greeting':
+      case 'handshake':
+        return this.greet(state, bytes);
+      case 'exchange':
+        return state.isBare ? this.exchange(state, bytes) : this.authenticate(state, requestOf(bytes));
+      case 'other mechanism':
+        return failure(
+          `SASL mechanism '${state.mechanism}' requested by client is not supported for re-authentication of mechanism '${this.first?.mechanism}'`,
+        );
+      default:
+        return failure('no login is under way');
+    }
+  }
+
+  private greet(state: State, bytes: Buffer): LoginStep {
+    let request: Request;
+    try {
+      request = requestOf(bytes);
+    } catch (error) {
+      if (!(error instanceof MalformedError) || this.frames > 1) throw error;
+      return failure('its first frame is no request: GSSAPI without a handshake is not supported');
+    }
+    if (request.api.key === ApiKey.SaslHandshake) return this.shakeHands(request);
+    if (request.api.key !== ApiKey.ApiVersions) {
+      return failure(`it asks for ${request.api.name} before a login: set the client's security.protocol`);
+    }
+    if (state.name === 'handshake') return failure('it asks for ApiVersions twice', { isDelayed: false });
+    const isServed = servesApiVersions(request.version);
+    const draft = isServed
+      ? this.parts.apiVersions(bodyOf(request, ApiVersionsRequest), request.version, this.parts.info)
+      : unsupportedApiVersions();
+    const answer = answerTo(isServed ? request : { ...request, version: 0 }, ApiVersionsResponse, draft);
+    this.state = draft.errorCode === ErrorCode.NONE ? { name: 'handshake' } : state;
+    return { kind: 'answer', answer };
+  }
+
+  private shakeHands(request: Request): LoginStep {
+    const { mechanism } = bodyOf(request, SaslHandshakeRequest);
+    const enabled = this.parts.sasl.mechanisms.get(mechanism);
+    const mechanisms = [...this.parts.sasl.mechanisms.keys()];
+    const errorCode = enabled === undefined ? ErrorCode.UNSUPPORTED_SASL_MECHANISM : ErrorCode.NONE;
+    const answer = answerTo(request, SaslHandshakeResponse, { errorCode, mechanisms });
+    if (enabled === undefined) {
+      const reason = `the mechanism ${shownName(mechanism)} is not in sasl.enabled.mechanisms`;
+      return failure(reason, this.first === undefined ? { answer } : { isDelayed: false });
+    }
+    const { server, maxSessionMs } = enabled;
+    this.state =
+      this.first === undefined || this.first.mechanism === mechanism
+        ? { name: 'exchange', mechanism, server: server.start(), maxSessionMs, isBare: request.version === 0 }
+        : { name: 'other mechanism', mechanism };
+    return { kind: 'answer', answer };
+  }
+
+  private authenticate(state: Exchange, request: Request): LoginStep {
+    if (request.api.key === ApiKey.SaslAuthenticate) {
+      return this.exchange(state, bodyOf(request, SaslAuthenticateRequest).authBytes, request);
+    }
+    return failure(`it asks for ${request.api.name} in the middle of a login`, {
+      answer: outOfTurn(request),
+    });
+  }
+
+  /** `request` has carried the token, unless that is bare. */
+  private exchange(state: Exchange, token: Buffer, request?: Request): LoginStep {
+    const refuse = (reason: string, errorMessage: string): LoginFailure => {
+      const draft = { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage, authBytes: NO_BYTES };
+      // Apache closes at once upon a wrong bare token of SCRAM, which spares who guesses passwords the delay.
+      return failure(reason, { answer: request && answerTo(request, SaslAuthenticateResponse, draft) });
+    };
+    const { first } = this;
+    const step = state.server.step(token);
+    if (step.kind === 'failed') {
+      return refuse(step.reason, step.message ?? invalidCredentials(state.mechanism, first !== undefined));
+    }
+    if (step.kind === 'done' && first !== undefined && first.user !== step.identity.name) {
+      return refuse(
+        `${shownName(first.user)} wants to go on as ${shownName(step.identity.name)}`,
+        `Cannot change principals during re-authentication from User.${first.user}: User.${step.identity.name}`,
+      );
+    }
+    const sessionLifetimeMs = step.kind === 'done' ? this.begin(state, step.identity) : 0;
+    const draft = { errorCode: ErrorCode.NONE, errorMessage: '', authBytes: step.bytes, sessionLifetimeMs };
+    const answer = request ? answerTo(request, SaslAuthenticateResponse, draft) : frame([step.bytes]);
+    this.state = step.kind === 'done' ? { name: 'in' } : state;
+    return { kind: 'answer', answer };
+  }
+
+  /** Gives the time that the session has; 0 also for one without an end. */
+  private begin({ mechanism, maxSessionMs }: Exchange, identity: SaslIdentity): number {
+    const { clock, info } = this.parts;
+    this.first ??= { mechanism, user: identity.name };
+    info.principal = `User:${identity.name}`;
+    info.isByToken = identity.isToken;
+    const limits = [
+      ...(maxSessionMs > 0 ? [maxSessionMs] : []),
+      ...(identity.expiresAtMs === undefined ? [] : [identity.expiresAtMs - clock.nowMs()]),
+    ];
+    const lifetimeMs = Math.max(0, Math.floor(Math.min(Number.MAX_SAFE_INTEGER, ...limits)));
+    this.endsAtMs = limits.length === 0 ? undefined : clock.monotonicMs() + lifetimeMs;
+    return limits.length === 0 ? 0 : lifetimeMs;
+  }
+}
+
+/** For a frame that is longer than a login's may be, by its first bytes. */
+export function oversized(start: Buffer, { maxFrameBytes }: ListenerSasl): LoginFailure {
+  const speaksTls = start.length >= 2 && start.readUInt16BE(0) === 0x1603;
+  return failure(
+    speaksTls
+      ? "it speaks TLS, and this listener does not: set the client's security.protocol"
+      : `a frame is longer than sasl.server.max.receive.size (${maxFrameBytes})`,
+  );
+}
+
+function failure(
+  reason: string,
+  { answer, isDelayed = true }: Partial<Pick<LoginFailure, 'answer' | 'isDelayed'>> = {},
+): LoginFailure {
+  return { kind: 'failed', reason, answer, isDelayed };
+}
+
+function requestOf(bytes: Buffer): Request {
+  const reader = new ByteReader(bytes);
+  const { header, api } = readRequestHeader(reader);
+  if (api === undefined) throw new MalformedError('an unknown API');
+  return { api, version: header.requestApiVersion, correlationId: header.correlationId, reader };
+}
+
+function bodyOf<Q extends Message>({ version, reader }: Request, message: Q): Infer<Q> {
+  if (version < 0 || version > message.versions.max) throw new MalformedError('an unknown version');
+  return message.at(version).read(reader) as Infer<Q>;
+}
+
+function answerTo<R extends Message>(request: Request, message: R, draft: Draft<R>): Buffer[] {
+  const { api, version, correlationId } = request;
+  const writer = new ByteWriter();
+  ResponseHeader.at(api.responseHeaderVersion(version)).write(writer, { correlationId });
+  message.at(version).write(writer, draft);
+  return frame(writer.chunks());
+}
+
+/**
+ * Apache reads any request here, to refuse each of its parts. Of strangers only those of a login are read, and a short Metadata:
+ * kafkajs takes the refusal of its OAUTHBEARER token for a yes, and learns better from this answer alone.
+ */
+function outOfTurn(request: Request): Buffer[] | undefined {
+  const errorCode = ErrorCode.ILLEGAL_SASL_STATE;
+  if (request.api.key === ApiKey.SaslHandshake) {
+    bodyOf(request, SaslHandshakeRequest);
+    return answerTo(request, SaslHandshakeResponse, { errorCode, mechanisms: [] });
+  }
+  if (request.api.key === ApiKey.Metadata && request.reader.remaining <= MOST_REFUSED_BYTES) {
+    const asked = bodyOf(request, MetadataRequest).topics ?? [];
+    const topics = asked.map(({ name, topicId }) => ({
+      errorCode,
+      name: name ?? '',
+      topicId,
+      partitions: [],
+    }));
+    return answerTo(request, MetadataResponse, { brokers: [], topics });
+  }
+  if (request.api.key !== ApiKey.ApiVersions || !servesApiVersions(request.version)) return undefined;
+  return answerTo(request, ApiVersionsResponse, { errorCode, apiKeys: [] });
+}

@@ -1,0 +1,219 @@
+import { assert } from '../../base/assert.ts';
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { RefusalLog } from '../../base/refusal-log.ts';
+import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
+import {
+  BrokerConnection,
+  type BrokerConnectionOptions,
+} from '../../clients/kafka/network/broker-connection.ts';
+import type { Env } from '../../env/env.ts';
+import { Lobby } from '../../security/pre-auth/lobby.ts';
+import { readJaasFile } from '../../security/sasl/jaas/jaas-file.ts';
+import type { ScramAccount } from '../../security/sasl/scram.ts';
+import type { ScramMechanism } from '../../security/sasl/scram-credential.ts';
+import type { VersionsAnswer } from '../api/18-api-versions.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import { listenerPrefix } from '../config/listener-settings.ts';
+import type { Endpoint } from '../config/listeners.ts';
+import type { EntityConfigs } from '../dynamic-config/entity-configs.ts';
+import type { Client, ClientConnectionOptions } from '../network/client-connection.ts';
+import { GuardedClient } from './authenticating-connection.ts';
+import { ListenerGuard } from './listener-guard.ts';
+import type { SaslParts } from './listener-sasl.ts';
+import { ScramUsers } from './scram-users.ts';
+
+export interface SecurityParts {
+  readonly env: Env;
+  /** Java's `-Dname=value`. */
+  readonly systemProperties: ReadonlyMap<string, string>;
+  readonly entities: EntityConfigs;
+  /** What a login by a delegation token is checked against; without it there are no tokens. */
+  readonly tokenAccount?:
+    | ((mechanism: ScramMechanism, tokenId: string) => ScramAccount | undefined)
+    | undefined;
+}
+
+/** The guards of a broker's listeners. Of the calls that take a configuration one runs at a time. */
+export class SecuredListeners {
+  private readonly parts: SecurityParts;
+  private readonly config: BrokerConfig;
+  /** By the name of the listener. */
+  private readonly guards = new Map<string, ListenerGuard>();
+  private readonly lobby: Lobby;
+  private readonly refusals: RefusalLog;
+  private sasl: SaslParts | undefined;
+
+  /** Of `config` it keeps to what cannot change. */
+  constructor(parts: SecurityParts, config: BrokerConfig) {
+    this.parts = parts;
+    this.config = config;
+    this.lobby = new Lobby(
+      parts.env,
+      config.streamkeeperLoginMaxConnections,
+      'more wait to log in than streamkeeper.login.max.connections',
+    );
+    this.refusals = new RefusalLog(parts.env);
+  }
+
+  isReadyFor(endpoint: Endpoint): boolean {
+    return this.guardOf(endpoint) !== undefined;
+  }
+
+  /** At the start of a broker. Rejects with a ConfigError. */
+  async open(config: BrokerConfig): Promise<void> {
+    for (const endpoint of securedEndpoints(config)) await this.add(config, endpoint);
+  }
+
+  /** Takes over what can be used, listener by listener, and logs the rest. */
+  async update(config: BrokerConfig): Promise<void> {
+    const endpoints = securedEndpoints(config);
+    const kept = new Set(endpoints.map((endpoint) => this.guardOf(endpoint)));
+    for (const [name, guard] of this.guards) {
+      if (kept.has(guard)) continue;
+      this.guards.delete(name);
+      guard.close();
+    }
+    for (const endpoint of endpoints) await this.orKeep(endpoint, this.renew(config, endpoint));
+  }
+
+  async exchangeStores(config: BrokerConfig): Promise<void> {
+    for (const endpoint of securedEndpoints(config)) {
+      await this.orKeep(endpoint, this.exchange(config, endpoint, true));
+    }
+  }
+
+  /** Rejects with a ConfigError where something would be left out. */
+  async check(config: BrokerConfig): Promise<void> {
+    for (const endpoint of securedEndpoints(config)) {
+      const guard = this.guardOf(endpoint);
+      if (guard !== undefined) await guard.nextTls(config, true);
+      else (await this.openGuard(config, endpoint)).close();
+    }
+  }
+
+  /** For a listener that it {@link SecuredListeners.isReadyFor}. */
+  receive(client: ClientConnectionOptions, apiVersions: VersionsAnswer, onLogin: () => void): Client {
+    const guard = this.guards.get(client.info.listenerName);
+    assert(guard !== undefined, 'a secured listener has a guard');
+    return new GuardedClient({
+      client,
+      guard,
+      lobby: this.lobby,
+      apiVersions,
+      loginTimeoutMs: this.config.streamkeeperLoginTimeoutMs,
+      failureDelayMs: this.config.connectionFailedAuthenticationDelayMs,
+      onLogin,
+    });
+  }
+
+  /** Connects to another broker as a client of the listener has to. Those who link brokers try again in silence. */
+  async connect(listenerName: string, options: BrokerConnectionOptions): Promise<BrokerConnection> {
+    const guard = this.guards.get(listenerName);
+    assert(guard !== undefined, 'a secured listener has a guard');
+    let told: unknown;
+    // A certificate may be refused after the handshake, and a session when it is renewed.
+    const onClose = (error: unknown): void => {
+      if (!(error instanceof AuthenticationError) || error === told) return;
+      told = error;
+      this.refusals.warn('this broker and another do not accept each other', {
+        broker: error.broker,
+        listener: listenerName,
+        reason: error.reason,
+        remedy: remedyFor(error, listenerName, this.config.saslMechanismInterBrokerProtocol),
+      });
+    };
+    try {
+      return await BrokerConnection.connect(this.parts.env, {
+        security: guard.outgoing,
+        onClose,
+        ...options,
+      });
+    } catch (error) {
+      onClose(error);
+      throw error;
+    }
+  }
+
+  close(): void {
+    for (const guard of this.guards.values()) guard.close();
+  }
+
+  private guardOf({ listenerName, securityProtocol }: Endpoint): ListenerGuard | undefined {
+    const guard = this.guards.get(listenerName);
+    return guard?.role.securityProtocol === securityProtocol ? guard : undefined;
+  }
+
+  private async add(config: BrokerConfig, endpoint: Endpoint): Promise<void> {
+    const guard = await this.openGuard(config, endpoint);
+    this.guards.set(endpoint.listenerName, guard);
+    for (const warning of guard.warnings) this.parts.env.log.warn(warning);
+  }
+
+  private renew(config: BrokerConfig, endpoint: Endpoint): Promise<void> {
+    const keys = this.guardOf(endpoint)?.outdatedKeys(config);
+    if (keys === undefined) return this.add(config, endpoint);
+    if (keys.length > 0) {
+      const listener = endpoint.listenerName;
+      this.parts.env.log.warn('changed settings of a listener hold from the next start', { listener, keys });
+    }
+    return this.exchange(config, endpoint, false);
+  }
+
+  private async exchange(config: BrokerConfig, endpoint: Endpoint, looksAtFiles: boolean): Promise<void> {
+    const guard = this.guardOf(endpoint);
+    const next = await guard?.nextTls(config, looksAtFiles);
+    if (guard === undefined || next === undefined) return;
+    guard.tls = next;
+    this.parts.env.log.info('new connections get the new key and trust store', {
+      listener: endpoint.listenerName,
+    });
+  }
+
+  private orKeep({ listenerName: listener }: Endpoint, change: Promise<void>): Promise<void> {
+    return change.catch((error: unknown) => {
+      if (!(error instanceof ConfigError)) throw error;
+      this.parts.env.log.error('the changed settings of a listener cannot be used; what was before holds', {
+        listener,
+        reason: error.message,
+      });
+    });
+  }
+
+  private openGuard(config: BrokerConfig, endpoint: Endpoint): Promise<ListenerGuard> {
+    const { env, systemProperties } = this.parts;
+    return ListenerGuard.open(env, config, endpoint, systemProperties, () => this.saslParts());
+  }
+
+  private saslParts(): SaslParts {
+    if (this.sasl !== undefined) return this.sasl;
+    const { env, systemProperties, entities, tokenAccount } = this.parts;
+    const jaasFile = readJaasFile(env.disk, systemProperties);
+    const users = new ScramUsers(entities, env.log);
+    this.sasl = {
+      systemProperties,
+      jaasFile,
+      scramLookup(mechanism, name, isToken) {
+        if (isToken) return tokenAccount?.(mechanism, name);
+        const credential = users.credentialOf(mechanism, name);
+        return credential && { credential };
+      },
+    };
+    return this.sasl;
+  }
+}
+
+function securedEndpoints({ resolvedListeners }: BrokerConfig): Endpoint[] {
+  return resolvedListeners.endpoints.filter(({ securityProtocol }) => securityProtocol !== 'PLAINTEXT');
+}
+
+function remedyFor({ code }: AuthenticationError, listenerName: string, mechanism: string): string {
+  if (code === 'SSL_AUTHENTICATION_FAILED') {
+    return "the trust store of each broker needs the authority of the other's key store, and each certificate the host of advertised.listeners";
+  }
+  if (code !== 'SASL_AUTHENTICATION_FAILED') {
+    return `the listener needs the same security protocol on all brokers, and ${mechanism} in sasl.enabled.mechanisms`;
+  }
+  const entry = `${listenerPrefix(listenerName)}${mechanism.toLowerCase()}.sasl.jaas.config`;
+  const making = mechanism.startsWith('SCRAM') ? '; kafka-configs --zookeeper makes users of SCRAM' : '';
+  return `the other broker has to know the user of ${entry}, or of the section KafkaServer of the JAAS file${making}`;
+}

@@ -1,0 +1,62 @@
+import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { shortened } from '../../base/shortened.ts';
+import type { AuthorizerSettings } from '../authorizer/acl-authorizer.ts';
+
+const CLASS_KEY = 'authorizer.class.name';
+export const ACL_AUTHORIZER = 'kafka.security.authorizer.AclAuthorizer';
+const KRAFT_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+
+const SUPER_USERS = 'super.users';
+const ALLOW_EVERYONE = 'allow.everyone.if.no.acl.found';
+const OTHER_ZOOKEEPER = 'authorizer.zookeeper.url';
+
+/** They are the authorizer's, not the broker's: as in Apache, they come from the file alone, and DescribeConfigs hides their values. */
+export const authorizerKeys: readonly string[] = [SUPER_USERS, ALLOW_EVERYONE];
+
+/** Undefined without an authorizer. Throws ConfigError. */
+export function authorizerSettings(given: ReadonlyMap<string, string>): AuthorizerSettings | undefined {
+  const text = (key: string) => given.get(key)?.trim();
+  const className = text(CLASS_KEY) ?? '';
+  if (className === '') return undefined;
+  if (className !== ACL_AUTHORIZER) {
+    const why =
+      className === KRAFT_AUTHORIZER
+        ? `that class keeps ACLs in the log of KRaft, and this broker has ZooKeeper: write ${ACL_AUTHORIZER}, which goes by the same rules and settings`
+        : `classes of Java cannot be loaded here: write ${ACL_AUTHORIZER}, the only authorizer of this broker`;
+    throw new ConfigError(`${CLASS_KEY}: ${why}`, CLASS_KEY);
+  }
+  const elsewhere = text(OTHER_ZOOKEEPER);
+  if (elsewhere !== undefined && elsewhere !== text('zookeeper.connect')) {
+    throw new ConfigError(
+      `${OTHER_ZOOKEEPER}: ACLs in another ZooKeeper than that of zookeeper.connect are not supported: copy them there, and remove it`,
+      OTHER_ZOOKEEPER,
+    );
+  }
+  const everyone = text(ALLOW_EVERYONE)?.toLowerCase() ?? 'false';
+  if (everyone !== 'true' && everyone !== 'false') {
+    throw new ConfigError(`${ALLOW_EVERYONE}: give true or false`, ALLOW_EVERYONE);
+  }
+  return { superUsers: superUsersOf(text(SUPER_USERS) ?? ''), allowsWithoutAcls: everyone === 'true' };
+}
+
+function superUsersOf(text: string): Set<string> {
+  const principals = text
+    .split(';')
+    .map((principal) => principal.trim())
+    .filter((principal) => principal !== '');
+  const odd = principals.find((principal) => !principal.includes(':'));
+  if (odd === undefined) return new Set(principals);
+  throw new ConfigError(
+    `${SUPER_USERS}: a principal is TYPE:NAME, such as User:${shortened(odd)}; semicolons stand between several`,
+    SUPER_USERS,
+  );
+}
+
+/** What is probably not meant with one of {@link authorizerKeys}. */
+export function authorizerWarning(key: string, given: ReadonlyMap<string, string>): string | undefined {
+  if ((given.get(CLASS_KEY)?.trim() ?? '') === '')
+    return `${key} has no effect, and everybody may do everything, without ${CLASS_KEY}=${ACL_AUTHORIZER}`;
+  if (key === SUPER_USERS && /,\s*User:/.test(given.get(key) ?? ''))
+    return `${key}: a comma is part of a name; semicolons stand between several`;
+  return undefined;
+}

@@ -1,0 +1,35 @@
+import type { ConfigValues } from '../../../base/config-keys/config-def.ts';
+import { generalDefs } from './general.ts';
+import { groupsDefs, ownGroupsDefs } from './groups.ts';
+import { kraftDefs } from './kraft.ts';
+import { logDefs } from './log.ts';
+import { metricsAndQuotasDefs } from './metrics-and-quotas.ts';
+import { networkDefs } from './network.ts';
+import { ownDefs } from './own.ts';
+import { remoteLogDefs } from './remote-log.ts';
+import { replicationDefs } from './replication.ts';
+import { securityDefs } from './security.ts';
+import { sharesDefs } from './shares.ts';
+import { transactionsDefs } from './transactions.ts';
+import { zookeeperDefs } from './zookeeper.ts';
+
+/** Every configuration key of a broker of 3.9. */
+export const brokerDefs = {
+  ...kraftDefs,
+  ...remoteLogDefs,
+  ...securityDefs,
+  ...zookeeperDefs,
+  ...networkDefs,
+  ...groupsDefs,
+  ...transactionsDefs,
+  ...replicationDefs,
+  ...metricsAndQuotasDefs,
+  ...logDefs,
+  ...generalDefs,
+};
+
+/** With those of 4.x for share groups, and those of this broker alone. */
+export const allBrokerDefs = { ...brokerDefs, ...sharesDefs, ...ownGroupsDefs, ...ownDefs };
+
+/** Their values, under the names of the keys in camel case. */
+export type BrokerValues = ConfigValues<typeof allBrokerDefs>;

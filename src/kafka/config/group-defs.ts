@@ -1,0 +1,75 @@
+import { bool, int, string } from '../../base/config-keys/config-def.ts';
+import { atLeast, oneOf } from '../../base/config-keys/validators.ts';
+import { shareStart } from './broker-defs/share-start.ts';
+
+/** A number whose default is the broker's key of the same name behind `group.`. */
+function inherited(name: string, byDefault: number, least: number, doc: string) {
+  return int(byDefault, { valid: atLeast(least), synonyms: [{ name: `group.${name}` }], doc });
+}
+
+/** The configuration of one group (`GroupConfig`, 4.3). */
+export const groupDefs = {
+  'consumer.heartbeat.interval.ms': inherited(
+    'consumer.heartbeat.interval.ms',
+    5000,
+    1,
+    'How often members of the consumer protocol send heartbeats.',
+  ),
+  'consumer.session.timeout.ms': inherited(
+    'consumer.session.timeout.ms',
+    45_000,
+    1,
+    'After how long without a heartbeat a member of the consumer protocol is removed.',
+  ),
+  'share.auto.offset.reset': string('latest', {
+    valid: shareStart,
+    synonyms: [{ name: 'streamkeeper.share.auto.offset.reset' }],
+    doc: 'Where a share group begins in a partition that it has never read.',
+  }),
+  'share.delivery.count.limit': inherited(
+    'share.delivery.count.limit',
+    5,
+    2,
+    'How often a record is delivered before it is given up.',
+  ),
+  'share.heartbeat.interval.ms': inherited(
+    'share.heartbeat.interval.ms',
+    5000,
+    1,
+    'How often members of a share group send heartbeats.',
+  ),
+  'share.isolation.level': string('read_uncommitted', {
+    valid: oneOf('read_committed', 'read_uncommitted'),
+    doc: 'Whether records of open and aborted transactions are delivered.',
+  }),
+  'share.partition.max.record.locks': inherited(
+    'share.partition.max.record.locks',
+    2000,
+    100,
+    'Most records of one partition that are in flight.',
+  ),
+  'share.record.lock.duration.ms': inherited(
+    'share.record.lock.duration.ms',
+    30_000,
+    1000,
+    'How long a member has a record before it is delivered again.',
+  ),
+  'share.renew.acknowledge.enable': bool(true, { doc: 'Whether members may renew their locks.' }),
+  'share.session.timeout.ms': inherited(
+    'share.session.timeout.ms',
+    45_000,
+    1,
+    'After how long without a heartbeat a member of a share group is removed.',
+  ),
+};
+
+/** Keys of 4.3 that would change nothing here. */
+export const groupKeysWithoutEffect: readonly string[] = [
+  'consumer.assignment.interval.ms',
+  'share.assignment.interval.ms',
+  'streams.assignment.interval.ms',
+  'streams.heartbeat.interval.ms',
+  'streams.initial.rebalance.delay.ms',
+  'streams.num.standby.replicas',
+  'streams.session.timeout.ms',
+];

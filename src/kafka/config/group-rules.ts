@@ -1,0 +1,90 @@
+/** Rules between the broker's keys of groups. */
+
+import type { CheckedValue } from '../../base/config-keys/config-def.ts';
+import { assignorNames } from '../coordinator/group/modern/targets.ts';
+import { DEFAULT_GROUP_CONFIG } from '../coordinator/group/state/group-config.ts';
+import type { BrokerValues } from './broker-defs/index.ts';
+
+type Checked = ReadonlyMap<string, CheckedValue>;
+
+/** A number that groups may set for themselves, and the broker's keys that bound it. */
+export interface GroupBounds {
+  /** The group's key. The broker's own has `group.` in front. */
+  readonly name: string;
+  readonly minKey: string;
+  readonly maxKey: string;
+}
+
+function bounds(kind: 'consumer' | 'share', rest: string): GroupBounds {
+  return {
+    name: `${kind}.${rest}`,
+    minKey: `group.${kind}.min.${rest}`,
+    maxKey: `group.${kind}.max.${rest}`,
+  };
+}
+
+export const groupBounds: readonly GroupBounds[] = [
+  bounds('consumer', 'heartbeat.interval.ms'),
+  bounds('consumer', 'session.timeout.ms'),
+  bounds('share', 'heartbeat.interval.ms'),
+  bounds('share', 'session.timeout.ms'),
+  bounds('share', 'record.lock.duration.ms'),
+  bounds('share', 'delivery.count.limit'),
+  bounds('share', 'partition.max.record.locks'),
+];
+
+/** The kinds of groups whose members live by heartbeats alone. */
+export const heartbeatKinds = ['consumer', 'share'] as const;
+
+const ASSIGNORS = DEFAULT_GROUP_CONFIG.assignors;
+
+/** Whether groups have a configuration: those of the classic protocol have none. */
+export function hasGroupConfigs({ groupCoordinatorRebalanceProtocols: served }: BrokerValues): boolean {
+  return heartbeatKinds.some((kind) => served.includes(kind));
+}
+
+/** What Apache's `GroupCoordinatorConfig` and `ShareGroupConfig` refuse. Brokers of ours have started with it, and go on to. */
+export function groupWarnings(config: BrokerValues, checked: Checked): string[] {
+  const warnings = groupBounds.flatMap((bounded) => outOfBounds(bounded, checked) ?? []);
+  if (!config.groupCoordinatorRebalanceProtocols.includes('classic'))
+    warnings.push('group.coordinator.rebalance.protocols should have classic: such groups are always served');
+  for (const kind of heartbeatKinds) {
+    const [session, heartbeat] = [`group.${kind}.session.timeout.ms`, `group.${kind}.heartbeat.interval.ms`];
+    if (numberAt(checked, session) > numberAt(checked, heartbeat)) continue;
+    warnings.push(
+      `${session} should be greater than ${heartbeat}: members are removed between their heartbeats`,
+    );
+  }
+  const named = checked.get('group.consumer.assignors')?.value;
+  for (const name of Array.isArray(named) ? named : []) {
+    if (isAssignor(name)) continue;
+    warnings.push(
+      `group.consumer.assignors: ${name} is left out, for classes are not loaded: there are ${ASSIGNORS.join(' and ')}`,
+    );
+  }
+  return warnings;
+}
+
+/** Those of the named assignors that exist here; all that exist when that leaves none. */
+export function servedAssignors(named: readonly string[]): readonly string[] {
+  const known = named.filter(isAssignor);
+  return Object.freeze(known.length > 0 ? known : [...ASSIGNORS]);
+}
+
+/** By its short name, or that of Apache's class. */
+function isAssignor(name: string): boolean {
+  return assignorNames([name]).length > 0;
+}
+
+export function numberAt(checked: Checked, key: string): number {
+  return Number(checked.get(key)?.value);
+}
+
+function outOfBounds({ name, minKey, maxKey }: GroupBounds, checked: Checked): string | undefined {
+  const key = `group.${name}`;
+  const value = numberAt(checked, key);
+  const broken = (relation: string, limit: string) =>
+    `${key} (${value}) must be ${relation} than or equal to ${limit} (${numberAt(checked, limit)})`;
+  if (value < numberAt(checked, minKey)) return broken('greater', minKey);
+  return value > numberAt(checked, maxKey) ? broken('less', maxKey) : undefined;
+}

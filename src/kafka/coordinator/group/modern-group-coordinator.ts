@@ -1,0 +1,148 @@
+import type { Log } from '../../../env/log.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { ClusterImage } from '../../metadata/cluster-image.ts';
+import { groupMetadataTopic } from '../../metadata/topic-name.ts';
+import type { SharePartitionId, ShareStateSummary, ShareStates } from '../share/share-states.ts';
+import type { GroupShard } from './group-shard.ts';
+import {
+  type ConsumerHeartbeat,
+  type HeartbeatAnswer,
+  isTooLong,
+  JOIN_EPOCH,
+  mistakeInConsumerHeartbeat,
+  mistakeInShareHeartbeat,
+  notOfKind,
+  Refusal,
+  type Respond,
+  type ShareHeartbeat,
+} from './modern/requests.ts';
+import { lackingStates } from './modern/share-groups.ts';
+import { ShareOffsets } from './modern/share-offsets.ts';
+import type { Targets } from './modern/targets.ts';
+import type { GroupConfig } from './state/group-config.ts';
+import type { GroupResult } from './state/group-timers.ts';
+import type { EpochGroup } from './state/modern-group.ts';
+import type { EpochGroupKind } from './state/modern-records.ts';
+import { eachPartition } from './state/partitions.ts';
+
+export interface EpochGroupCoordinatorParts {
+  readonly config: GroupConfig;
+  readonly log: Log;
+  readonly image: () => ClusterImage;
+  readonly targets: Targets;
+  readonly states: ShareStates;
+  /** Why the group is not served here; NONE when it is. */
+  readonly check: (groupId: string) => number;
+  readonly shardOf: (groupId: string) => GroupShard | undefined;
+  readonly inOrder: (
+    groupId: string,
+    handler: (shard: GroupShard) => GroupResult,
+    refuse: (error: number) => void,
+  ) => void;
+}
+
+/** The group coordinator's entry for consumer groups of KIP-848 and share groups. */
+export class EpochGroupCoordinator {
+  readonly shareOffsets: ShareOffsets;
+  private readonly parts: EpochGroupCoordinatorParts;
+
+  constructor(parts: EpochGroupCoordinatorParts) {
+    this.parts = parts;
+    this.shareOffsets = new ShareOffsets({
+      states: parts.states,
+      log: parts.log,
+      run: async (groupId, step) =>
+        groupId === ''
+          ? new Refusal(ErrorCode.INVALID_GROUP_ID, 'The group id is empty.')
+          : this.run(groupId, (shard, respond) => step(shard.shares, respond)),
+    });
+  }
+
+  serves(kind: EpochGroupKind): boolean {
+    return this.parts.config.epochKinds.includes(kind);
+  }
+
+  async consumerHeartbeat(request: ConsumerHeartbeat): Promise<HeartbeatAnswer | Refusal> {
+    return (
+      mistakeInConsumerHeartbeat(request, this.parts.config.assignors) ??
+      this.run<HeartbeatAnswer>(request.groupId, (shard, respond) =>
+        shard.consumers.heartbeat(request, respond),
+      )
+    );
+  }
+
+  async shareHeartbeat(request: ShareHeartbeat): Promise<HeartbeatAnswer | Refusal> {
+    const { groupId, memberId } = request;
+    const mistake = mistakeInShareHeartbeat(request);
+    if (mistake !== undefined) return mistake;
+    if (request.memberEpoch === JOIN_EPOCH && this.shareOffsets.isBeingChanged(groupId))
+      return new Refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+    const result = await this.run<HeartbeatAnswer>(groupId, (shard, respond) =>
+      shard.shares.heartbeat(request, respond),
+    );
+    const group = this.parts.shardOf(groupId)?.findEpochGroup(groupId);
+    const topicNames = group?.kind === 'share' ? group.members.get(memberId)?.topicNames : undefined;
+    if (group !== undefined && lackingStates(group, topicNames ?? [], this.parts.image()).size > 0)
+      this.shareOffsets.ensure(groupId);
+    return result;
+  }
+
+  /** The group as it is committed, to be read in this turn. */
+  describe(kind: EpochGroupKind, groupId: string): { group: EpochGroup; assignor: string } | Refusal {
+    const error = this.check(groupId);
+    const shard = this.parts.shardOf(groupId);
+    if (error !== ErrorCode.NONE || shard === undefined) return new Refusal(error);
+    const group = shard.findEpochGroup(groupId);
+    if (group?.kind === kind) return { group, assignor: this.parts.targets.assignorOf(group) };
+    return notOfKind(groupId, kind, (group ?? shard.find(groupId)) !== undefined);
+  }
+
+  /** How far a share group is in these partitions, or with null in all for which it keeps state. */
+  async summarize(
+    groupId: string,
+    asked: readonly SharePartitionId[] | null,
+  ): Promise<readonly ShareStateSummary[] | Refusal> {
+    const partitions = asked ?? this.keptPartitions(groupId);
+    if (partitions instanceof Refusal) return partitions;
+    return partitions.length === 0 ? [] : this.parts.states.summarize(groupId, partitions);
+  }
+
+  topicsDeleted(shard: GroupShard, names: ReadonlySet<string>): void {
+    const image = this.parts.image();
+    for (const { groupId, keptStates } of shard.epochGroups) {
+      const gone = [...keptStates.names].filter(
+        ([id, name]) => names.has(name) && image.topicById(id) === undefined,
+      );
+      if (gone.length > 0) this.shareOffsets.forgetTopics(groupId, new Set(gone.map(([id]) => id)));
+    }
+  }
+
+  private keptPartitions(groupId: string): SharePartitionId[] | Refusal {
+    const described = this.describe('share', groupId);
+    if (described instanceof Refusal)
+      return described.error === ErrorCode.GROUP_ID_NOT_FOUND ? [] : described;
+    const image = this.parts.image();
+    return [...eachPartition(described.group.keptStates.initialized)]
+      .filter(([topicId]) => image.topicById(topicId) !== undefined)
+      .map(([topicId, partition]) => ({ topicId, partition }));
+  }
+
+  /** A broker that has just begun may lead before it is told of the topics: it would take all partitions from all members. */
+  private check(groupId: string): number {
+    const error = isTooLong(groupId) ? ErrorCode.INVALID_GROUP_ID : this.parts.check(groupId);
+    const knowsTopics = this.parts.image().topic(groupMetadataTopic) !== undefined;
+    return error !== ErrorCode.NONE || knowsTopics ? error : ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+  }
+
+  private run<T>(
+    groupId: string,
+    step: (shard: GroupShard, respond: Respond<T>) => GroupResult,
+  ): Promise<T | Refusal> {
+    return new Promise((resolve) => {
+      const refuse = (error: number): void => resolve(new Refusal(error));
+      const error = this.check(groupId);
+      if (error === ErrorCode.NONE) this.parts.inOrder(groupId, (shard) => step(shard, resolve), refuse);
+      else refuse(error);
+    });
+  }
+}

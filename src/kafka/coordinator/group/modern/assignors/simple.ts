@@ -1,0 +1,77 @@
+import { addPartition, eachPartition, hasPartition, type Partitions } from '../../state/partitions.ts';
+import { type Assignable, type Assignor, wantSame } from './assignor.ts';
+
+interface Seat {
+  readonly topics: ReadonlySet<string>;
+  readonly previous: Partitions;
+  readonly target: Map<string, Set<number>>;
+}
+
+interface Place {
+  readonly topicId: string;
+  readonly partition: number;
+  readers: number;
+}
+
+/**
+ * For share groups: every partition has a reader and every member a partition. Where members are more, partitions are read by
+ * several, each by as many. Members keep what they had as far as that allows.
+ */
+export const simpleAssignor: Assignor = (members, assignable) => {
+  const seats = members.map(({ topics, previous }) => ({ topics, previous, target: new Map() }));
+  if (wantSame(members)) spread(seats, assignable);
+  else {
+    for (const [topicId, partitions] of assignable) {
+      const readers = seats.filter(({ topics }) => topics.has(topicId));
+      spread(readers, new Map([[topicId, partitions]]));
+    }
+  }
+  return seats.map(({ target }) => target);
+};
+
+function spread(seats: readonly Seat[], assignable: Assignable): void {
+  const byTopic = new Map<string, Map<number, Place>>();
+  for (const [topicId, partitions] of assignable) {
+    byTopic.set(
+      topicId,
+      new Map(partitions.map((partition) => [partition, { topicId, partition, readers: 0 }])),
+    );
+  }
+  const places = [...byTopic.values()].flatMap((each) => [...each.values()]);
+  if (places.length === 0 || seats.length === 0) return;
+  const readersEach = Math.ceil(seats.length / places.length);
+  const slots = readersEach * places.length;
+  const least = Math.floor(slots / seats.length);
+  let spare = slots % seats.length;
+  const counts = new Map(seats.map((seat) => [seat, 0]));
+  const hasRoom = (seat: Seat, quota: number) => (counts.get(seat) ?? 0) < quota;
+  const give = (seat: Seat, place: Place): void => {
+    if (!hasRoom(seat, least)) spare--;
+    counts.set(seat, (counts.get(seat) ?? 0) + 1);
+    place.readers++;
+    addPartition(seat.target, place.topicId, place.partition);
+  };
+  for (const seat of seats) {
+    for (const [topicId, partition] of eachPartition(seat.previous)) {
+      const place = byTopic.get(topicId)?.get(partition);
+      const quota = spare > 0 ? least + 1 : least;
+      if (place !== undefined && place.readers < readersEach && hasRoom(seat, quota)) give(seat, place);
+    }
+  }
+  // What is open, from the end: partitions that nobody reads are given out first.
+  const open: Place[] = [];
+  for (let readers = readersEach - 1; readers >= 0; readers--) {
+    for (const place of places.toReversed()) if (place.readers <= readers) open.push(place);
+  }
+  for (const quota of [least, least + 1]) {
+    for (const seat of seats) {
+      while (hasRoom(seat, quota)) {
+        const at = open.findLastIndex(
+          ({ topicId, partition }) => !hasPartition(seat.target, topicId, partition),
+        );
+        if (at < 0) break;
+        for (const place of open.splice(at, 1)) give(seat, place);
+      }
+    }
+  }
+}

@@ -1,0 +1,199 @@
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import { CONSUMER_PROTOCOL_TYPE } from '../state/classic-group.ts';
+import type { GroupConfig } from '../state/group-config.ts';
+import type { GroupResult } from '../state/group-timers.ts';
+import type { EpochGroup } from '../state/modern-group.ts';
+import { eachPartition } from '../state/partitions.ts';
+import { NO_PROFILE } from '../state/profile.ts';
+import {
+  type HeartbeatRequest,
+  type JoinRequest,
+  type JoinResult,
+  joinError,
+  type LeaveResult,
+  type LeavingMember,
+  type SyncRequest,
+  type SyncResult,
+  syncError,
+  UNKNOWN_MEMBER_ID,
+} from '../state/results.ts';
+import { type ConsumerGroups, checkMember, takeOver } from './consumer-groups.ts';
+import { type Conversions, commonProtocols } from './conversions.ts';
+import { Draft } from './draft.ts';
+import { readSubscription, writeAssignment } from './embedded-protocol.ts';
+import { checkRoom, type EpochMembers } from './modern-members.ts';
+import { waitsForOthers } from './reconcile.ts';
+import { answer, isTooLong, Refusal } from './requests.ts';
+
+export interface ClassicMembersParts {
+  readonly config: GroupConfig;
+  readonly members: EpochMembers;
+  readonly consumers: ConsumerGroups;
+  readonly conversions: Conversions;
+  readonly image: () => ClusterImage;
+  readonly newMemberId: (prefix: string) => string;
+}
+
+/**
+ * Members of the classic protocol in a consumer group. Each has rebalances of its own with the coordinator as their leader: its
+ * generation is its epoch, Heartbeat calls it to the next step, JoinGroup takes that step, SyncGroup tells the partitions.
+ */
+export class ClassicMembers {
+  private readonly parts: ClassicMembersParts;
+
+  constructor(parts: ClassicMembersParts) {
+    this.parts = parts;
+  }
+
+  join(group: EpochGroup, request: JoinRequest, respond: (result: JoinResult) => void): GroupResult {
+    const { members, conversions, image, newMemberId } = this.parts;
+    const {
+      groupId,
+      groupInstanceId,
+      protocols,
+      clientId,
+      clientHost,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs,
+    } = request;
+    const refuse = (error: number) => answer(respond, joinError(request.memberId, error));
+    const [protocol] = protocols;
+    const subscription = protocol === undefined ? undefined : readSubscription(protocol.metadata, image());
+    if (protocol === undefined || subscription === undefined || !fitsIn(group, request))
+      return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    const isNew = request.memberId === UNKNOWN_MEMBER_ID;
+    const memberId = isNew ? newMemberId(groupInstanceId ?? clientId) : request.memberId;
+    const { topicNames, rackId, owned } = subscription;
+    const texts = [
+      memberId,
+      clientId,
+      groupInstanceId,
+      rackId,
+      ...topicNames,
+      ...protocols.map(({ name }) => name),
+    ];
+    if (texts.some(isTooLong)) return refuse(ErrorCode.INVALID_REQUEST);
+    const formerId =
+      isNew && groupInstanceId !== null ? group.staticMemberId(groupInstanceId, '') : undefined;
+    const refusal =
+      (formerId === undefined ? checkRoom(group, memberId, this.parts.config.consumerMaxSize) : undefined) ??
+      (isNew || groupInstanceId === null ? undefined : checkMember(group, memberId, groupInstanceId));
+    if (refusal !== undefined) return refuse(refusal.error);
+    if (isNew && groupInstanceId === null && request.requireKnownMemberId) {
+      members.expect(groupId, memberId, 'heartbeat', sessionTimeoutMs);
+      return answer(respond, joinError(memberId, ErrorCode.MEMBER_ID_REQUIRED));
+    }
+    // It was removed, and others may have read its partitions since. Apache 4.3 lets it in, and it reads on where it was.
+    const isKnown =
+      isNew || group.members.has(memberId) || members.isExpected(groupId, memberId, 'heartbeat');
+    if (!isKnown && [...eachPartition(owned)].length > 0) return refuse(ErrorCode.UNKNOWN_MEMBER_ID);
+    const draft = new Draft(group);
+    if (formerId !== undefined) takeOver(draft, formerId, memberId);
+    const instanceId = groupInstanceId ?? group.members.get(memberId)?.instanceId ?? null;
+    const classic = { sessionTimeoutMs, protocols };
+    const profile = {
+      ...NO_PROFILE,
+      clientId,
+      clientHost,
+      rackId,
+      topicNames,
+      instanceId,
+      rebalanceTimeoutMs,
+      classic,
+    };
+    members.takeUp(draft, memberId, profile, { owned, sight: undefined });
+    const joined = {
+      ...joinError(memberId, ErrorCode.NONE),
+      generation: draft.group.progressOf(memberId).epoch,
+      protocolType: CONSUMER_PROTOCOL_TYPE,
+      protocolName: protocol.name,
+    };
+    const converted = formerId === undefined ? [] : conversions.downgrade(draft, formerId);
+    const whenWritten = (result: JoinResult | Refusal): void => {
+      if (result instanceof Refusal) {
+        refuse(result.error);
+        return;
+      }
+      members.release(groupId, memberId, 'rejoin');
+      if (converted.length === 0) members.expect(groupId, memberId, 'resync', rebalanceTimeoutMs);
+      respond(result);
+    };
+    return members.write(draft, whenWritten, joined, [memberId, ...converted]);
+  }
+
+  sync(group: EpochGroup, request: SyncRequest): SyncResult {
+    const { members, image } = this.parts;
+    const { groupId, memberId, protocolType, protocolName } = request;
+    const error = checkClassic(group, request);
+    const protocol = group.members.get(memberId)?.classic?.protocols[0];
+    if (error !== ErrorCode.NONE || protocol === undefined) return syncError(error);
+    if (
+      (protocolType ?? CONSUMER_PROTOCOL_TYPE) !== CONSUMER_PROTOCOL_TYPE ||
+      (protocolName ?? protocol.name) !== protocol.name
+    )
+      return syncError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    const { epoch, state, assigned } = group.progressOf(memberId);
+    // One that has to give partitions up learns which from this answer.
+    if (epoch < group.assignmentEpoch && state !== 'unrevoked')
+      return syncError(this.callToJoin(group, memberId));
+    members.release(groupId, memberId, 'resync');
+    members.touch(group, memberId);
+    const assignment = writeAssignment(assigned, protocol.metadata, image());
+    return { error: ErrorCode.NONE, protocolType, protocolName, assignment };
+  }
+
+  /** An error code. */
+  heartbeat(group: EpochGroup, request: HeartbeatRequest): number {
+    const { memberId } = request;
+    const error = checkClassic(group, request);
+    if (error !== ErrorCode.NONE) return error;
+    this.parts.members.touch(group, memberId);
+    const { epoch, state } = group.progressOf(memberId);
+    const hasStep = state === 'unrevoked' || (state === 'unreleased' && !waitsForOthers(group, memberId));
+    // Behind the group's epoch, not the targets' as in Apache 4.3: no other member may be left to have them made.
+    return epoch < group.epoch || hasStep ? this.callToJoin(group, memberId) : ErrorCode.NONE;
+  }
+
+  /** Members of either protocol: operators remove static ones by this request. */
+  leave(
+    group: EpochGroup,
+    leaving: readonly LeavingMember[],
+    respond: (result: LeaveResult) => void,
+  ): GroupResult {
+    const gone = new Set<string>();
+    const members = leaving.map(({ memberId, groupInstanceId }) => {
+      const byInstance = memberId === UNKNOWN_MEMBER_ID && groupInstanceId !== null;
+      const id = byInstance ? (group.staticMemberId(groupInstanceId, '') ?? memberId) : memberId;
+      const refusal = checkMember(group, id, groupInstanceId);
+      if (refusal === undefined) gone.add(id);
+      return { memberId, groupInstanceId, error: refusal?.error ?? ErrorCode.NONE };
+    });
+    const whenWritten = (result: LeaveResult | Refusal): void =>
+      respond(result instanceof Refusal ? { error: result.error, members: [] } : result);
+    const result = { error: ErrorCode.NONE, members };
+    return this.parts.consumers.remove(new Draft(group), [...gone], 'left', whenWritten, result);
+  }
+
+  private callToJoin(group: EpochGroup, memberId: string): number {
+    const withinMs = group.members.get(memberId)?.rebalanceTimeoutMs ?? 0;
+    this.parts.members.expectOnce(group.groupId, memberId, 'rejoin', withinMs);
+    return ErrorCode.REBALANCE_IN_PROGRESS;
+  }
+}
+
+/** Classic members need a protocol in common, for the day when they are alone again. */
+function fitsIn(group: EpochGroup, { protocolType, protocols }: JoinRequest): boolean {
+  const common = commonProtocols(group);
+  return protocolType === CONSUMER_PROTOCOL_TYPE && protocols.some(({ name }) => common?.has(name) ?? true);
+}
+
+function checkClassic(
+  group: EpochGroup,
+  { memberId, groupInstanceId, generation }: HeartbeatRequest,
+): number {
+  const refusal = checkMember(group, memberId, groupInstanceId);
+  if (refusal !== undefined) return refusal.error;
+  if (group.members.get(memberId)?.classic === null) return ErrorCode.UNKNOWN_MEMBER_ID;
+  return generation === group.progressOf(memberId).epoch ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
+}

@@ -1,0 +1,166 @@
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type { GroupConfig } from '../state/group-config.ts';
+import type { GroupResult } from '../state/group-timers.ts';
+import type { EpochGroup } from '../state/modern-group.ts';
+import type { MemberProfile } from '../state/modern-records.ts';
+import { heldSince, listPartitions, NO_PARTITIONS, partitionsOf } from '../state/partitions.ts';
+import { NO_PROFILE, sortedNames } from '../state/profile.ts';
+import type { Conversions } from './conversions.ts';
+import type { Draft } from './draft.ts';
+import { checkEpoch, checkRoom, type EpochMembers, unknownMember } from './modern-members.ts';
+import type { Patterns } from './patterns.ts';
+import {
+  AWAY_EPOCH,
+  answer,
+  type ConsumerHeartbeat,
+  type HeartbeatAnswer,
+  JOIN_EPOCH,
+  Refusal,
+  type Respond,
+} from './requests.ts';
+
+export interface ConsumerGroupsParts {
+  readonly config: GroupConfig;
+  readonly members: EpochMembers;
+  readonly conversions: Conversions;
+  readonly patterns: Patterns;
+  readonly newUuid: () => string;
+}
+
+/** A static member must be the one that holds its instance id; any member must be in the group. */
+export function checkMember(
+  group: EpochGroup,
+  memberId: string,
+  instanceId: string | null,
+): Refusal | undefined {
+  if (instanceId === null) return group.members.has(memberId) ? undefined : unknownMember(group, memberId);
+  const holder = group.staticMemberId(instanceId, memberId);
+  if (holder === undefined)
+    return new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `No member is instance ${instanceId}.`);
+  if (holder === memberId) return undefined;
+  return new Refusal(ErrorCode.FENCED_INSTANCE_ID, `Member ${holder} is instance ${instanceId} now.`);
+}
+
+/** A static member is back under another id: it goes on with the partitions and the target of its former self. */
+export function takeOver(draft: Draft, formerId: string, memberId: string): void {
+  const { group } = draft;
+  const profile = group.members.get(formerId) ?? NO_PROFILE;
+  const target = group.targetOf(formerId);
+  const progress = { ...group.progressOf(formerId), epoch: JOIN_EPOCH, previousEpoch: JOIN_EPOCH };
+  draft.removeMember(formerId);
+  draft.write({ type: 'profile', memberId, value: profile });
+  draft.write({ type: 'target', memberId, value: target });
+  draft.write({ type: 'progress', memberId, value: progress });
+}
+
+function profileOf(request: ConsumerHeartbeat, before: MemberProfile): MemberProfile {
+  const { subscribedTopicNames, rebalanceTimeoutMs } = request;
+  return {
+    clientId: request.clientId,
+    clientHost: request.clientHost,
+    rackId: request.rackId ?? before.rackId,
+    topicNames: subscribedTopicNames === null ? before.topicNames : sortedNames(subscribedTopicNames),
+    pattern: request.subscribedTopicRegex ?? before.pattern,
+    instanceId: request.instanceId ?? before.instanceId,
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    assignor: request.serverAssignor ?? before.assignor,
+    classic: null,
+  };
+}
+
+/** ConsumerGroupHeartbeat (KIP-848), as Kafka 4.3's `GroupMetadataManager` answers it. */
+export class ConsumerGroups {
+  private readonly parts: ConsumerGroupsParts;
+
+  constructor(parts: ConsumerGroupsParts) {
+    this.parts = parts;
+  }
+
+  heartbeat(request: ConsumerHeartbeat, respond: Respond<HeartbeatAnswer>): GroupResult {
+    const { members, conversions, newUuid } = this.parts;
+    const { groupId, memberEpoch, topicPartitions } = request;
+    const joins = memberEpoch === JOIN_EPOCH;
+    const draft = conversions.open('consumer', groupId, joins);
+    if (draft instanceof Refusal) return answer(respond, draft);
+    if (memberEpoch < JOIN_EPOCH) return this.leave(draft, request, respond);
+    const memberId = request.memberId === '' ? newUuid() : request.memberId;
+    const owned = topicPartitions === null ? null : partitionsOf(topicPartitions);
+    const refusal =
+      (joins
+        ? this.letIn(draft, memberId, request.instanceId)
+        : (checkMember(draft.group, memberId, request.instanceId) ??
+          checkEpoch(draft.group, memberId, memberEpoch, owned))) ??
+      this.checkPattern(request.subscribedTopicRegex);
+    if (refusal !== undefined) return answer(respond, refusal);
+    conversions.commitTo(draft);
+    // A join has all fields: a restarted static member does not inherit an assignor or a pattern that it no longer sets.
+    const before = joins ? undefined : draft.group.members.get(memberId);
+    members.takeUp(draft, memberId, profileOf(request, before ?? NO_PROFILE), {
+      owned,
+      sight: request.sight ?? 'all',
+    });
+    // After an error a client does not know what has arrived, and says everything.
+    const saysAll =
+      request.rebalanceTimeoutMs !== -1 &&
+      (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null) &&
+      owned !== null;
+    return members.answerHeartbeat(
+      draft,
+      memberId,
+      { memberEpoch, owned, isFull: joins || saysAll },
+      respond,
+    );
+  }
+
+  /** Takes members out, and answers once that is committed. */
+  remove<T>(
+    draft: Draft,
+    memberIds: readonly string[],
+    reason: string,
+    respond: Respond<T>,
+    result: T,
+  ): GroupResult {
+    const { members, conversions } = this.parts;
+    const [goneId] = memberIds;
+    if (goneId === undefined) return answer(respond, result);
+    members.remove(draft, memberIds, reason);
+    return members.write(draft, respond, result, [...memberIds, ...conversions.downgrade(draft, goneId)]);
+  }
+
+  private letIn(draft: Draft, memberId: string, instanceId: string | null): Refusal | undefined {
+    const { group } = draft;
+    const holder = instanceId === null ? undefined : group.staticMemberId(instanceId, memberId);
+    if (holder === undefined) return checkRoom(group, memberId, this.parts.config.consumerMaxSize);
+    const isAway = group.progressOf(holder).epoch === AWAY_EPOCH;
+    // The answer to its joining was lost, or it was fenced. Apache 4.3 takes it for a second one, which ends its client.
+    if (holder === memberId && !isAway) return undefined;
+    const isIdTaken = holder !== memberId && group.members.has(memberId);
+    if (isIdTaken || (!isAway && group.members.get(holder)?.classic === null)) {
+      const message = `Member ${holder} is instance ${instanceId}, and has not left.`;
+      return new Refusal(ErrorCode.UNRELEASED_INSTANCE_ID, message);
+    }
+    takeOver(draft, holder, memberId);
+    return undefined;
+  }
+
+  private checkPattern(pattern: string | null): Refusal | undefined {
+    const mistake = pattern === null || pattern === '' ? undefined : this.parts.patterns.mistakeIn(pattern);
+    if (mistake === undefined) return undefined;
+    const message = `The subscription cannot be used as a regular expression of RE2: ${mistake.slice(0, 500)}.`;
+    return new Refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, message);
+  }
+
+  private leave(draft: Draft, request: ConsumerHeartbeat, respond: Respond<HeartbeatAnswer>): GroupResult {
+    const { memberId, memberEpoch } = request;
+    const refusal = checkMember(draft.group, memberId, request.instanceId);
+    if (refusal !== undefined) return answer(respond, refusal);
+    const left = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null };
+    if (memberEpoch !== AWAY_EPOCH) return this.remove(draft, [memberId], 'left', respond, left);
+    const progress = draft.group.progressOf(memberId);
+    // Whoever takes its place may commit for them from its first epoch on.
+    const assigned = heldSince(partitionsOf(listPartitions(progress.assigned)), JOIN_EPOCH);
+    const value = { ...progress, epoch: AWAY_EPOCH, assigned, revoking: NO_PARTITIONS };
+    draft.write({ type: 'progress', memberId, value });
+    return this.parts.members.write(draft, respond, left);
+  }
+}

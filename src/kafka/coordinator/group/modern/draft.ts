@@ -1,0 +1,34 @@
+import type { EpochGroup } from '../state/modern-group.ts';
+import type { EpochGroupChange } from '../state/modern-records.ts';
+import type { GroupRecord } from '../state/records.ts';
+
+/** The records of one write while they are drawn up, and the group as it will be with them. */
+export class Draft {
+  readonly records: GroupRecord[] = [];
+  /** The group without them. */
+  readonly base: EpochGroup;
+  /** What is to follow in memory once they are committed, or never will be. */
+  whenSettled: (() => void) | undefined;
+  private current: EpochGroup;
+
+  constructor(group: EpochGroup) {
+    this.base = group;
+    this.current = group;
+  }
+
+  /** Another object after the first change: most heartbeats change nothing, and copy nothing. */
+  get group(): EpochGroup {
+    return this.current;
+  }
+
+  write(change: EpochGroupChange): void {
+    if (this.current === this.base) this.current = this.base.copy();
+    this.current.apply(change);
+    this.records.push({ kind: this.current.kind, group: this.current.groupId, ...change });
+  }
+
+  removeMember(memberId: string): void {
+    for (const type of ['progress', 'target', 'profile'] as const)
+      this.write({ type, memberId, value: null });
+  }
+}

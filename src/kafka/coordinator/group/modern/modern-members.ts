@@ -1,0 +1,233 @@
+import { isDeepStrictEqual } from 'node:util';
+import { getOrPut } from '../../../../base/get-or-put.ts';
+import type { Clock } from '../../../../env/clock.ts';
+import type { Log } from '../../../../env/log.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import type { GroupSettings } from '../../../metadata/group-settings.ts';
+import type { CoordinatorGuards } from '../../safety-checks.ts';
+import type { TimerTable } from '../../timer-table.ts';
+import { epochWriteError } from '../state/append-errors.ts';
+import type { GroupTable } from '../state/group-table.ts';
+import { type Duty, type GroupResult, type GroupTimer, memberTimerKey } from '../state/group-timers.ts';
+import type { EpochGroup } from '../state/modern-group.ts';
+import type { MemberProfile } from '../state/modern-records.ts';
+import { eachPartition, hasPartition, listPartitions, type Partitions } from '../state/partitions.ts';
+import { areSameNames, NO_PROFILE } from '../state/profile.ts';
+import type { WriteGate } from '../state/write-gate.ts';
+import { AssignmentDelivery, type MemberReport } from './assignment-delivery.ts';
+import type { Draft } from './draft.ts';
+import { reconcile } from './reconcile.ts';
+import { type HeartbeatAnswer, JOIN_EPOCH, Refusal, type Respond } from './requests.ts';
+import type { Looker, Targets } from './targets.ts';
+
+const DUTIES: readonly Duty[] = ['heartbeat', 'revoke', 'rejoin', 'resync'];
+
+/** Clients choose their timeouts: one of 0 must not make a removal spin that cannot be written. */
+const LEAST_TIME_MS = 1000;
+
+export interface EpochMembersParts {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly timers: TimerTable<GroupTimer>;
+  readonly groups: GroupTable;
+  readonly gate: WriteGate;
+  readonly targets: Targets;
+  readonly guards: CoordinatorGuards;
+  readonly image: () => ClusterImage;
+  readonly settingsOf: (groupId: string) => GroupSettings;
+}
+
+export function unknownMember({ groupId }: EpochGroup, memberId: string): Refusal {
+  return new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not in group ${groupId}.`);
+}
+
+export function checkRoom(group: EpochGroup, memberId: string, maxSize: number): Refusal | undefined {
+  if (group.members.size < maxSize || group.members.has(memberId)) return undefined;
+  const message = `The group has ${maxSize} members, as many as group.${group.kind}.max.size allows.`;
+  return new Refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, message);
+}
+
+/**
+ * A member has to know its epoch. The one before will do where the answer that told of the new one may have been lost: the
+ * member owns nothing (`owned`) that is not its own any more.
+ */
+export function checkEpoch(
+  group: EpochGroup,
+  memberId: string,
+  received: number,
+  owned: Partitions | null,
+): Refusal | undefined {
+  const { epoch, previousEpoch, assigned } = group.progressOf(memberId);
+  if (received === JOIN_EPOCH || received === epoch) return undefined;
+  const isOneBehind = received < epoch && received === previousEpoch;
+  if (
+    isOneBehind &&
+    owned !== null &&
+    [...eachPartition(owned)].every((each) => hasPartition(assigned, ...each))
+  )
+    return undefined;
+  const message = `The member's epoch is ${epoch}, not ${received}: it has to give up its partitions and join again.`;
+  return new Refusal(ErrorCode.FENCED_MEMBER_EPOCH, message);
+}
+
+/** Writes what a member says of itself, if that is news. True when it wants other topics than before. */
+function updateProfile(draft: Draft, memberId: string, profile: MemberProfile): boolean {
+  const known = draft.group.members.get(memberId);
+  if (isDeepStrictEqual(known, profile)) return false;
+  draft.write({ type: 'profile', memberId, value: profile });
+  const { topicNames, pattern } = known ?? NO_PROFILE;
+  return pattern !== profile.pattern || !areSameNames(topicNames, profile.topicNames);
+}
+
+/** What consumer groups and share groups do alike with their members: the steps of a heartbeat, leaving, the time for each duty. */
+export class EpochMembers {
+  private readonly parts: EpochMembersParts;
+  /** By the key of the member's heartbeat timer. */
+  private readonly deliveries = new Map<string, AssignmentDelivery>();
+
+  constructor(parts: EpochMembersParts) {
+    this.parts = parts;
+  }
+
+  /** From what a member says, by the group's epoch and the targets, to the member's next step. */
+  takeUp(
+    draft: Draft,
+    memberId: string,
+    profile: MemberProfile,
+    { owned, sight }: { owned: Partitions | null; sight: Looker['sight'] | undefined },
+  ): void {
+    const { targets, gate, image, guards } = this.parts;
+    const hasSubscriptionChanged = updateProfile(draft, memberId, profile);
+    targets.advance(draft, hasSubscriptionChanged, sight && { pattern: profile.pattern, sight });
+    targets.assign(draft, gate.hasWaiting(draft.group.groupId));
+    reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged, guards });
+  }
+
+  /** Writes what a heartbeat has changed, and responds to it. */
+  answerHeartbeat(
+    draft: Draft,
+    memberId: string,
+    report: MemberReport,
+    respond: Respond<HeartbeatAnswer>,
+  ): GroupResult {
+    const { kind, groupId } = draft.group;
+    const { epoch, assigned } = draft.group.progressOf(memberId);
+    const settings = this.parts.settingsOf(groupId);
+    const heartbeatIntervalMs =
+      kind === 'share' ? settings.shareHeartbeatIntervalMs : settings.consumerHeartbeatIntervalMs;
+    const delivery = getOrPut(
+      this.deliveries,
+      memberTimerKey('heartbeat', groupId, memberId),
+      () => new AssignmentDelivery(draft.base.progressOf(memberId).assigned),
+    );
+    const nowMs = this.parts.clock.monotonicMs();
+    const hasAssignment = delivery.onHeartbeat(draft, memberId, report, nowMs, heartbeatIntervalMs);
+    this.touch(draft.base, memberId);
+    return this.write(draft, respond, {
+      memberId,
+      memberEpoch: epoch,
+      heartbeatIntervalMs,
+      assignment: hasAssignment ? listPartitions(assigned) : null,
+    });
+  }
+
+  remove(draft: Draft, memberIds: readonly string[], reason: string): void {
+    for (const memberId of memberIds) {
+      this.parts.log.info('removing member', { group: draft.group.groupId, memberId, reason });
+      draft.removeMember(memberId);
+    }
+    this.parts.targets.advance(draft, true);
+    const { isEmpty, assignmentEpoch } = draft.group;
+    // From now on the retention of its offsets counts.
+    if (isEmpty) {
+      draft.write({
+        type: 'target-epoch',
+        value: { epoch: assignmentEpoch, timestampMs: this.parts.clock.nowMs() },
+      });
+    }
+  }
+
+  /** Answers with `result` once the draft is committed. `concerned`: members whose duties may change, besides those it names. */
+  write<T>(draft: Draft, respond: Respond<T>, result: T, concerned: readonly string[] = []): GroupResult {
+    const { groupId } = draft.group;
+    const named = draft.records.flatMap((each) =>
+      each.type === 'profile' || each.type === 'progress' ? [each.memberId] : [],
+    );
+    let isLate = false;
+    return this.parts.gate.hold(groupId, {
+      records: draft.records,
+      settled: () => {
+        draft.whenSettled?.();
+        const group = this.parts.groups.findEpochGroup(groupId);
+        for (const each of draft.records) {
+          // A new step has its own time.
+          if (each.type === 'progress' && group?.progressOf(each.memberId) === each.value)
+            this.release(groupId, each.memberId, 'revoke');
+        }
+        // Meanwhile all were turned away, and none could do what it had to.
+        const all = isLate ? [...(group?.members.keys() ?? [])] : [];
+        for (const memberId of all) for (const duty of DUTIES) this.release(groupId, memberId, duty);
+        for (const memberId of new Set([...named, ...concerned, ...all])) this.watch(groupId, memberId);
+      },
+      committed: (error) => {
+        isLate = error === ErrorCode.REQUEST_TIMED_OUT;
+        respond(error === ErrorCode.NONE ? result : new Refusal(epochWriteError(error)));
+        return undefined;
+      },
+    });
+  }
+
+  /** The member has shown that it lives. */
+  touch(group: EpochGroup, memberId: string): void {
+    const profile = group.members.get(memberId);
+    if (profile === undefined) return;
+    const settings = this.parts.settingsOf(group.groupId);
+    const usualMs =
+      group.kind === 'share' ? settings.shareSessionTimeoutMs : settings.consumerSessionTimeoutMs;
+    this.expect(group.groupId, memberId, 'heartbeat', profile.classic?.sessionTimeoutMs ?? usualMs);
+  }
+
+  /** Sets and cancels the member's timers by what the log says of it now. */
+  watch(groupId: string, memberId: string): void {
+    const group = this.parts.groups.findEpochGroup(groupId);
+    const profile = group?.members.get(memberId);
+    if (group === undefined || profile === undefined) {
+      for (const duty of DUTIES) this.release(groupId, memberId, duty);
+      this.deliveries.delete(memberTimerKey('heartbeat', groupId, memberId));
+      return;
+    }
+    this.touch(group, memberId);
+    if (profile.classic === null) {
+      this.release(groupId, memberId, 'rejoin');
+      this.release(groupId, memberId, 'resync');
+    }
+    // A classic member's time for giving partitions up is that for joining again.
+    const mustRevoke = profile.classic === null && group.progressOf(memberId).revoking.size > 0;
+    if (mustRevoke) this.expectOnce(groupId, memberId, 'revoke', profile.rebalanceTimeoutMs);
+    else this.release(groupId, memberId, 'revoke');
+  }
+
+  expect(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
+    const { timers, clock } = this.parts;
+    const event = { type: 'duty', groupId, memberId, duty } as const;
+    timers.set(
+      memberTimerKey(duty, groupId, memberId),
+      clock.monotonicMs() + Math.max(withinMs, LEAST_TIME_MS),
+      event,
+    );
+  }
+
+  /** Unless the time for that runs already. */
+  expectOnce(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
+    if (!this.isExpected(groupId, memberId, duty)) this.expect(groupId, memberId, duty, withinMs);
+  }
+
+  isExpected(groupId: string, memberId: string, duty: Duty): boolean {
+    return this.parts.timers.deadlineOf(memberTimerKey(duty, groupId, memberId)) !== undefined;
+  }
+
+  release(groupId: string, memberId: string, duty: Duty): void {
+    this.parts.timers.cancel(memberTimerKey(duty, groupId, memberId));
+  }
+}

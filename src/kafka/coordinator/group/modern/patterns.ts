@@ -1,0 +1,114 @@
+import { RE2JS, RE2JSException } from 're2js';
+import type { Pace } from '../../../../base/time-slicer.ts';
+import type { Clock } from '../../../../env/clock.ts';
+import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import type { PatternMatches } from '../state/modern-records.ts';
+import { excessOf } from './pattern-cost.ts';
+
+/** Instructions of the patterns that are remembered, some 70 bytes each; the one that was used longest ago is tried anew. */
+const MOST_REMEMBERED = 500_000;
+/** What a pattern counts besides its own. */
+const SEARCH_INSTRUCTIONS = 500;
+
+/** What looking at a name takes, and trying a pattern on it, at worst. */
+const LOOK_US = 0.2;
+const TRY_US = 5;
+const STEP_US = 0.02;
+/** As much is done within a heartbeat. */
+const AT_ONCE_US = 3000;
+
+/** The topics of an image that match as a whole, and when the search began. */
+export interface Found extends PatternMatches {
+  readonly image: ClusterImage;
+}
+
+interface Search {
+  readonly compiled: RE2JS;
+  found: Found | undefined;
+  isRunning: boolean;
+}
+
+function compile(pattern: string): RE2JS | string {
+  try {
+    return excessOf(pattern) ?? RE2JS.compile(pattern);
+  } catch (error) {
+    if (error instanceof RE2JSException) return error.message;
+    throw error;
+  }
+}
+
+function weightOf({ compiled }: Search): number {
+  return compiled.programSize() + SEARCH_INSTRUCTIONS;
+}
+
+/**
+ * Finds the topics of regular expressions, which are RE2's as in Apache's broker: no pattern takes more than linear time. Among
+ * many topics the search goes on in steps, and a later heartbeat finds its result.
+ */
+export class Patterns {
+  private readonly clock: Clock;
+  private readonly pace: Pace;
+  private readonly searches = new Map<string, Search>();
+  private weight = 0;
+
+  constructor(clock: Clock, pace: Pace) {
+    this.clock = clock;
+    this.pace = pace;
+  }
+
+  /** Why this is no pattern; undefined for a good one. */
+  mistakeIn(pattern: string): string | undefined {
+    const search = this.searchOf(pattern);
+    return typeof search === 'string' ? search : undefined;
+  }
+
+  /** In this image; while that is being searched, in an earlier one, if any. */
+  matches(pattern: string, image: ClusterImage): Found | undefined {
+    const search = this.searchOf(pattern);
+    if (typeof search === 'string') return { image, topicNames: [], timestampMs: this.clock.nowMs() };
+    if (search.found?.image !== image && !search.isRunning) this.begin(search, image);
+    return search.found;
+  }
+
+  private searchOf(pattern: string): Search | string {
+    const known = this.searches.get(pattern);
+    const compiled = known?.compiled ?? compile(pattern);
+    if (typeof compiled === 'string') return compiled;
+    const search = known ?? { compiled, found: undefined, isRunning: false };
+    if (!this.searches.delete(pattern)) this.weight += weightOf(search);
+    this.searches.set(pattern, search);
+    for (const [oldest, forgotten] of this.searches) {
+      if (this.weight <= MOST_REMEMBERED || forgotten === search) break;
+      this.searches.delete(oldest);
+      this.weight -= weightOf(forgotten);
+    }
+    return search;
+  }
+
+  private begin(search: Search, image: ClusterImage): void {
+    search.isRunning = true;
+    const steps = goThrough(search, image, this.clock.nowMs());
+    let spentUs = 0;
+    for (let step = steps.next(); step.done !== true; step = steps.next()) {
+      spentUs += step.value;
+      if (spentUs < AT_ONCE_US) continue;
+      this.pace.later(() => void this.pace.run(steps, () => true));
+      break;
+    }
+    this.pace.spend(spentUs);
+  }
+}
+
+/** Tries only the names that the last search has not seen. */
+function* goThrough(search: Search, image: ClusterImage, timestampMs: number): Generator<number, void> {
+  const { compiled, found } = search;
+  const matched = new Set(found?.topicNames);
+  const topicNames: string[] = [];
+  for (const { name } of image.topics()) {
+    const isSeen = found?.image.topic(name) !== undefined;
+    if (isSeen ? matched.has(name) : compiled.testExact(name)) topicNames.push(name);
+    yield isSeen ? LOOK_US : TRY_US + name.length * compiled.programSize() * STEP_US;
+  }
+  search.found = { image, topicNames: topicNames.sort(), timestampMs };
+  search.isRunning = false;
+}

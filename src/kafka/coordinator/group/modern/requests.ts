@@ -1,0 +1,157 @@
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type { TopicIdPartitions } from '../state/partitions.ts';
+
+/** Epochs by which a member asks for something. */
+export const JOIN_EPOCH = 0;
+export const LEAVE_EPOCH = -1;
+/** A static member leaves for a while, and its partitions wait for it. */
+export const AWAY_EPOCH = -2;
+
+/** Why a request is not served. */
+export class Refusal {
+  readonly error: number;
+  readonly message: string | null;
+
+  constructor(error: number, message: string | null = null) {
+    this.error = error;
+    this.message = message;
+  }
+}
+
+export type Respond<T> = (result: T | Refusal) => void;
+
+/** Answers, and has nothing to write. */
+export function answer<T>(respond: (result: T) => void, result: T): undefined {
+  respond(result);
+  return undefined;
+}
+
+export function notOfKind(groupId: string, kind: string, isThere: boolean): Refusal {
+  const message = isThere ? `Group ${groupId} is not a ${kind} group.` : `Group ${groupId} not found.`;
+  return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
+}
+
+/** To who would have the id for a group of another kind. */
+export function idTaken(groupId: string, kind: string): Refusal {
+  const message = `Group ${groupId} is not a ${kind} group. Take another group id, or delete that group.`;
+  return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
+}
+
+/** Null says that it is as in the last one. */
+export interface ShareHeartbeat {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly memberEpoch: number;
+  readonly clientId: string;
+  readonly clientHost: string;
+  readonly rackId: string | null;
+  readonly subscribedTopicNames: readonly string[] | null;
+}
+
+/** The topics that a member may know of. */
+export interface Sight {
+  /** Another one whenever it may have come to show others. */
+  readonly revision: number;
+  shows(topic: string): boolean;
+}
+
+export interface ConsumerHeartbeat extends ShareHeartbeat {
+  /** Without one the member may know of all. */
+  readonly sight?: Sight | undefined;
+  /** Version 0: the coordinator gives an id to a member that joins without one. */
+  readonly mayLackMemberId: boolean;
+  readonly instanceId: string | null;
+  /** -1 says that it is as before. */
+  readonly rebalanceTimeoutMs: number;
+  readonly subscribedTopicRegex: string | null;
+  readonly serverAssignor: string | null;
+  readonly topicPartitions: readonly TopicIdPartitions[] | null;
+}
+
+export interface HeartbeatAnswer {
+  readonly memberId: string;
+  readonly memberEpoch: number;
+  readonly heartbeatIntervalMs: number;
+  /** Null: as the member knows it. */
+  readonly assignment: readonly TopicIdPartitions[] | null;
+}
+
+/** What a string of a record holds. Bytes that are no UTF-8 grow when they are read. */
+const MOST_TEXT_BYTES = 0x7fff;
+
+/** A UUID in its long form. */
+const MOST_SHARE_MEMBER_ID = 36;
+
+function firstMistake(
+  rules: readonly (readonly [isBroken: boolean, mistake: string])[],
+): Refusal | undefined {
+  const broken = rules.find(([isBroken]) => isBroken);
+  return broken === undefined ? undefined : new Refusal(ErrorCode.INVALID_REQUEST, broken[1]);
+}
+
+function isBlank(text: string | null): boolean {
+  return text?.trim() === '';
+}
+
+export function isTooLong(text: string | null): boolean {
+  return text !== null && text.length * 3 > MOST_TEXT_BYTES && Buffer.byteLength(text) > MOST_TEXT_BYTES;
+}
+
+function commonRules(request: ShareHeartbeat, needsMemberId: boolean) {
+  const { groupId, memberId, clientId, rackId, subscribedTopicNames } = request;
+  const texts = [groupId, memberId, clientId, rackId, ...(subscribedTopicNames ?? [])];
+  return [
+    [needsMemberId && isBlank(memberId), 'The member id is empty.'],
+    [isBlank(groupId), 'The group id is empty.'],
+    [isBlank(rackId), 'The rack is empty: give a name, or null.'],
+    [texts.some(isTooLong), `A name has more than ${MOST_TEXT_BYTES} bytes.`],
+  ] as const;
+}
+
+export function mistakeInShareHeartbeat(request: ShareHeartbeat): Refusal | undefined {
+  const { memberId, memberEpoch, subscribedTopicNames } = request;
+  // Without a word, as Apache's.
+  if (memberId === '' || memberId.length > MOST_SHARE_MEMBER_ID)
+    return new Refusal(ErrorCode.INVALID_REQUEST);
+  return firstMistake([
+    ...commonRules(request, true),
+    [
+      memberEpoch === JOIN_EPOCH && !subscribedTopicNames?.length,
+      'A member that joins has to name its topics.',
+    ],
+    [memberEpoch < LEAVE_EPOCH, `There is no member epoch ${memberEpoch}.`],
+  ]);
+}
+
+export function mistakeInConsumerHeartbeat(
+  request: ConsumerHeartbeat,
+  assignors: readonly string[],
+): Refusal | undefined {
+  const { memberEpoch, instanceId, serverAssignor, subscribedTopicRegex } = request;
+  const joins = memberEpoch === JOIN_EPOCH;
+  const mistake = firstMistake([
+    ...commonRules(request, !request.mayLackMemberId || memberEpoch > 0 || memberEpoch === LEAVE_EPOCH),
+    [isBlank(instanceId), 'The instance id is empty: give a name, or null.'],
+    [
+      isTooLong(instanceId) || isTooLong(subscribedTopicRegex),
+      `A name has more than ${MOST_TEXT_BYTES} bytes.`,
+    ],
+    [joins && request.rebalanceTimeoutMs === -1, 'A member that joins has to give its rebalance timeout.'],
+    [
+      joins && request.topicPartitions?.length !== 0,
+      'A member that joins has to say that it owns no partitions.',
+    ],
+    [
+      joins && request.subscribedTopicNames === null && subscribedTopicRegex === null,
+      'A member that joins has to give topics or a regular expression.',
+    ],
+    [
+      memberEpoch === AWAY_EPOCH && instanceId === null,
+      'Only a member with an instance id can leave for a while.',
+    ],
+    [memberEpoch < AWAY_EPOCH, `There is no member epoch ${memberEpoch}.`],
+  ]);
+  if (mistake !== undefined || serverAssignor === null || assignors.includes(serverAssignor)) return mistake;
+  const message = `There is no assignor ${serverAssignor.slice(0, 100)}; the broker has ${assignors.join(', ')}.`;
+  return new Refusal(ErrorCode.UNSUPPORTED_ASSIGNOR, message);
+}

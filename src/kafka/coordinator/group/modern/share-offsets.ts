@@ -1,0 +1,166 @@
+import type { Log } from '../../../../env/log.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type { SharePartitionId, ShareStateOutcome, ShareStates } from '../../share/share-states.ts';
+import type { GroupResult } from '../state/group-timers.ts';
+import { eachPartition, type Partitions, partitionsOf } from '../state/partitions.ts';
+import { Refusal, type Respond } from './requests.ts';
+import type { ShareGroups, StateOrder } from './share-groups.ts';
+
+/** Runs a step in the turn of the group's partition. */
+export type RunStep = <T>(
+  groupId: string,
+  step: (groups: ShareGroups, respond: Respond<T>) => GroupResult,
+) => Promise<T | Refusal>;
+
+export type ShareStart = SharePartitionId & { readonly startOffset: number };
+
+/** Where the group's configuration says. */
+const CONFIGURED_START = -1;
+
+function idsOf(partitions: Partitions): SharePartitionId[] {
+  return Array.from(eachPartition(partitions), ([topicId, partition]) => ({ topicId, partition }));
+}
+
+function asPartitions(ids: readonly SharePartitionId[]): Partitions {
+  return partitionsOf(ids.map(({ topicId, partition }) => ({ topicId, partitions: [partition] })));
+}
+
+function isGone({ error }: ShareStateOutcome): boolean {
+  return (
+    error === ErrorCode.NONE ||
+    error === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
+    error === ErrorCode.UNKNOWN_TOPIC_ID
+  );
+}
+
+/** Makes, sets and deletes the state of share groups: the way between the steps of {@link ShareGroups}, one at a time for a group. */
+export class ShareOffsets {
+  private readonly states: ShareStates;
+  private readonly run: RunStep;
+  private readonly log: Log;
+  /** The last of what each group has to do, and how many of those are an operator's. */
+  private readonly queues = new Map<string, { last: Promise<unknown>; operators: number }>();
+
+  constructor(parts: { states: ShareStates; run: RunStep; log: Log }) {
+    this.states = parts.states;
+    this.run = parts.run;
+    this.log = parts.log;
+  }
+
+  /** Nobody is to join now: the group must stay empty until its state is what the operator has asked for. */
+  isBeingChanged(groupId: string): boolean {
+    return (this.queues.get(groupId)?.operators ?? 0) > 0;
+  }
+
+  /** Has the state made that members lack. After a failure the next heartbeat asks again. */
+  ensure(groupId: string): void {
+    if (this.queues.has(groupId)) return;
+    this.inBackground(groupId, async () => {
+      const order = await this.run<StateOrder>(groupId, (groups, respond) =>
+        groups.beginInitializing(groupId, respond),
+      );
+      if (order instanceof Refusal || order.partitions.size === 0) return;
+      const starts = idsOf(order.partitions).map((id) => ({ startOffset: CONFIGURED_START, ...id }));
+      const outcomes = await this.initialize(groupId, order, starts);
+      const failed =
+        outcomes instanceof Refusal ? outcomes : outcomes.find(({ error }) => error !== ErrorCode.NONE);
+      if (failed !== undefined)
+        this.log.warn('a share group waits for the state of its partitions', { group: groupId, ...failed });
+    });
+  }
+
+  /** An outcome for each start, in their order. */
+  alter(groupId: string, starts: readonly ShareStart[]): Promise<readonly ShareStateOutcome[] | Refusal> {
+    return this.inOrder(groupId, true, async () => {
+      const order = await this.run<StateOrder>(groupId, (groups, respond) =>
+        groups.beginAltering(groupId, asPartitions(starts), respond),
+      );
+      return order instanceof Refusal ? order : this.initialize(groupId, order, starts);
+    });
+  }
+
+  /** By topic id, for those of which the group had state: null, or what has gone wrong. */
+  deleteTopics(
+    groupId: string,
+    topicIds: ReadonlySet<string>,
+  ): Promise<Map<string, ShareStateOutcome | null> | Refusal> {
+    return this.inOrder(groupId, true, async () => {
+      const results = await this.deleteStates(groupId, topicIds);
+      if (results instanceof Refusal) return results;
+      const gone = new Set([...results.keys()].filter((topicId) => results.get(topicId) === null));
+      const done = await this.run<null>(groupId, (groups, respond) =>
+        groups.forgetTopics(groupId, gone, respond),
+      );
+      return done ?? results;
+    });
+  }
+
+  /** An error code. */
+  deleteGroup(groupId: string): Promise<number> {
+    return this.inOrder(groupId, true, async () => {
+      const results = await this.deleteStates(groupId, 'all');
+      if (results instanceof Refusal) return results.error;
+      for (const failure of results.values()) if (failure !== null) return failure.error;
+      const done = await this.run<null>(groupId, (groups, respond) => groups.deleteGroup(groupId, respond));
+      return done?.error ?? ErrorCode.NONE;
+    });
+  }
+
+  /** Topics have been deleted, and their state goes with them. Should this fail, their ids stay in a record, to no effect. */
+  forgetTopics(groupId: string, topicIds: ReadonlySet<string>): void {
+    this.inBackground(groupId, () =>
+      this.run<null>(groupId, (groups, respond) => groups.forgetTopics(groupId, topicIds, respond)),
+    );
+  }
+
+  private async initialize(
+    groupId: string,
+    { stateEpoch }: StateOrder,
+    starts: readonly ShareStart[],
+  ): Promise<readonly ShareStateOutcome[] | Refusal> {
+    const outcomes = starts.length === 0 ? [] : await this.states.initialize(groupId, stateEpoch, starts);
+    const done = asPartitions(outcomes.filter(({ error }) => error === ErrorCode.NONE));
+    if (done.size === 0) return outcomes;
+    const refusal = await this.run<null>(groupId, (groups, respond) =>
+      groups.finishInitializing(groupId, done, respond),
+    );
+    return refusal ?? outcomes;
+  }
+
+  private async deleteStates(
+    groupId: string,
+    topicIds: ReadonlySet<string> | 'all',
+  ): Promise<Map<string, ShareStateOutcome | null> | Refusal> {
+    const doomed = await this.run<Partitions>(groupId, (groups, respond) =>
+      groups.beginDeleting(groupId, topicIds, respond),
+    );
+    if (doomed instanceof Refusal) return doomed;
+    const results = new Map<string, ShareStateOutcome | null>(
+      Array.from(doomed.keys(), (topicId) => [topicId, null]),
+    );
+    for (const outcome of doomed.size === 0 ? [] : await this.states.delete(groupId, idsOf(doomed))) {
+      if (!isGone(outcome)) results.set(outcome.topicId, outcome);
+    }
+    return results;
+  }
+
+  private inBackground(groupId: string, work: () => Promise<unknown>): void {
+    this.inOrder(groupId, false, work).catch((error: unknown) => {
+      this.log.error('work on the state of a share group has failed', { group: groupId, error });
+    });
+  }
+
+  private async inOrder<T>(groupId: string, isOperators: boolean, work: () => Promise<T>): Promise<T> {
+    const queue = this.queues.get(groupId) ?? { last: Promise.resolve(), operators: 0 };
+    const done = queue.last.then(work, work);
+    queue.last = done;
+    queue.operators += Number(isOperators);
+    this.queues.set(groupId, queue);
+    try {
+      return await done;
+    } finally {
+      queue.operators -= Number(isOperators);
+      if (queue.last === done) this.queues.delete(groupId);
+    }
+  }
+}

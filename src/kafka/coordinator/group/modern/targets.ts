@@ -1,0 +1,199 @@
+import { createHash } from 'node:crypto';
+import { getOrPut } from '../../../../base/get-or-put.ts';
+import type { Clock } from '../../../../env/clock.ts';
+import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import { zeroUuid } from '../../../metadata/model.ts';
+import type { EpochGroup } from '../state/modern-group.ts';
+import { areSamePartitions, NO_PARTITIONS } from '../state/partitions.ts';
+import { areSameNames } from '../state/profile.ts';
+import type { Assignable, Assignor } from './assignors/assignor.ts';
+import { rangeAssignor } from './assignors/range.ts';
+import { simpleAssignor } from './assignors/simple.ts';
+import { uniformAssignor } from './assignors/uniform.ts';
+import type { Draft } from './draft.ts';
+import type { Patterns } from './patterns.ts';
+import type { Sight } from './requests.ts';
+
+const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
+  ['uniform', uniformAssignor],
+  ['range', rangeAssignor],
+]);
+
+const SHARE_ASSIGNOR = 'simple';
+
+/** While members keep coming, and in groups of more than so many, targets are made no more often. */
+const ASSIGNMENT_INTERVAL_MS = 1000;
+const FEW_MEMBERS = 32;
+
+/** The names, as members ask for them, of those in `group.consumer.assignors` that there are. */
+export function assignorNames(configured: readonly string[]): string[] {
+  return configured
+    .map((name) => name.toLowerCase().replace(/^.*\.|assignor$/g, ''))
+    .filter((name) => ASSIGNORS.has(name));
+}
+
+/** The member on whose heartbeat topics are looked for. One that may not know of all looks for its own pattern alone. */
+export interface Looker {
+  readonly pattern: string;
+  readonly sight: Sight | 'all';
+}
+
+/** What a pattern has found in the sight of one member. */
+interface Sighting {
+  readonly image: ClusterImage;
+  readonly revision: number;
+  readonly topicNames: readonly string[];
+}
+
+/** A group's epoch, which goes up with every change of what it reads, and the target of each member in that epoch. */
+export class Targets {
+  private readonly clock: Clock;
+  private readonly image: () => ClusterImage;
+  private readonly patterns: Patterns;
+  private readonly assignors: readonly string[];
+  /** Groups of the store whose hash is right for an image: their heartbeats need not look again. */
+  private readonly checked = new WeakMap<ClusterImage, WeakMap<EpochGroup, object>>();
+  /** By pattern. Each stands until topics or ACLs change, so that members who see others do not take turns. */
+  private readonly sightings = new WeakMap<EpochGroup, Map<string, Sighting>>();
+
+  constructor(parts: {
+    clock: Clock;
+    image: () => ClusterImage;
+    patterns: Patterns;
+    assignors: readonly string[];
+  }) {
+    this.clock = parts.clock;
+    this.image = parts.image;
+    this.patterns = parts.patterns;
+    this.assignors = parts.assignors;
+  }
+
+  /** The one that most members ask for. */
+  assignorOf(group: EpochGroup): string {
+    if (group.kind === 'share') return SHARE_ASSIGNOR;
+    const votes = new Map<string, number>();
+    for (const { assignor } of group.members.values()) {
+      if (assignor !== null && this.assignors.includes(assignor))
+        votes.set(assignor, (votes.get(assignor) ?? 0) + 1);
+    }
+    const most = Math.max(0, ...votes.values());
+    return this.assignors.find((name) => (votes.get(name) ?? 0) === most) ?? 'uniform';
+  }
+
+  /** The next epoch, if members want other topics (`hasChanged`), those have other partitions, or the assignor changes. */
+  advance(draft: Draft, hasChanged: boolean, looker?: Looker): void {
+    const image = this.image();
+    const checked = getOrPut(this.checked, image, () => new WeakMap());
+    // A share group has more to assign when more states are kept.
+    const isChecked = draft.group === draft.base && checked.get(draft.base) === draft.base.keptStates;
+    if (!hasChanged && isChecked && !this.isDue(draft.base, image, looker)) return;
+    checked.delete(draft.base);
+    const written = draft.records.length;
+    const isResolved = this.resolvePatterns(draft, image, looker);
+    const { group } = draft;
+    const metadataHash = hashOf(assignableOf(group, image), this.assignorOf(group));
+    // A pattern's new topics may be such as others read already.
+    if (hasChanged || draft.records.length > written || metadataHash !== group.metadataHash) {
+      draft.write({ type: 'epoch', value: { epoch: group.epoch + 1, metadataHash } });
+    } else if (isResolved && group === draft.base) checked.set(group, group.keptStates);
+  }
+
+  /** Makes the targets of the group's epoch, unless that is done. `isBusy`: other requests wait, which may change it again. */
+  assign(draft: Draft, isBusy: boolean): void {
+    const { group } = draft;
+    const timestampMs = this.clock.nowMs();
+    if (group.assignmentEpoch >= group.epoch) return;
+    const mayWait = isBusy || group.members.size > FEW_MEMBERS;
+    if (mayWait && Math.abs(timestampMs - group.assignedAtMs) < ASSIGNMENT_INTERVAL_MS) return;
+    const image = this.image();
+    const assignable = assignableOf(group, image);
+    const subscriptions = new Map<string, ReadonlySet<string>>();
+    const byNames = new Map<readonly string[], ReadonlySet<string>>();
+    const members = Array.from(group.members, ([memberId, profile]) => {
+      const names = group.topicsOf(profile);
+      const topics = getOrPut(byNames, names, () => {
+        const wanted = names
+          .map((name) => image.topic(name)?.id ?? zeroUuid)
+          .filter((id) => assignable.has(id));
+        return getOrPut(subscriptions, wanted.join(), () => new Set(wanted));
+      });
+      return { memberId, instanceId: profile.instanceId, topics, previous: group.targetOf(memberId) };
+    });
+    const assignor = ASSIGNORS.get(this.assignorOf(group)) ?? simpleAssignor;
+    const targets = assignor(members, assignable);
+    for (const [i, { memberId, previous }] of members.entries()) {
+      const target = targets[i] ?? NO_PARTITIONS;
+      if (group.hasTarget(memberId) && areSamePartitions(previous, target)) continue;
+      draft.write({ type: 'target', memberId, value: target });
+    }
+    draft.write({ type: 'target-epoch', value: { epoch: group.epoch, timestampMs } });
+  }
+
+  /** Whether a member with a sight of its own has to look again. */
+  private isDue(group: EpochGroup, image: ClusterImage, looker: Looker | undefined): boolean {
+    if (looker === undefined || looker.sight === 'all' || looker.pattern === '') return false;
+    const last = this.sightings.get(group)?.get(looker.pattern);
+    const known = group.patterns.get(looker.pattern);
+    if (last?.image !== image || last.revision !== looker.sight.revision) return true;
+    // What was found may have failed to be written.
+    return known === undefined || !areSameNames(known.topicNames, last.topicNames);
+  }
+
+  /** False while one of them is being looked for, or waits for a heartbeat. */
+  private resolvePatterns(draft: Draft, image: ClusterImage, looker: Looker | undefined): boolean {
+    const wanted = new Set(Array.from(draft.group.members.values(), ({ pattern }) => pattern));
+    wanted.delete('');
+    for (const pattern of [...draft.group.patterns.keys()]) {
+      if (wanted.has(pattern)) continue;
+      draft.write({ type: 'pattern', pattern, value: null });
+      this.sightings.get(draft.base)?.delete(pattern);
+    }
+    if (looker === undefined) return wanted.size === 0;
+    const { sight } = looker;
+    const isDue = this.isDue(draft.base, image, looker);
+    let isResolved = true;
+    for (const pattern of sight === 'all' ? wanted : isDue ? [looker.pattern] : []) {
+      const found = this.patterns.matches(pattern, image);
+      const known = draft.group.patterns.get(pattern);
+      isResolved &&= found?.image === image;
+      if (found === undefined) continue;
+      const { timestampMs } = found;
+      const topicNames =
+        sight === 'all' ? found.topicNames : found.topicNames.filter((name) => sight.shows(name));
+      if (sight !== 'all') {
+        const sighting = { image: found.image, revision: sight.revision, topicNames };
+        getOrPut(this.sightings, draft.base, () => new Map()).set(pattern, sighting);
+      }
+      // What this broker found when it was the coordinator before is older than what the log has.
+      const isNewer = found.image === image || timestampMs > (known?.timestampMs ?? -1);
+      if (isNewer && (known === undefined || !areSameNames(known.topicNames, topicNames)))
+        draft.write({ type: 'pattern', pattern, value: { topicNames, timestampMs } });
+    }
+    return isResolved;
+  }
+}
+
+/** Members name topics by their ids: one that has none cannot be assigned. */
+function assignableOf(group: EpochGroup, image: ClusterImage): Assignable {
+  const assignable = new Map<string, readonly number[]>();
+  const { initialized } = group.keptStates;
+  for (const name of [...group.subscribedTopics()].sort()) {
+    const topic = image.topic(name);
+    if (topic === undefined || topic.id === zeroUuid) continue;
+    const all = [...topic.partitions.keys()];
+    const partitions =
+      group.kind === 'share' ? all.filter((each) => initialized.get(topic.id)?.has(each)) : all;
+    if (partitions.length > 0) assignable.set(topic.id, partitions);
+  }
+  return assignable;
+}
+
+/** Not Apache's function: a coordinator that finds another's hash merely begins a new epoch. */
+function hashOf(assignable: Assignable, assignor: string): bigint {
+  if (assignable.size === 0) return 0n;
+  const hash = createHash('sha256');
+  for (const [topicId, { length }] of assignable) hash.update(`${topicId}:${length},`);
+  // The default assignors are left out, so that the hashes stored by earlier releases stay valid.
+  if (assignor !== 'uniform' && assignor !== SHARE_ASSIGNOR) hash.update(assignor);
+  return hash.digest().readBigInt64BE();
+}

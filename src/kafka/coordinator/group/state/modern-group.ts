@@ -1,0 +1,216 @@
+import type {
+  EpochGroupChange,
+  EpochGroupKind,
+  EpochGroupRecord,
+  GroupEpoch,
+  KeptStates,
+  MemberProfile,
+  MemberProgress,
+  PatternMatches,
+  TargetEpoch,
+} from './modern-records.ts';
+import { NO_PARTITIONS, type Partitions } from './partitions.ts';
+import { areSameNames } from './profile.ts';
+
+/** Epochs begin above it: 0 in a heartbeat asks to join. */
+const FIRST_EPOCH = 1;
+
+export const NOT_BEGUN: MemberProgress = {
+  epoch: 0,
+  previousEpoch: -1,
+  state: 'stable',
+  assigned: NO_PARTITIONS,
+  revoking: NO_PARTITIONS,
+};
+
+const NO_STATES: KeptStates = {
+  initializing: NO_PARTITIONS,
+  initialized: NO_PARTITIONS,
+  deleting: new Set(),
+  names: new Map(),
+};
+
+function setOrDelete<V>(map: Map<string, V>, key: string, value: V | null): void {
+  if (value === null) map.delete(key);
+  else map.set(key, value);
+}
+
+/**
+ * A consumer group of KIP-848 or a share group, as its records say. Compaction leaves the last record of each key, so that
+ * they may come in any order.
+ */
+export class EpochGroup {
+  readonly kind: EpochGroupKind;
+  readonly groupId: string;
+  private groupEpoch: GroupEpoch | null = null;
+  private targetEpoch: TargetEpoch | null = null;
+  private states: KeptStates | null = null;
+  private profileTable = new Map<string, MemberProfile>();
+  private progressTable = new Map<string, MemberProgress>();
+  private targetTable = new Map<string, Partitions>();
+  private patternTable = new Map<string, PatternMatches>();
+
+  constructor(kind: EpochGroupKind, groupId: string) {
+    this.kind = kind;
+    this.groupId = groupId;
+  }
+
+  get epoch(): number {
+    return this.groupEpoch?.epoch ?? FIRST_EPOCH;
+  }
+
+  get metadataHash(): bigint {
+    return this.groupEpoch?.metadataHash ?? 0n;
+  }
+
+  get assignmentEpoch(): number {
+    return this.targetEpoch?.epoch ?? FIRST_EPOCH;
+  }
+
+  /** See {@link TargetEpoch.timestampMs}. */
+  get assignedAtMs(): number {
+    return this.targetEpoch?.timestampMs ?? 0;
+  }
+
+  /** By member id. */
+  get members(): ReadonlyMap<string, MemberProfile> {
+    return this.profileTable;
+  }
+
+  get patterns(): ReadonlyMap<string, PatternMatches> {
+    return this.patternTable;
+  }
+
+  get keptStates(): KeptStates {
+    return this.states ?? NO_STATES;
+  }
+
+  get isEmpty(): boolean {
+    return this.profileTable.size === 0;
+  }
+
+  /** The log has nothing of it. */
+  get isBlank(): boolean {
+    const tables = [this.profileTable, this.progressTable, this.targetTable, this.patternTable];
+    return (
+      (this.groupEpoch ?? this.targetEpoch ?? this.states) === null && tables.every(({ size }) => size === 0)
+    );
+  }
+
+  get state(): 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' {
+    if (this.isEmpty) return 'Empty';
+    if (this.kind === 'share') return 'Stable';
+    if (this.epoch > this.assignmentEpoch) return 'Assigning';
+    for (const memberId of this.profileTable.keys()) if (!this.isReconciled(memberId)) return 'Reconciling';
+    return 'Stable';
+  }
+
+  progressOf(memberId: string): MemberProgress {
+    return this.progressTable.get(memberId) ?? NOT_BEGUN;
+  }
+
+  targetOf(memberId: string): Partitions {
+    return this.targetTable.get(memberId) ?? NO_PARTITIONS;
+  }
+
+  hasTarget(memberId: string): boolean {
+    return this.targetTable.has(memberId);
+  }
+
+  isReconciled(memberId: string): boolean {
+    const { state, epoch } = this.progressOf(memberId);
+    return state === 'stable' && epoch === this.assignmentEpoch;
+  }
+
+  /** The id of the member that holds a `group.instance.id`; `likely` spares the search. */
+  staticMemberId(instanceId: string, likely: string): string | undefined {
+    if (this.profileTable.get(likely)?.instanceId === instanceId) return likely;
+    for (const [memberId, profile] of this.profileTable)
+      if (profile.instanceId === instanceId) return memberId;
+    return undefined;
+  }
+
+  /** By name and by pattern. */
+  topicsOf({ topicNames, pattern }: MemberProfile): readonly string[] {
+    const matches = this.patternTable.get(pattern)?.topicNames;
+    if (matches === undefined) return topicNames;
+    return topicNames.length === 0 ? matches : [...new Set([...topicNames, ...matches])].sort();
+  }
+
+  /** No member has a pattern whose topics are still being looked for. */
+  get knowsSubscriptions(): boolean {
+    return [...this.profileTable.values()].every(
+      ({ pattern }) => pattern === '' || this.patternTable.has(pattern),
+    );
+  }
+
+  subscribedTopics(): Set<string> {
+    const topics = new Set<string>();
+    const all = [...this.profileTable.values(), ...this.patternTable.values()];
+    for (const names of new Set(all.map(({ topicNames }) => topicNames))) {
+      for (const name of names) topics.add(name);
+    }
+    return topics;
+  }
+
+  /** The partitions of a topic that members other than this one have, or have not given up yet. */
+  heldByOthers(memberId: string, topicId: string): Set<number> {
+    const held = new Set<number>();
+    for (const [otherId, { assigned, revoking }] of this.progressTable) {
+      if (otherId === memberId) continue;
+      for (const partition of assigned.get(topicId)?.keys() ?? []) held.add(partition);
+      for (const partition of revoking.get(topicId)?.keys() ?? []) held.add(partition);
+    }
+    return held;
+  }
+
+  apply(change: EpochGroupChange): void {
+    if (change.type === 'epoch') this.groupEpoch = change.value;
+    else if (change.type === 'target-epoch') this.targetEpoch = change.value;
+    else if (change.type === 'kept-states') this.states = change.value;
+    else if (change.type === 'profile')
+      setOrDelete(this.profileTable, change.memberId, this.sharingNames(change.value));
+    else if (change.type === 'target') setOrDelete(this.targetTable, change.memberId, change.value);
+    else if (change.type === 'progress') setOrDelete(this.progressTable, change.memberId, change.value);
+    else setOrDelete(this.patternTable, change.pattern, change.value);
+  }
+
+  /** Most members want what the first one does: with one list for them, what follows from it is found once. */
+  private sharingNames(profile: MemberProfile | null): MemberProfile | null {
+    const [first] = this.profileTable.values();
+    if (profile === null || first === undefined || !areSameNames(first.topicNames, profile.topicNames))
+      return profile;
+    return { ...profile, topicNames: first.topicNames };
+  }
+
+  copy(): EpochGroup {
+    const copy = new EpochGroup(this.kind, this.groupId);
+    copy.groupEpoch = this.groupEpoch;
+    copy.targetEpoch = this.targetEpoch;
+    copy.states = this.states;
+    copy.profileTable = new Map(this.profileTable);
+    copy.progressTable = new Map(this.progressTable);
+    copy.targetTable = new Map(this.targetTable);
+    copy.patternTable = new Map(this.patternTable);
+    return copy;
+  }
+
+  /** What takes the whole group away, in the order on which Apache's coordinator insists. */
+  tombstones(): EpochGroupRecord[] {
+    const ofMembers = (type: 'progress' | 'target' | 'profile', table: ReadonlyMap<string, unknown>) =>
+      Array.from(table.keys(), (memberId) => ({ type, memberId, value: null }));
+    const changes: EpochGroupChange[] = [
+      ...ofMembers('progress', this.progressTable),
+      ...ofMembers('target', this.targetTable),
+      { type: 'target-epoch', value: null },
+      ...ofMembers('profile', this.profileTable),
+      ...Array.from(
+        this.patternTable.keys(),
+        (pattern) => ({ type: 'pattern', pattern, value: null }) as const,
+      ),
+      ...(this.kind === 'share' ? [{ type: 'kept-states', value: null } as const] : []),
+      { type: 'epoch', value: null },
+    ];
+    return changes.map((change) => ({ kind: this.kind, group: this.groupId, ...change }));
+  }
+}

@@ -1,0 +1,91 @@
+import type { Log } from '../../env/log.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { byTopic } from '../api/common/by-topic.ts';
+import type { SharePartitionId } from '../coordinator/share/share-states.ts';
+import { ListOffsetsTimestamp } from '../log/common/log-types.ts';
+import type { PartitionImage } from '../metadata/cluster-image.ts';
+import type { MetadataCache } from '../metadata/metadata-cache.ts';
+import { isRefused } from '../replica/partition/partition.ts';
+import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { BrokerLinks } from './broker-links.ts';
+
+export interface PartitionEndsParts {
+  readonly log: Log;
+  readonly brokerId: number;
+  readonly metadata: MetadataCache;
+  readonly replicas: Pick<ReplicaManager, 'lookup'>;
+  readonly links: BrokerLinks;
+}
+
+const LIST_OFFSETS_VERSION = 5;
+const CONSUMER = -1;
+/** So many take either broker a few milliseconds. */
+const MOST_IN_A_REQUEST = 1000;
+
+/** The high watermarks of partitions, in their order; undefined where the leader does not tell. */
+export async function partitionEnds(
+  parts: PartitionEndsParts,
+  ids: readonly SharePartitionId[],
+): Promise<(number | undefined)[]> {
+  const { image } = parts.metadata;
+  const partitions = ids.map(({ topicId, partition }) => image.topicById(topicId)?.partitions.get(partition));
+  const ends = await endsElsewhere(parts, new Set(partitions.flatMap((each) => each ?? [])));
+  return partitions.map((each) => each && (ends.get(topicPartitionKey(each)) ?? endHere(parts, each)));
+}
+
+/** Undefined unless this broker leads the partition. */
+export function endHere({ replicas }: PartitionEndsParts, partition: TopicPartition): number | undefined {
+  const replica = replicas.lookup(partition);
+  if (isRefused(replica) || replica.isEndUnknown) return undefined;
+  const log = replica.logFor(-1, true);
+  return isRefused(log) ? undefined : log.highWatermark;
+}
+
+/** What other brokers tell of the partitions that they lead, by the partitions' keys. */
+export async function endsElsewhere(
+  parts: PartitionEndsParts,
+  partitions: ReadonlySet<PartitionImage>,
+): Promise<ReadonlyMap<string, number>> {
+  const ends = new Map<string, number>();
+  const asking = Array.from(parts.metadata.image.brokers.keys(), async (broker) => {
+    const led = broker === parts.brokerId ? [] : [...partitions].filter(({ leader }) => leader === broker);
+    try {
+      for (let at = 0; at < led.length; at += MOST_IN_A_REQUEST) {
+        await endsAt(parts, broker, led.slice(at, at + MOST_IN_A_REQUEST), ends);
+      }
+    } catch (error) {
+      parts.log.info('the lag of a group is not known: a leader does not answer', {
+        broker,
+        error: String(error),
+      });
+    }
+  });
+  await Promise.all(asking);
+  return ends;
+}
+
+async function endsAt(
+  { links }: PartitionEndsParts,
+  brokerId: number,
+  partitions: Iterable<TopicPartition>,
+  ends: Map<string, number>,
+): Promise<void> {
+  const topics = Array.from(byTopic(partitions), ([name, each]) => ({
+    name,
+    partitions: each.map(({ partition }) => ({
+      partitionIndex: partition,
+      timestamp: ListOffsetsTimestamp.LATEST,
+    })),
+  }));
+  const messages = { request: ListOffsetsRequest, response: ListOffsetsResponse };
+  const answer = await links
+    .to(brokerId)
+    .request(messages, LIST_OFFSETS_VERSION, { replicaId: CONSUMER, topics });
+  for (const { name: topic, partitions: told } of answer.topics) {
+    for (const { partitionIndex: partition, errorCode, offset } of told) {
+      if (errorCode === ErrorCode.NONE) ends.set(topicPartitionKey({ topic, partition }), offset);
+    }
+  }
+}

@@ -1,0 +1,109 @@
+import { basename, dirname } from 'node:path';
+import type { Env } from '../../../env/env.ts';
+import { listAsync, removeAsync, removeDirectoryAsync, statAsync } from '../../../env/off-thread.ts';
+import type { Timer } from '../../../env/timers.ts';
+import type { Patience } from './descriptor-retry.ts';
+import type { LogDirFailures } from './log-dir-failures.ts';
+import { isDiskError, LogError } from './log-error.ts';
+
+/** A smaller file is gone at once. */
+const LARGE_BYTES = 1024 * 1024;
+/** How long to wait before retrying a directory that still contains an open file. */
+const RETRY_MS = 1000;
+
+export interface Removal {
+  readonly logDir: string;
+  /** Where they are: a log's directory may get another name meanwhile. */
+  readonly directory: () => string;
+  /** Files, and directories with all that is in them. */
+  readonly names: readonly string[];
+  readonly delayMs: number;
+  /** Runs an action once nobody uses the files any more. */
+  readonly onceUnused?: (action: () => void) => void;
+}
+
+/**
+ * Files that are renamed away and go for good after a delay. They do so off the main thread, and large ones one after the
+ * other in each log directory: the larger a file the longer its removal takes, and many at once would leave no room for
+ * others who wait for a disk.
+ */
+export class Removals {
+  private readonly env: Env;
+  private readonly failures: LogDirFailures;
+  private readonly patience: Patience;
+  private readonly waiting = new Map<() => void, Timer>();
+  private readonly queues = new Map<string, Promise<void>>();
+  private isFinishing = false;
+
+  constructor(env: Env, failures: LogDirFailures, patience: Patience) {
+    this.env = env;
+    this.failures = failures;
+    this.patience = patience;
+  }
+
+  schedule(removal: Removal): void {
+    const { logDir, delayMs, onceUnused = (action) => action() } = removal;
+    const begin = () => {
+      this.waiting.delete(begin);
+      onceUnused(() => {
+        const before = this.queues.get(logDir) ?? Promise.resolve();
+        this.queues.set(
+          logDir,
+          before.then(() => this.removeAll(removal)),
+        );
+      });
+    };
+    this.waiting.set(begin, this.env.timers.after(delayMs, begin));
+  }
+
+  /** Does now what waits, at shutdown; resolves when all of it is gone. */
+  async finish(): Promise<void> {
+    this.isFinishing = true;
+    for (const [begin, timer] of [...this.waiting]) {
+      timer.cancel();
+      begin();
+    }
+    await Promise.all(this.queues.values());
+  }
+
+  private async removeAll({ logDir, directory, names }: Removal): Promise<void> {
+    if (this.failures.isOffline(logDir)) return;
+    try {
+      await this.patience.insist(() =>
+        this.failures.guardRepeatableAsync(logDir, `remove ${directory()}/${names[0]}`, async () => {
+          for (const name of names) await this.remove(logDir, `${directory()}/${name}`);
+        }),
+      );
+    } catch (error) {
+      if (!(error instanceof LogError)) throw error;
+      this.env.log.error(error.message);
+    }
+  }
+
+  private async remove(logDir: string, path: string): Promise<void> {
+    const { disk, log } = this.env;
+    const found = await statAsync(disk, path);
+    // It may have come into other hands meanwhile.
+    if (found === undefined || this.failures.isOffline(logDir)) return;
+    if (found.kind !== 'directory') {
+      await removeAsync(disk, path);
+      return;
+    }
+    for (const name of await listAsync(disk, path)) {
+      const each = `${path}/${name}`;
+      if (((await statAsync(disk, each))?.size ?? 0) >= LARGE_BYTES) await this.remove(logDir, each);
+    }
+    if (this.failures.isOffline(logDir)) return;
+    try {
+      await removeDirectoryAsync(disk, path);
+      log.info(`Removed ${path}`);
+    } catch (error) {
+      // Windows and NFS keep a deleted file in its directory until it is closed.
+      if (!isDiskError(error) || (error.code !== 'ENOTEMPTY' && error.code !== 'EBUSY')) throw error;
+      log.debug(`${path} is removed later: a file in it is still open`);
+      // At shutdown it is left for the next start.
+      if (this.isFinishing) return;
+      this.schedule({ logDir, directory: () => dirname(path), names: [basename(path)], delayMs: RETRY_MS });
+    }
+  }
+}

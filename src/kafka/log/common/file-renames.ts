@@ -1,0 +1,80 @@
+import type { Disk } from '../../../env/disk.ts';
+import type { Random } from '../../../env/random.ts';
+import { replaceFile } from '../../../storage/replace-file.ts';
+import { parseDirectoryName } from './directory-names.ts';
+import { FileSuffix } from './file-names.ts';
+import { isDiskError } from './log-error.ts';
+
+// Windows refuses to replace an open file, and to rename a directory that contains one. Closing first would mean waiting for
+// every read, write and slow consumer. An open file itself can be renamed there, and these fallbacks need no more than that.
+
+/** In a log directory, while a log is renamed file by file: its old and its new name, one per line. */
+const PENDING_RENAME = '.pending-rename';
+
+/** Whether a rename failed in the way that it does on Windows for open files. */
+function isRefusal(error: unknown): boolean {
+  return isDiskError(error) && (error.code === 'EPERM' || error.code === 'EBUSY');
+}
+
+/** Renames a file of a segment. `to` may be the file of an earlier, deleted segment that is still open. */
+export function renameSegmentFile(disk: Disk, random: Random, from: string, to: string): void {
+  try {
+    disk.rename(from, to);
+  } catch (error) {
+    if (!isRefusal(error) || !to.endsWith(FileSuffix.deleted) || disk.stat(to) === undefined) throw error;
+    // Renamed first, because an unlinked file can keep its name until it is closed.
+    const replaced = `${to}.${random.bytes(8).toString('hex')}${FileSuffix.deleted}`;
+    disk.rename(to, replaced);
+    disk.remove(replaced);
+    disk.rename(from, to);
+  }
+}
+
+/**
+ * Renames the directory of a log after a plain rename failed with `error`, which is rethrown unless open files can be the
+ * cause. After a crash, {@link completeRename} makes it atomic.
+ */
+export function renameFileByFile(disk: Disk, logDir: string, from: string, to: string, error: unknown): void {
+  // Two logs must never be merged.
+  if (!isRefusal(error) || disk.stat(`${logDir}/${to}`) !== undefined) throw error;
+  replaceFile(disk, `${logDir}/${PENDING_RENAME}`, Buffer.from(`${from}\n${to}\n`));
+  if (!completeRename(disk, logDir)) throw error;
+}
+
+/**
+ * Moves the remaining files of a pending rename, if there is one. Must run before the logs are loaded. Returns false if it
+ * cancels the rename because no file can be moved; the log then keeps its old name.
+ */
+export function completeRename(disk: Disk, logDir: string): boolean {
+  const marker = `${logDir}/${PENDING_RENAME}`;
+  if (disk.stat(marker) === undefined) return true;
+  let isRenamed = true;
+  const [from, to] = disk
+    .readFile(marker)
+    .toString()
+    .split('\n', 2)
+    .map((name) => (/[/\\]/.test(name) || !parseDirectoryName(name) ? undefined : `${logDir}/${name}`));
+  if (from !== undefined && to !== undefined && from !== to && disk.stat(from) !== undefined) {
+    isRenamed = moveFiles(disk, from, to);
+    disk.removeDirectory(isRenamed ? from : to);
+    disk.syncDirectory(logDir);
+  }
+  disk.remove(marker);
+  // A marker that came back after a power loss would move the next log of that name.
+  disk.syncDirectory(logDir);
+  return isRenamed;
+}
+
+/** False if even the first file cannot be moved, as out of a mount point or an immutable directory on Linux. */
+function moveFiles(disk: Disk, from: string, to: string): boolean {
+  disk.makeDirectory(to);
+  try {
+    for (const name of disk.list(from)) disk.rename(`${from}/${name}`, `${to}/${name}`);
+  } catch (error) {
+    const isImmovable = isRefusal(error) || (isDiskError(error) && ['EXDEV', 'EACCES'].includes(error.code));
+    if (isImmovable && disk.list(to).length === 0) return false;
+    throw error;
+  }
+  disk.syncDirectory(to);
+  return true;
+}

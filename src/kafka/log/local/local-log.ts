@@ -1,0 +1,518 @@
+import { basename } from 'node:path';
+import { assert } from '../../../base/assert.ts';
+import type { Log } from '../../../env/log.ts';
+import { syncDirectoryAsync } from '../../../env/off-thread.ts';
+import { type FileComputation, runAsync } from '../common/file-io.ts';
+import { FileSuffix, offsetFileName } from '../common/file-names.ts';
+import { renameFileByFile } from '../common/file-renames.ts';
+import type { LogConfig } from '../common/log-config.ts';
+import { damageAsLogError, isMissing, LogError } from '../common/log-error.ts';
+import type { LogOffsetMetadata } from '../common/log-types.ts';
+import { SegmentGoneError } from '../common/segment-errors.ts';
+import type { InBackground } from '../segment/index-file.ts';
+import { type AppendedBatch, LogSegment, type SegmentCut } from '../segment/segment.ts';
+import { markSwap, takePlaces } from '../segment/segment-swap.ts';
+import type { Segments } from '../segment/segments.ts';
+import { splitSegment } from '../segment/split-segment.ts';
+import type { LogContext } from './log-context.ts';
+import type { DroppedFiles } from './log-loader.ts';
+import { LogWrites } from './log-writes.ts';
+import type { RollMarkers } from './roll-markers.ts';
+
+export interface LocalLogState {
+  readonly segments: Segments;
+  readonly recoveryPoint: number;
+  readonly logEndOffset: number;
+  readonly dropped: DroppedFiles;
+  readonly rollMarkers: RollMarkers;
+}
+
+export interface LogPlace {
+  /** The log directory (one of `log.dirs`), and the log's own directory in it. */
+  readonly logDir: string;
+  readonly directory: string;
+  readonly log: Log;
+  /** Waits for what must be durable, besides the segments, before the recovery point moves. */
+  readonly companions: () => Promise<void> | undefined;
+}
+
+/**
+ * The segments of one log on disk: appending, rolling, flushing, truncating and removing them. What producers,
+ * replicas and consumers make of it is {@link UnifiedLog}'s.
+ */
+export class LocalLog {
+  private readonly context: LogContext;
+  private readonly log: Log;
+  readonly segments: Segments;
+  readonly logDir: string;
+  private path: string;
+  config: LogConfig;
+  /** Everything below is durable: recovery begins here. */
+  private recoveryOffset: number;
+  private end: LogOffsetMetadata;
+  private lastFlush: number;
+  /** The log cleaner has been through everything below; undefined before its first time. */
+  cleanedOffset: number | undefined;
+  private directoryIsDurable = false;
+  /** Counts truncations, so that a flush or read that spans one knows. */
+  private truncationCount = 0;
+  /** The sync of the last truncation, while it is in flight. */
+  private truncationSync: Promise<void> | undefined;
+  /** A truncation has removed whole segments since the last sync of the directory. */
+  private hasUnsyncedRemovals = false;
+  private readonly companions: () => Promise<void> | undefined;
+  /** On their way to the files. */
+  readonly writes: LogWrites;
+  private readonly writeIndex: InBackground = (work) => this.inBackground('write an index', work);
+  /** No flush that has begun moves the recovery point further. */
+  private flushTarget = 0;
+  /** The segment that the cleaner began last. */
+  private cleaned: LogSegment | undefined;
+  /** The rest of an exchange of segments, which waits for the sync of the directory. */
+  private restOfSwap: (() => void) | undefined;
+  /** Segments whose files still have the suffix {@link FileSuffix.pending}. */
+  private readonly pending = new Set<LogSegment>();
+  private readonly rollMarkers: RollMarkers;
+  private users = 0;
+  private whenUnused: (() => void)[] = [];
+
+  constructor(context: LogContext, place: LogPlace, config: LogConfig, state: LocalLogState) {
+    this.context = context;
+    this.log = place.log;
+    this.logDir = place.logDir;
+    this.path = place.directory;
+    this.companions = place.companions;
+    this.config = config;
+    this.segments = state.segments;
+    this.rollMarkers = state.rollMarkers;
+    this.recoveryOffset = state.recoveryPoint;
+    this.end = this.endAt(state.logEndOffset);
+    this.writes = new LogWrites(
+      () => this.end,
+      (error) => context.failures.fail(this.logDir, `write to ${this.path}`, error),
+    );
+    this.writes.follow(this.segments.active);
+    for (const segment of this.segments.all) segment.indexBehind(this.writeIndex);
+    this.lastFlush = context.env.clock.nowMs();
+    this.removeLater(state.dropped.segments, state.dropped.paths);
+  }
+
+  get directory(): string {
+    return this.path;
+  }
+
+  get recoveryPoint(): number {
+    return this.recoveryOffset;
+  }
+
+  get logEnd(): LogOffsetMetadata {
+    return this.end;
+  }
+
+  get logEndOffset(): number {
+    return this.end.messageOffset;
+  }
+
+  get lastFlushMs(): number {
+    return this.lastFlush;
+  }
+
+  get truncations(): number {
+    return this.truncationCount;
+  }
+
+  /** Records are gone below this offset: nothing there needs recovery. */
+  raiseRecoveryPoint(offset: number): void {
+    if (this.recoveryOffset < offset) this.recoveryOffset = offset;
+  }
+
+  private endAt(offset: number): LogOffsetMetadata {
+    const { active } = this.segments;
+    return {
+      messageOffset: offset,
+      segmentBaseOffset: active.baseOffset,
+      positionInSegment: active.sizeBytes,
+    };
+  }
+
+  private setEnd(offset: number): void {
+    this.end = this.endAt(offset);
+    if (this.recoveryOffset > offset) this.recoveryOffset = offset;
+    if (this.cleanedOffset !== undefined && this.cleanedOffset > offset) this.cleanedOffset = offset;
+  }
+
+  /** Returns the position of the first batch in the active segment. */
+  append(chunk: Buffer, batches: readonly AppendedBatch[], lastOffset: number): number {
+    const { active } = this.segments;
+    const before = this.end;
+    const position = active.append(chunk, batches);
+    this.setEnd(lastOffset + 1);
+    this.writes.appended(before, active);
+    return position;
+  }
+
+  /** Begins a new segment at the log end, or at a later offset that the next append is known to have. */
+  roll(expectedNextOffset = 0): LogSegment {
+    const { active } = this.segments;
+    const baseOffset = Math.max(expectedNextOffset, this.logEndOffset);
+    if (active.baseOffset === baseOffset) {
+      assert(active.sizeBytes === 0, `segment ${baseOffset} exists already and has records`);
+      // An index without room for a single entry makes an empty segment roll (KAFKA-6388).
+      this.log.warn(`Replacing the empty segment ${baseOffset}`);
+      return this.replaceActive(baseOffset);
+    }
+    assert(baseOffset > active.baseOffset, `segment ${baseOffset} would be before the active one`);
+    return this.context.failures.guardRepeatable(this.logDir, `begin a segment of ${this.path}`, () => {
+      this.removeLeftovers(baseOffset);
+      // Recovery rebuilds no index below the recovery point: what may get there without another flush must not wait.
+      active.seal(Math.max(this.recoveryOffset, this.flushTarget) < this.logEndOffset ? 'soon' : 'now');
+      const segment = this.create(baseOffset);
+      this.setEnd(this.logEndOffset);
+      return segment;
+    });
+  }
+
+  /**
+   * A file name claims that the log reaches its offset. So a new segment gets its final name and its first write only when the
+   * previous one is completely written: a killed broker may lose the end of a log, but leaves no gap in it. A truncation must
+   * also be durable by then: no later flush or recovery looks at a segment that ends at the recovery point.
+   */
+  private create(baseOffset: number): LogSegment {
+    const { segmentBytes, preallocate } = this.config;
+    const previous = this.segments.all.at(-1);
+    const isPending = previous !== undefined && (!previous.isSettled || this.truncationSync !== undefined);
+    this.rollMarkers.removeWhere((offset) => offset >= baseOffset);
+    if (previous !== undefined && this.recoveryOffset < baseOffset)
+      this.rollMarkers.add(baseOffset, previous.sizeBytes);
+    const place = {
+      directory: this.path,
+      baseOffset,
+      suffix: isPending ? FileSuffix.pending : '',
+      ...(preallocate ? { preallocatedBytes: segmentBytes } : {}),
+    };
+    const segment = new LogSegment(this.context.env, place, this.config);
+    segment.indexBehind(this.writeIndex);
+    this.segments.add(segment);
+    this.writes.follow(segment);
+    if (isPending) {
+      this.pending.add(segment);
+      const isReady = Promise.all([previous.settled(), this.truncationSync]);
+      segment.holdWritesUntil(isReady.then(() => this.giveFinalName(segment)));
+    }
+    return segment;
+  }
+
+  private giveFinalName(segment: LogSegment): void {
+    if (this.pending.delete(segment)) segment.changeSuffix('');
+  }
+
+  /** A segment that is no part of the log yet: {@link LocalLog.replaceSegments} makes it one. */
+  createCleaned(baseOffset: number): LogSegment {
+    // Compaction changes the sizes of flushed segments.
+    this.removeFlushedMarkers();
+    this.removeLeftovers(baseOffset, FileSuffix.cleaned);
+    const place = { directory: this.path, baseOffset, suffix: FileSuffix.cleaned };
+    const segment = new LogSegment(this.context.env, place, this.config);
+    // The cleaner waits for each of its writes, and hears how it went.
+    segment.writeBehind({ written: () => undefined, failed: () => undefined });
+    segment.indexBehind(this.writeIndex);
+    this.cleaned = segment;
+    return segment;
+  }
+
+  splitIntoPieces(segment: LogSegment): ReturnType<typeof splitSegment> {
+    return splitSegment(segment, {
+      context: this.context.env,
+      directory: this.path,
+      config: this.config,
+      aborted: segment.transactionIndex.all(),
+    });
+  }
+
+  /**
+   * Puts segments that were written aside, and are durable with their names, in the place of others: the steps of `swapIn`, with
+   * the syncs off the main thread. `removeOld` takes the others out.
+   */
+  async replaceSegments(segments: readonly LogSegment[], removeOld: () => void): Promise<void> {
+    const { failures, patience } = this.context;
+    const what = `swap segments of ${this.path}`;
+    const retry = (sync: () => Promise<void>) =>
+      patience.insist(() => failures.guardRepeatableAsync(this.logDir, what, sync));
+    let isSwapped = false;
+    try {
+      markSwap(segments);
+      this.restOfSwap = () => {
+        this.restOfSwap = undefined;
+        takePlaces(segments, removeOld);
+        for (const segment of segments) this.segments.add(segment);
+        isSwapped = true;
+      };
+      await retry(() => this.syncNames());
+      failures.guard(this.logDir, what, () => this.restOfSwap?.());
+      if (isSwapped) await retry(() => this.syncDirectories(segments));
+    } catch (error) {
+      // Shutdown ended the retries. Nothing may change this log before the next start has completed the swap.
+      if (error instanceof LogError) failures.fail(this.logDir, what, error);
+      throw error;
+    } finally {
+      // Their files stay for the next start: the old ones may be gone.
+      if (!isSwapped) for (const segment of segments) segment.release();
+    }
+  }
+
+  /**
+   * Comes before all else that removes segments. Loading would complete an exchange that is under way, and so bring
+   * back what has been dropped since.
+   */
+  finishSwap(): void {
+    if (this.restOfSwap === undefined) return;
+    this.context.env.disk.syncDirectory(this.path);
+    this.restOfSwap();
+  }
+
+  private removeLeftovers(baseOffset: number, suffix = ''): void {
+    const names = [FileSuffix.log, FileSuffix.offsetIndex, FileSuffix.timeIndex, FileSuffix.transactionIndex];
+    for (const name of names) {
+      const path = `${this.path}/${offsetFileName(baseOffset, name)}${suffix}`;
+      if (this.context.env.disk.stat(path) === undefined) continue;
+      this.log.warn(`Removing ${path}, left over where a new segment begins`);
+      this.context.env.disk.remove(path);
+    }
+  }
+
+  private replaceActive(baseOffset: number): LogSegment {
+    const { active } = this.segments;
+    this.discard([active]);
+    const segment = this.create(baseOffset);
+    this.setEnd(this.logEndOffset);
+    return segment;
+  }
+
+  /** Takes segments out of the log; their files go after `file.delete.delay.ms`. */
+  discard(segments: readonly LogSegment[]): void {
+    const last = segments.at(-1);
+    if (last === undefined) return;
+    // When retention removes all other segments, only the name of the next one records where the log ends.
+    const next = this.segments.higher(last.baseOffset);
+    if (next !== undefined) this.giveFinalName(next);
+    for (const segment of segments) {
+      this.pending.delete(segment);
+      this.segments.remove(segment);
+      segment.retire();
+      segment.changeSuffix(FileSuffix.deleted);
+    }
+    if (next !== undefined) this.rollMarkers.removeWhere((baseOffset) => baseOffset <= next.baseOffset);
+    this.writes.discarded(segments);
+    this.removeLater(segments, []);
+  }
+
+  /** Removes segments that were taken out of the log, and other files, after `file.delete.delay.ms`. */
+  removeLater(segments: readonly LogSegment[], paths: readonly string[]): void {
+    if (segments.length === 0 && paths.length === 0) return;
+    this.context.removals.schedule({
+      logDir: this.logDir,
+      directory: () => this.path,
+      names: [...segments.flatMap((segment) => segment.files), ...paths].map((path) => basename(path)),
+      delayMs: this.config.fileDeleteDelayMs,
+      onceUnused: (remove) =>
+        this.onceUnused(() => {
+          for (const segment of segments) segment.release();
+          remove();
+        }),
+    });
+  }
+
+  /**
+   * Runs work that nobody waits for. A disk error takes the directory offline and is told in the broker's log;
+   * any other is a bug, and is thrown.
+   */
+  inBackground(what: string, work: () => Promise<void>): void {
+    this.users += 1;
+    const done = this.context.failures
+      .guardRepeatableAsync(this.logDir, `${what} of ${this.path}`, work)
+      .catch((error: unknown) => {
+        if (!(error instanceof LogError)) throw error;
+        this.log.error(error.message);
+      })
+      .finally(() => this.release());
+    void done;
+  }
+
+  /** Runs a computation over the files, off the main thread; `anew` answers in its place when a segment has left under it. */
+  async compute<T>(what: string, computation: FileComputation<T>, anew: () => Promise<T>): Promise<T> {
+    try {
+      return await this.whileOpen(() =>
+        this.context.failures.guardRepeatableAsync(this.logDir, `${what} in ${this.path}`, () =>
+          runAsync(computation),
+        ),
+      );
+    } catch (error) {
+      if (error instanceof SegmentGoneError) return anew();
+      throw damageAsLogError(error);
+    }
+  }
+
+  /** The files stay open for work that goes on over several turns. */
+  async whileOpen<T>(action: () => Promise<T>): Promise<T> {
+    this.users += 1;
+    try {
+      return await action();
+    } finally {
+      this.release();
+    }
+  }
+
+  private release(): void {
+    this.users -= 1;
+    if (this.users > 0) return;
+    const actions = this.whenUnused;
+    this.whenUnused = [];
+    for (const action of actions) action();
+  }
+
+  /** Runs now, or once nobody uses the files. */
+  onceUnused(action: () => void): void {
+    if (this.users === 0) action();
+    else this.whenUnused.push(action);
+  }
+
+  /**
+   * Throws KAFKA_STORAGE_ERROR when a truncation would end half-way for want of descriptors: it has the turn to itself, and
+   * opens no more than one file besides that of a new segment.
+   */
+  checkDescriptors(): void {
+    const path = this.segments.active.path(FileSuffix.log);
+    const { disk } = this.context.env;
+    this.context.failures.guardRepeatable(this.logDir, `truncate ${this.path}`, () => {
+      const first = disk.open(path, 'read');
+      try {
+        disk.open(path, 'read').close();
+      } finally {
+        first.close();
+      }
+    });
+  }
+
+  /** Drops everything from an offset on, after {@link LocalLog.finishSwap}; returns the segments dropped whole. */
+  truncate(cut: SegmentCut): LogSegment[] {
+    const { offset } = cut;
+    this.truncationCount += 1;
+    const dropped = this.segments.all.filter((segment) => segment.baseOffset > offset);
+    this.discard(dropped);
+    this.rollMarkers.removeWhere((baseOffset) => baseOffset > offset);
+    cut.segment.truncate(cut);
+    this.setEnd(offset);
+    this.writes.truncated(this.segments.active);
+    if (dropped.length > 0) this.hasUnsyncedRemovals = true;
+    this.inBackground('sync a truncation', async () => {
+      const sync = cut.segment.syncRecords();
+      this.truncationSync = sync;
+      await sync;
+      if (this.truncationSync === sync) this.truncationSync = undefined;
+    });
+    return dropped;
+  }
+
+  truncateFullyAndStartAt(offset: number): LogSegment[] {
+    this.finishSwap();
+    this.truncationCount += 1;
+    const dropped = [...this.segments.all];
+    this.discard(dropped);
+    this.create(offset);
+    this.setEnd(offset);
+    return dropped;
+  }
+
+  /**
+   * Makes the log durable up to an offset and moves the recovery point there. With `force` an active segment that
+   * begins at the offset is synced too, empty as it is.
+   */
+  async flush(offset: number, force: boolean): Promise<void> {
+    // The log may have been cut since the offset was its end; what is appended during the sync is not covered by it.
+    const upTo = Math.min(offset, this.logEndOffset);
+    const from = this.recoveryOffset;
+    const end = force ? upTo + 1 : upTo;
+    if (end <= from) return;
+    this.flushTarget = Math.max(this.flushTarget, upTo);
+    const truncations = this.truncationCount;
+    const segments = this.segments.range(from, end);
+    const beganMs = this.context.env.clock.monotonicMs();
+    await this.context.failures.guardRepeatableAsync(this.logDir, `flush ${this.path}`, async () => {
+      const names =
+        this.hasUnsyncedRemovals || segments.some((segment) => segment.hasNewFiles)
+          ? this.syncDirectories(segments)
+          : undefined;
+      // All in one turn, and each failure a rejection: several at once must not leave one that nobody hears.
+      await Promise.all([this.companions(), ...segments.map(async (segment) => segment.sync()), names]);
+    });
+    this.context.flushMs.add(this.context.env.clock.monotonicMs() - beganMs);
+    if (truncations === this.truncationCount) {
+      this.raiseRecoveryPoint(upTo);
+      this.lastFlush = this.context.env.clock.nowMs();
+      this.removeFlushedMarkers();
+    }
+  }
+
+  private removeFlushedMarkers(): void {
+    this.context.failures.guard(this.logDir, `remove a roll marker of ${this.path}`, () =>
+      this.rollMarkers.removeWhere((baseOffset) => baseOffset <= this.recoveryOffset),
+    );
+  }
+
+  /** New files are durable only with their directory, and that with the log directory. */
+  private async syncDirectories(segments: readonly LogSegment[]): Promise<void> {
+    // It is the final names that must be durable.
+    if (segments.some((segment) => this.pending.has(segment)))
+      await Promise.all(segments.map((segment) => segment.settled()));
+    const { disk } = this.context.env;
+    const { path, truncationCount } = this;
+    const counts = segments.map((segment) => segment.fileCount);
+    const ownName = this.directoryIsDurable ? undefined : syncDirectoryAsync(disk, this.logDir);
+    await Promise.all([ownName, this.syncNames()]);
+    for (const [index, segment] of segments.entries()) segment.namesSynced(counts[index]);
+    if (this.path === path) this.directoryIsDurable = true;
+    if (this.truncationCount === truncationCount) this.hasUnsyncedRemovals = false;
+  }
+
+  /** Syncs the log's directory under whatever name it has by then; that of a deleted log may be gone. */
+  async syncNames(): Promise<void> {
+    for (let path: string | undefined; path !== this.path; ) {
+      path = this.path;
+      try {
+        await syncDirectoryAsync(this.context.env.disk, path);
+      } catch (error) {
+        if (!isMissing(error)) throw error;
+      }
+    }
+  }
+
+  /** A log that is being cleaned is renamed only to be abandoned, so a swap in progress is left to the next load, if any. */
+  rename(name: string): void {
+    this.restOfSwap = undefined;
+    const path = `${this.logDir}/${name}`;
+    try {
+      this.context.env.disk.rename(this.path, path);
+    } catch (error) {
+      renameFileByFile(this.context.env.disk, this.logDir, basename(this.path), name, error);
+    }
+    this.directoryIsDurable = false;
+    this.path = path;
+    this.rollMarkers.moved(path);
+    for (const segment of this.segments.all) segment.moved(path);
+  }
+
+  close(): void {
+    for (const segment of this.segments.all) segment.close();
+  }
+
+  /** Lets all descriptors go, once nobody uses them, and writes nothing more. */
+  abandon(): void {
+    this.pending.clear();
+    this.rollMarkers.abandon();
+    this.cleaned?.retire();
+    for (const segment of this.segments.all) segment.retire();
+    this.onceUnused(() => {
+      for (const segment of this.segments.all) segment.release();
+    });
+  }
+}

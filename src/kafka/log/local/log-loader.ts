@@ -1,0 +1,466 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
+import type { Log } from '../../../env/log.ts';
+import type { FileComputation } from '../common/file-io.ts';
+import { FileSuffix, offsetFileName, offsetOfFileName } from '../common/file-names.ts';
+import type { LogConfig } from '../common/log-config.ts';
+import { SegmentOverflowError } from '../common/segment-errors.ts';
+import { replayProducers } from '../producer/producer-replay.ts';
+import { ProducerSnapshotFiles } from '../producer/producer-snapshot-files.ts';
+import { ProducerStateManager } from '../producer/producer-state-manager.ts';
+import { LogSegment, type RecoveryCuts } from '../segment/segment.ts';
+import { swapIn } from '../segment/segment-swap.ts';
+import { Segments } from '../segment/segments.ts';
+import { splitSegment } from '../segment/split-segment.ts';
+import type { LeaderEpochCache } from './leader-epoch-cache.ts';
+import type { LogContext } from './log-context.ts';
+import { RollMarkers } from './roll-markers.ts';
+
+export interface LoadOptions {
+  readonly directory: string;
+  readonly config: LogConfig;
+  readonly log: Log;
+  readonly cleanShutdown: boolean;
+  /** From `log-start-offset-checkpoint`; 0 when it is not there. */
+  readonly logStartOffset: number;
+  /** From `recovery-point-offset-checkpoint`; 0 when it is not there. */
+  readonly recoveryPoint: number;
+  /** From `cleaner-offset-checkpoint`. A log that has one may have gaps, whatever the topic's policy is now. */
+  readonly cleanedOffset?: number | undefined;
+  readonly epochs: LeaderEpochCache | undefined;
+  readonly producers: ProducerStateManager;
+  /** A segment has been recovered, or was found to need none any more. */
+  readonly onSegmentRecovered: () => void;
+}
+
+export interface LoadedLog {
+  readonly segments: Segments;
+  readonly logStartOffset: number;
+  readonly recoveryPoint: number;
+  readonly logEndOffset: number;
+  readonly dropped: DroppedFiles;
+  readonly rollMarkers: RollMarkers;
+}
+
+/** What is not part of the log any more. Its files are marked as deleted, and go after the usual delay. */
+export interface DroppedFiles {
+  readonly segments: readonly LogSegment[];
+  readonly paths: readonly string[];
+}
+
+/**
+ * Loads a log from its directory:
+ * 1. removes what a crash has left half done, and completes finished swaps of the cleaner or of a split;
+ * 2. opens the segments, rebuilding the indexes that are missing or damaged;
+ * 3. after an unclean shutdown checks every batch from the recovery point on, cuts at the first damaged one and
+ *    drops the segments behind it, and empty last segments that do not begin where the records end;
+ * 4. brings leader epochs and producer state to the end that was found.
+ */
+export class LogLoader {
+  private readonly context: LogContext;
+  private readonly options: LoadOptions;
+  private readonly segments = new Segments();
+  private readonly rollMarkers: RollMarkers;
+  private readonly dropped = { segments: [] as LogSegment[], paths: [] as string[] };
+  /** Offsets are left out inside a segment: the log, or that which it was copied from, was compacted once. */
+  private hasGaps = false;
+  /** A batch is of another epoch than the checkpoint says. */
+  private hasWrongEpochs = false;
+
+  constructor(context: LogContext, options: LoadOptions) {
+    this.context = context;
+    this.options = options;
+    this.rollMarkers = new RollMarkers(context.env.disk, options.directory);
+  }
+
+  *load(): FileComputation<LoadedLog> {
+    yield* this.finishSwaps(this.removeTemporaryFiles());
+    yield* this.openSegments();
+    const { options, segments, rollMarkers } = this;
+    const end = yield* this.recoverLog();
+    rollMarkers.removeWhere((baseOffset) => baseOffset <= end.recoveryPoint || !segments.has(baseOffset));
+    yield* readable(segments.active.readFirstBatchTimestamp());
+    options.epochs?.truncateFromEnd(end.logEndOffset);
+    const logStartOffset = Math.max(options.logStartOffset, segments.first?.baseOffset ?? 0);
+    options.epochs?.truncateFromStart(options.logStartOffset);
+    options.producers.snapshots.removeStray(segments.all.map((segment) => segment.baseOffset));
+    yield* replayProducers(options.producers, segments, {
+      logStartOffset,
+      lastOffset: end.logEndOffset,
+      messageFormatMagic: options.config.messageFormatMagic,
+      cleanShutdown: options.cleanShutdown,
+    });
+    return { segments, logStartOffset, ...end, dropped: this.dropped, rollMarkers };
+  }
+
+  private get names(): string[] {
+    return this.context.env.disk.list(this.options.directory);
+  }
+
+  private pathOf(name: string): string {
+    return `${this.options.directory}/${name}`;
+  }
+
+  private remove(name: string): void {
+    this.context.env.disk.remove(this.pathOf(name));
+  }
+
+  private open(baseOffset: number, isNew = false): LogSegment {
+    const { directory, config } = this.options;
+    const preallocated = isNew && config.preallocate ? { preallocatedBytes: config.segmentBytes } : {};
+    return new LogSegment(this.context.env, { directory, baseOffset, ...preallocated }, config);
+  }
+
+  /** Returns the `.swap` files that are complete. Files with strange names are nobody's here. */
+  private removeTemporaryFiles(): string[] {
+    const names = this.names.filter((name) => offsetOfFileName(name) !== undefined);
+    const cleaned = names.filter((name) => name.endsWith(FileSuffix.cleaned));
+    const firstCleaned = Math.min(...cleaned.map(baseOf));
+    // A split renames its last segment first: swap files behind a cleaned one belong to a split cut short.
+    const isComplete = (name: string) => baseOf(name) < firstCleaned;
+    const swaps = names.filter((name) => name.endsWith(FileSuffix.swap));
+    const rest = names.filter((name) => name.endsWith(FileSuffix.deleted) && !this.rollMarkers.load(name));
+    for (const name of [...rest, ...cleaned, ...swaps.filter((swap) => !isComplete(swap))]) this.remove(name);
+    return swaps.filter(isComplete);
+  }
+
+  private *finishSwaps(swaps: readonly string[]): FileComputation<void> {
+    if (swaps.length === 0) return;
+    const { directory, config, log } = this.options;
+    let from = Number.MAX_SAFE_INTEGER;
+    let to = -1;
+    for (const name of swaps.filter((swap) => swap.endsWith(FileSuffix.log + FileSuffix.swap))) {
+      const place = { directory, baseOffset: baseOf(name), suffix: FileSuffix.swap };
+      const segment = new LogSegment(this.context.env, place, config);
+      from = Math.min(from, segment.baseOffset);
+      to = Math.max(to, yield* segment.readNextOffset());
+      segment.release();
+    }
+    for (const name of this.names.filter((each) => !each.endsWith(FileSuffix.swap))) {
+      const offset = offsetOfFileName(name);
+      if (offset === undefined || offset < from || offset >= to) continue;
+      log.info(`Removing ${this.pathOf(name)}, which a finished compaction or split has replaced`);
+      this.remove(name);
+    }
+    for (const name of swaps) {
+      const path = this.pathOf(name);
+      this.context.env.disk.rename(path, path.slice(0, -FileSuffix.swap.length));
+    }
+  }
+
+  private *openSegments(): FileComputation<void> {
+    const names = new Set(this.names);
+    const bases = basesOf(names).sort((a, b) => a - b);
+    const nextBases = new Map(bases.map((base, at) => [base, bases[at + 1]]));
+    const checkedFrom = this.firstToCheck([...names]);
+    for (const name of names) {
+      const offset = offsetOfFileName(name);
+      if (offset === undefined) continue;
+      if (isIndexName(name) && !names.has(offsetFileName(offset, FileSuffix.log))) {
+        this.options.log.warn(`Removing index ${this.pathOf(name)}, which has no segment`);
+        this.remove(name);
+      }
+      if (name.endsWith(FileSuffix.log))
+        yield* this.openSegment(offset, nextBases.get(offset), names, offset >= checkedFrom);
+    }
+    yield* this.findLostEpochs();
+  }
+
+  /** Base offset of the first segment that {@link recoverUnflushed} will check, and so rebuild anyway. */
+  private firstToCheck(names: readonly string[]): number {
+    if (this.options.cleanShutdown) return Number.POSITIVE_INFINITY;
+    const bases = basesOf(names);
+    return Math.max(0, ...bases.filter((base) => base <= this.options.recoveryPoint));
+  }
+
+  private *openSegment(
+    baseOffset: number,
+    nextBaseOffset: number | undefined,
+    names: ReadonlySet<string>,
+    checkedLater: boolean,
+  ): FileComputation<void> {
+    const missing = [FileSuffix.offsetIndex, FileSuffix.timeIndex].filter(
+      (suffix) => !names.has(offsetFileName(baseOffset, suffix)),
+    );
+    let damage = missing.length > 0 && !checkedLater ? `${missing.join(' and ')} missing` : undefined;
+    if (damage === undefined) {
+      const segment = this.open(baseOffset);
+      if (!checkedLater) damage = segment.indexDamage(nextBaseOffset);
+      if (damage === undefined) {
+        this.segments.add(segment);
+        return;
+      }
+      segment.release();
+    }
+    const isLast = nextBaseOffset === undefined;
+    yield* this.rebuildIndexes(baseOffset, { why: damage, cuts: isLast ? 'end' : 'nothing' });
+  }
+
+  /**
+   * The records were whole when the broker closed, or flushed before it fell. What is damaged all the same stays, as where
+   * the indexes are there, and whoever reads it is told. LogLoader of 3.9 cuts it off, with the sound records behind it.
+   */
+  private *rebuildIndexes(
+    baseOffset: number,
+    { why, cuts }: { readonly why: string | undefined; readonly cuts: RecoveryCuts },
+  ): FileComputation<void> {
+    const { directory, config, log } = this.options;
+    const place = { directory, baseOffset, rebuildsIndexes: true };
+    const segment = new LogSegment(this.context.env, place, config);
+    log.warn(`Rebuilding the indexes of ${segment.path(FileSuffix.log)}: ${why}`);
+    try {
+      yield* this.recoverSegment(segment, cuts);
+    } catch (error) {
+      if (!(error instanceof SegmentOverflowError)) throw error;
+      yield* this.split(segment, error, cuts);
+      return;
+    }
+    segment.adoptIndexes();
+    this.segments.add(segment);
+  }
+
+  /** Puts pieces into the log in the place of a segment that is not in it; returns the bytes that were damaged. */
+  private *split(
+    segment: LogSegment,
+    why: SegmentOverflowError,
+    cuts: RecoveryCuts,
+  ): FileComputation<number> {
+    const { directory, config, log } = this.options;
+    log.warn(`Splitting ${segment.path(FileSuffix.log)}: ${why.message}`);
+    const { pieces, lostBytes } = yield* splitSegment(segment, {
+      context: this.context.env,
+      directory,
+      config,
+    });
+    swapIn(this.context.env.disk, directory, pieces, () => this.renameAway([segment]));
+    let cut = lostBytes;
+    for (const piece of pieces) {
+      cut += yield* this.recoverSegment(piece, cuts);
+      this.segments.add(piece);
+    }
+    return cut;
+  }
+
+  /** Checks every batch and rebuilds the indexes; returns the bytes cut off. */
+  private *recoverSegment(segment: LogSegment, cuts: RecoveryCuts): FileComputation<number> {
+    const { options } = this;
+    const snapshots = new ProducerSnapshotFiles(this.context.env.disk, options.directory);
+    const producers = new ProducerStateManager(snapshots, {
+      clock: this.context.env.clock,
+      log: options.log,
+      expirationMs: this.context.producerIdExpirationMs,
+    });
+    yield* replayProducers(producers, this.segments, {
+      logStartOffset: options.logStartOffset,
+      lastOffset: segment.baseOffset,
+      messageFormatMagic: options.config.messageFormatMagic,
+    });
+    let next = segment.baseOffset;
+    const cut = yield* segment.recover(
+      cuts,
+      (batch) => {
+        if (batch.magic < 2) return;
+        if (batch.baseOffset > next) this.hasGaps = true;
+        next = batch.nextOffset;
+        // Indexes are rebuilt one segment at a time, and of records whose epochs are durable.
+        if (cuts === 'damage') this.witnessEpoch(batch.leaderEpoch, batch.baseOffset, batch.lastOffset);
+        const ended = producers.replay(batch);
+        if (ended?.completed.aborted === true) {
+          segment.transactionIndex.append({ ...ended.completed, lastStableOffset: ended.lastStableOffset });
+        }
+        producers.mapEndOffset = batch.nextOffset;
+      },
+      (at, error) => {
+        options.log.warn(`Damaged batch at byte ${at} of ${segment.path(FileSuffix.log)}: ${error.message}`);
+      },
+    );
+    // The next segment's recovery goes on from here.
+    producers.takeSnapshot(true);
+    return cut;
+  }
+
+  /**
+   * Followers cut their logs by the epochs of their leader's. Where the file that has them is gone or damaged they are
+   * read from the batches; LeaderEpochFileCache of 3.9 begins with none.
+   */
+  private *findLostEpochs(): FileComputation<void> {
+    const { segments } = this;
+    const { epochs, log, directory } = this.options;
+    const last = segments.all.findLast((segment) => segment.sizeBytes > 0);
+    if (epochs === undefined || epochs.latest !== undefined || last === undefined) return;
+    if (((yield* readable(last.readLastEpoch())) ?? -1) < 0) return;
+    log.warn(
+      `Reading the leader epochs of ${directory} from its batches: their checkpoint does not have them`,
+    );
+    yield* this.readEpochs();
+  }
+
+  private *readEpochs(): FileComputation<void> {
+    for (const segment of this.segments.all) {
+      yield* readable(segment.readEpochs((...batch) => this.witnessEpoch(...batch)));
+    }
+  }
+
+  private witnessEpoch(epoch: number, baseOffset: number, lastOffset: number): void {
+    if (this.options.epochs?.witness(epoch, baseOffset, lastOffset) === true) this.hasWrongEpochs = true;
+  }
+
+  private *recoverLog(): FileComputation<{ recoveryPoint: number; logEndOffset: number }> {
+    const { options, segments } = this;
+    if (!options.cleanShutdown) {
+      yield* this.recoverUnflushed();
+      yield* this.dropMisplacedEmptySegments();
+    }
+    // What came back may begin before the recovery point, which was that of the records in its place.
+    if (this.hasWrongEpochs) yield* this.readEpochs();
+    const end = yield* this.dropAllIfBehindStart();
+    if (segments.count === 0) segments.add(this.open(options.logStartOffset, true));
+    const logEndOffset = end ?? (yield* this.endOf(segments.active));
+    // The recovery point only moves by a flush: what was just checked is not yet known to be durable.
+    const recoveryPoint =
+      options.cleanShutdown && end !== undefined
+        ? logEndOffset
+        : Math.min(options.recoveryPoint, logEndOffset);
+    return { recoveryPoint, logEndOffset };
+  }
+
+  /** The offset after the last record. What follows no format there is cut off, as nothing can be appended behind it. */
+  private *endOf(segment: LogSegment): FileComputation<number> {
+    try {
+      return yield* segment.readNextOffset();
+    } catch (error) {
+      if (!(error instanceof MalformedError)) throw error;
+      yield* this.recoverSegment(segment, 'end');
+      return yield* segment.readNextOffset();
+    }
+  }
+
+  private *recoverUnflushed(): FileComputation<void> {
+    const { options, segments } = this;
+    const unflushed = segments.range(options.recoveryPoint, Number.MAX_SAFE_INTEGER);
+    for (const [index, segment] of unflushed.entries()) {
+      options.log.info(
+        `Recovering segment ${segment.baseOffset} of ${options.directory}, ${index + 1} of ${unflushed.length}`,
+      );
+      const cut = yield* this.recoverOrSplit(segment);
+      options.onSegmentRecovered();
+      const rest = unflushed.slice(index + 1);
+      const last = rest[0] === undefined ? segments.active : segments.lower(rest[0].baseOffset);
+      const end = yield* (last ?? segment).readNextOffset();
+      // No flush comes back to a segment that ends at the recovery point, or is cut to it, and after a roll no recovery does.
+      if (cut > 0) (last ?? segment).syncNow();
+      else if (segment.baseOffset < options.recoveryPoint) (last ?? segment).syncIndexesNow();
+      if (cut === 0 && !this.isTailLost(last ?? segment, end, rest[0])) continue;
+      options.log.warn(
+        `Cut ${cut} bytes from segment ${segment.baseOffset} of ${options.directory}, which ends at offset ` +
+          `${end} now, and dropped ${rest.length} segments behind it`,
+      );
+      this.drop(rest);
+      for (const _ of rest) options.onSegmentRecovered();
+      return;
+    }
+  }
+
+  /**
+   * A power failure can take the end of a segment away between two batches and keep the next segment. The rest has
+   * to go as well: a log is a prefix of what was appended. A roll marker shows the loss in any log; without one, a gap
+   * shows it in a log that was never compacted. Departs from Apache's LogLoader 3.9, which keeps the gap.
+   */
+  private isTailLost(segment: LogSegment, end: number, next: LogSegment | undefined): boolean {
+    if (next === undefined) return false;
+    if (segment.sizeBytes < this.rollMarkers.bytesBefore(next.baseOffset)) return true;
+    const { compact, messageFormatMagic } = this.options.config;
+    const wasCleaned = this.options.cleanedOffset !== undefined;
+    const mayHaveGaps = compact || wasCleaned || this.hasGaps || messageFormatMagic < 2;
+    return next.baseOffset > end && !mayHaveGaps;
+  }
+
+  /**
+   * The name of an empty last segment becomes the log end offset. Without a roll marker, it may have been created before the
+   * previous segment was written or truncated. A gap in the flushed or cleaned part of the log is the result of compaction.
+   */
+  private *dropMisplacedEmptySegments(): FileComputation<void> {
+    const { segments } = this;
+    const { recoveryPoint, cleanedOffset = 0, directory, log } = this.options;
+    while (segments.count > 1) {
+      const { active } = segments;
+      const previous = segments.lower(active.baseOffset);
+      if (previous === undefined || active.sizeBytes > 0) return;
+      if (active.baseOffset <= Math.max(recoveryPoint, cleanedOffset)) return;
+      const end = yield* previous.readNextOffset();
+      if (end === active.baseOffset) return;
+      log.warn(
+        `Dropping the empty segment ${active.baseOffset} of ${directory}: the records end at offset ${end}`,
+      );
+      this.drop([active]);
+    }
+  }
+
+  private *recoverOrSplit(segment: LogSegment): FileComputation<number> {
+    try {
+      return yield* this.recoverSegment(segment, 'damage');
+    } catch (error) {
+      if (!(error instanceof SegmentOverflowError)) throw error;
+      this.segments.remove(segment);
+      return yield* this.split(segment, error, 'damage');
+    }
+  }
+
+  /** Segment files were removed by hand: records between the end and the start checkpoint are gone. */
+  private *dropAllIfBehindStart(): FileComputation<number | undefined> {
+    const { options, segments } = this;
+    if (segments.count === 0) return undefined;
+    const end = yield* this.endOf(segments.active);
+    if (end >= options.logStartOffset) return end;
+    options.log.warn(
+      `Dropping all segments of ${options.directory}: the log ends at ${end}, before its start offset ` +
+        `${options.logStartOffset}. Have files been removed?`,
+    );
+    this.drop([...segments.all]);
+    options.epochs?.clear();
+    options.producers.truncateFullyAndStartAt(options.logStartOffset);
+    return undefined;
+  }
+
+  /** Takes segments and their snapshots out. */
+  private drop(segments: readonly LogSegment[]): void {
+    for (const segment of segments) this.segments.remove(segment);
+    this.renameAway(segments);
+  }
+
+  private renameAway(segments: readonly LogSegment[]): void {
+    for (const segment of segments) {
+      segment.changeSuffix(FileSuffix.deleted);
+      this.dropped.segments.push(segment);
+      const snapshot = this.options.producers.snapshots.markDeleted(segment.baseOffset);
+      if (snapshot !== undefined) this.dropped.paths.push(snapshot);
+    }
+  }
+}
+
+/** Reads as far as the batches follow their format; undefined where they end before. */
+function* readable<T>(reading: FileComputation<T>): FileComputation<T | undefined> {
+  try {
+    return yield* reading;
+  } catch (error) {
+    if (!(error instanceof MalformedError)) throw error;
+    return undefined;
+  }
+}
+
+/** Of a file whose name begins with an offset. */
+function baseOf(name: string): number {
+  return offsetOfFileName(name) ?? 0;
+}
+
+function basesOf(names: Iterable<string>): number[] {
+  const logs = [...names].filter((name) => name.endsWith(FileSuffix.log));
+  return logs.map(offsetOfFileName).filter((offset) => offset !== undefined);
+}
+
+function isIndexName(name: string): boolean {
+  return (
+    name.endsWith(FileSuffix.offsetIndex) ||
+    name.endsWith(FileSuffix.timeIndex) ||
+    name.endsWith(FileSuffix.transactionIndex)
+  );
+}

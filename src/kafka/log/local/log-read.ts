@@ -1,0 +1,180 @@
+import type { LateBytes } from '../../../base/byte-writer.ts';
+import { readOffset } from '../../../base/int64.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { BATCH_OVERHEAD, BatchField, LOG_OVERHEAD } from '../../../wire/kafka/records/batch.ts';
+import { type FileComputation, readAt } from '../common/file-io.ts';
+import type { AbortedTransaction } from '../common/log-types.ts';
+import type { ReadRoom } from '../common/read-memory-budget.ts';
+import { headerAt, scanHeaders } from '../segment/batch-scan.ts';
+import type { LogSegment } from '../segment/segment.ts';
+import type { Segments } from '../segment/segments.ts';
+import type { AbortedTransactionEntry } from '../segment/transaction-index.ts';
+import type { HotRead, HotReadOptions } from './hot-tail.ts';
+
+export interface ColdReadOptions extends HotReadOptions {
+  readonly room?: ReadRoom | undefined;
+  /** The limit is not beyond the high watermark. */
+  readonly isCommitted?: boolean;
+}
+
+/** `slice` stands for the batches where there is no room for them in memory. */
+export interface ColdRead extends HotRead {
+  readonly slice?: LateBytes | undefined;
+}
+
+/**
+ * Reads whole batches from the segment that holds the start offset, or from the first later one that has records.
+ * Undefined when there are none.
+ */
+export function* readCold(
+  segments: Segments,
+  options: ColdReadOptions,
+): FileComputation<ColdRead | undefined> {
+  let segment = segments.floor(options.startOffset);
+  while (segment !== undefined) {
+    const read = yield* readSegment(segment, options);
+    if (read !== undefined) return read;
+    segment = segments.higher(segment.baseOffset);
+  }
+  return undefined;
+}
+
+function* readSegment(segment: LogSegment, options: ColdReadOptions): FileComputation<ColdRead | undefined> {
+  const { startOffset, limitOffset, maxBytes, minOneMessage, room } = options;
+  const { cuts } = segment;
+  const position = segment.readEnds.positionOf(startOffset) ?? (yield* segment.locate(startOffset))?.position;
+  if (position === undefined || position >= segment.sizeBytes) return undefined;
+  const restBytes = segment.sizeBytes - position;
+  const wantedBytes = Math.min(Math.max(maxBytes, BATCH_OVERHEAD), restBytes);
+  const staysInFile = options.isCommitted === true && room?.prefersFile?.(wantedBytes, 'read') === true;
+  if (room !== undefined && maxBytes > 0 && (staysInFile || !room.take(wantedBytes))) {
+    return yield* sliceSegment(segment, position, options, room);
+  }
+  const buffer = yield* readAt(segment.records, position, wantedBytes);
+  const first = headerAt(buffer, 0, restBytes);
+  if (first === undefined) return undefined;
+  const limitBytes = minOneMessage ? Math.max(maxBytes, first.sizeInBytes) : maxBytes;
+  const visible = first.lastOffset < limitOffset && limitBytes > 0;
+  const isShort = visible && minOneMessage && first.sizeInBytes > buffer.length;
+  if (isShort && room !== undefined && !room.take(first.sizeInBytes)) {
+    return yield* sliceSegment(segment, position, options, room);
+  }
+  const bytes = isShort ? yield* readAt(segment.records, position, first.sizeInBytes) : buffer;
+  const { end, lastOffset } = wholeBatches(bytes.subarray(0, visible ? limitBytes : 0), limitOffset);
+  const firstEntryIncomplete = visible && end === 0;
+  const chunk = bytes.subarray(0, firstEntryIncomplete ? limitBytes : end);
+  if (lastOffset !== undefined && segment.cuts === cuts) {
+    segment.readEnds.moved(startOffset, { offset: lastOffset + 1, position: position + end });
+  }
+  return {
+    chunks: chunk.length === 0 ? [] : [chunk],
+    bytes: chunk.length,
+    lastOffset,
+    segmentBaseOffset: segment.baseOffset,
+    position,
+    firstEntryIncomplete,
+  };
+}
+
+/**
+ * As {@link readSegment}, leaving the batches in the file: only headers close to the end are looked at, for the index tells
+ * that those before them are whole.
+ */
+function* sliceSegment(
+  segment: LogSegment,
+  position: number,
+  options: ColdReadOptions,
+  room: ReadRoom,
+): FileComputation<ColdRead> {
+  const { startOffset, limitOffset, maxBytes, minOneMessage } = options;
+  const { cuts, sizeBytes } = segment;
+  const limit = position + maxBytes;
+  const index = segment.offsetIndex;
+  const indexed = yield* index.file.paged(() =>
+    index.lastPosition(Math.min(limit, sizeBytes - 1), limitOffset - 1),
+  );
+  const from = Math.max(position, indexed);
+  let end = from;
+  let lastOffset: number | undefined;
+  let firstEntryIncomplete = false;
+  try {
+    yield* scanHeaders(segment.records, { from, to: sizeBytes }, (batch, at) => {
+      const isFirst = at === position;
+      const next = at + batch.sizeInBytes;
+      const isVisible = batch.lastOffset < limitOffset;
+      if (isVisible && (next <= limit || (isFirst && minOneMessage))) {
+        end = next;
+        lastOffset = batch.lastOffset;
+        return next < limit;
+      }
+      firstEntryIncomplete = isFirst && isVisible;
+      if (!isFirst) lastOffset ??= batch.baseOffset - 1;
+      return false;
+    });
+  } catch (error) {
+    // What is before the damage is served: the reader comes back for the rest, and hears of it.
+    if (!(error instanceof MalformedError) || end === position) throw error;
+  }
+  if (lastOffset !== undefined && segment.cuts === cuts) {
+    segment.readEnds.moved(startOffset, { offset: lastOffset + 1, position: end });
+  }
+  const bytes = (firstEntryIncomplete ? Math.min(limit, sizeBytes) : end) - position;
+  const slice = bytes === 0 ? undefined : segment.slices.take(position, bytes, options.isCommitted);
+  if (slice !== undefined) room.keep(slice);
+  return {
+    chunks: [],
+    slice,
+    bytes,
+    // Where damage hides it, any that is not too small: by it are aborted transactions looked for.
+    lastOffset: lastOffset ?? (end === position ? undefined : limitOffset - 1),
+    segmentBaseOffset: segment.baseOffset,
+    position,
+    firstEntryIncomplete,
+  };
+}
+
+/** Where the last batch ends that is whole and ends below the limit. */
+function wholeBatches(
+  buffer: Buffer,
+  limitOffset: number,
+): { readonly end: number; readonly lastOffset: number | undefined } {
+  let end = 0;
+  let lastOffset: number | undefined;
+  while (buffer.length - end > LOG_OVERHEAD) {
+    const size = LOG_OVERHEAD + buffer.readInt32BE(end + BatchField.length);
+    if (size <= LOG_OVERHEAD || end + size > buffer.length) break;
+    const isMagic2 = size >= BATCH_OVERHEAD && buffer.readInt8(end + BatchField.magic) === 2;
+    const delta = isMagic2 ? buffer.readInt32BE(end + BatchField.lastOffsetDelta) : 0;
+    const last = readOffset(buffer, end) + delta;
+    if (last >= limitOffset) break;
+    lastOffset = last;
+    end += size;
+  }
+  return { end, lastOffset };
+}
+
+/** The aborted transactions that a reader of [startOffset, upperBound) must know of. */
+export function collectAborted(
+  segments: Segments,
+  startOffset: number,
+  upperBound: number,
+): AbortedTransaction[] {
+  return collectAbortedEntries(segments, startOffset, upperBound).map(({ producerId, firstOffset }) => ({
+    producerId,
+    firstOffset,
+  }));
+}
+
+/** The aborted transactions that touch [startOffset, upperBound), with all that the index says of them. */
+export function collectAbortedEntries(
+  segments: Segments,
+  startOffset: number,
+  upperBound: number,
+): AbortedTransactionEntry[] {
+  const found: AbortedTransactionEntry[] = [];
+  let segment = segments.floor(startOffset);
+  while (segment !== undefined && !segment.transactionIndex.collect(startOffset, upperBound, found)) {
+    segment = segments.higher(segment.baseOffset);
+  }
+  return found;
+}

@@ -1,0 +1,144 @@
+import { type FileComputation, runBlocking, runCached } from '../common/file-io.ts';
+import { LogError } from '../common/log-error.ts';
+import {
+  type LogOffsetMetadata,
+  type LogReadResult,
+  offsetOnly,
+  type ReadOptions,
+} from '../common/log-types.ts';
+import type { HotTail } from './hot-tail.ts';
+import type { LocalLog } from './local-log.ts';
+import type { LogOffsets } from './log-offsets.ts';
+import { type ColdRead, collectAborted, readCold } from './log-read.ts';
+
+const EMPTY_READ: ColdRead = {
+  chunks: [],
+  bytes: 0,
+  lastOffset: undefined,
+  segmentBaseOffset: -1,
+  position: -1,
+  firstEntryIncomplete: false,
+};
+
+/** How a log has its files used: only while it is open, and with their failures as its own errors. */
+type Guard = <T>(action: () => T) => T;
+
+function readsCommitted({ isolation }: ReadOptions): boolean {
+  return isolation !== 'log-end';
+}
+
+/** False for bytes of the hot tail that are to be taken from their file all the same. */
+function takesRoom(options: ReadOptions, bytes: number): boolean {
+  const { room } = options;
+  if (room === undefined) return true;
+  return !(readsCommitted(options) && room.prefersFile?.(bytes, 'in memory') === true) && room.take(bytes);
+}
+
+/**
+ * Reads of one log: from its hot tail where that reaches back far enough, otherwise from the segments.
+ */
+export class LogReader {
+  private readonly local: LocalLog;
+  private readonly hotTail: HotTail;
+  private readonly offsets: LogOffsets;
+  private readonly guard: Guard;
+
+  constructor(local: LocalLog, hotTail: HotTail, offsets: LogOffsets, guard: Guard) {
+    this.guard = guard;
+    this.local = local;
+    this.hotTail = hotTail;
+    this.offsets = offsets;
+  }
+
+  isHot(options: ReadOptions): boolean {
+    const tailStart = this.hotTail.startOffset;
+    if (tailStart !== undefined && options.startOffset >= tailStart) return true;
+    return options.startOffset >= this.offsets.limitOf(options.isolation).messageOffset;
+  }
+
+  read(options: ReadOptions): LogReadResult {
+    return this.guard(() => this.readHot(options) ?? runBlocking(this.readFiles(options)));
+  }
+
+  readSoon(options: ReadOptions): LogReadResult | Promise<LogReadResult> {
+    const hot = this.guard(() => this.readHot(options));
+    if (hot !== undefined) return hot;
+    const cached = this.guard(() => runCached(this.readFiles(options)));
+    return 'result' in cached ? cached.result : this.readAside(options, cached.rest);
+  }
+
+  async readAsync(options: ReadOptions): Promise<LogReadResult> {
+    return this.guard(() => this.readHot(options)) ?? this.readAside(options, this.readFiles(options));
+  }
+
+  private async readAside(
+    options: ReadOptions,
+    reading: FileComputation<LogReadResult>,
+  ): Promise<LogReadResult> {
+    const { truncations } = this.local;
+    const result = await this.local
+      .compute('read', reading, () => this.readAsync(options))
+      .catch((error: unknown) => {
+        // Other batches may lie where it began: that is no damage.
+        if (error instanceof LogError && truncations !== this.local.truncations) return undefined;
+        throw error;
+      });
+    if (result === undefined) return this.readAsync(options);
+    // With segments that retention has taken meanwhile it is forgotten which transactions were aborted.
+    const tellsAborted =
+      options.isolation !== 'last-stable-offset' || options.startOffset >= this.offsets.logStart;
+    return truncations === this.local.truncations && tellsAborted ? result : this.readAsync(options);
+  }
+
+  /** Undefined when a file is needed. Throws OFFSET_OUT_OF_RANGE. */
+  private readHot(options: ReadOptions): LogReadResult | undefined {
+    const { startOffset, isolation } = options;
+    if (startOffset < this.offsets.logStart || startOffset > this.local.logEndOffset) {
+      throw new LogError(
+        'OFFSET_OUT_OF_RANGE',
+        `offset ${startOffset} is outside ${this.offsets.logStart} to ${this.local.logEndOffset}`,
+      );
+    }
+    this.hotTail.noteReader();
+    const limit = this.offsets.limitOf(isolation);
+    if (startOffset >= limit.messageOffset) {
+      const fetchOffset = startOffset === limit.messageOffset ? limit : offsetOnly(startOffset);
+      return this.complete(options, EMPTY_READ, fetchOffset);
+    }
+    const { maxBytes, minOneMessage } = options;
+    const read = this.hotTail.read({
+      startOffset,
+      limitOffset: limit.messageOffset,
+      maxBytes,
+      minOneMessage,
+    });
+    if (read === undefined || (read.bytes > 0 && !takesRoom(options, read.bytes))) return undefined;
+    return this.complete(options, read);
+  }
+
+  private *readFiles(options: ReadOptions): FileComputation<LogReadResult> {
+    const limitOffset = this.offsets.limitOf(options.isolation).messageOffset;
+    const isCommitted = readsCommitted(options);
+    const read = yield* readCold(this.local.segments, { limitOffset, isCommitted, ...options });
+    if (read === undefined) return this.complete(options, EMPTY_READ, this.local.logEnd);
+    return this.complete(options, read);
+  }
+
+  private complete(options: ReadOptions, read: ColdRead, at?: LogOffsetMetadata): LogReadResult {
+    const { chunks, slice, bytes, firstEntryIncomplete, lastOffset } = read;
+    const fetchOffset = at ?? {
+      messageOffset: options.startOffset,
+      segmentBaseOffset: read.segmentBaseOffset,
+      positionInSegment: read.position,
+    };
+    const abortedTransactions = this.abortedUpTo(options, lastOffset);
+    return { abortedTransactions, chunks, slice, bytes, firstEntryIncomplete, fetchOffset };
+  }
+
+  private abortedUpTo(options: ReadOptions, lastOffset?: number): LogReadResult['abortedTransactions'] {
+    if (options.isolation !== 'last-stable-offset') return undefined;
+    return lastOffset === undefined
+      ? []
+      : collectAborted(this.local.segments, options.startOffset, lastOffset + 1);
+  }
+}

@@ -1,0 +1,90 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
+import type { Disk } from '../../../env/disk.ts';
+import { replaceFileAsync } from '../../../storage/replace-file.ts';
+import { PARTITION_METADATA } from '../common/file-names.ts';
+import { isMissing, LogError } from '../common/log-error.ts';
+
+/** The topic id in a log's `partition.metadata`; undefined when there is no file. Throws MalformedError. */
+export function readPartitionMetadata(disk: Disk, directory: string): string | undefined {
+  const path = `${directory}/${PARTITION_METADATA}`;
+  if (disk.stat(path) === undefined) return undefined;
+  const text = disk.readFile(path).toString('utf8');
+  const match = /^version:\s*(\S+)\s*\n\s*topic_id:\s*(\S+)\s*$/.exec(text);
+  if (match === null)
+    throw new MalformedError(
+      `${path} does not hold a version and a topic id: remove it if the topic is still the same, and it is written anew`,
+    );
+  if (match[1] !== '0') throw new MalformedError(`${path} has version ${match[1]}; 0 is known`);
+  const topicId = match[2] ?? '';
+  if (!/^[A-Za-z0-9_-]{22}$/.test(topicId)) throw new MalformedError(`${path} holds topic id ${topicId}`);
+  return topicId;
+}
+
+/** The topic id of a log: in memory at once, and in `partition.metadata` (version and topic id, as lines of `key: value`) soon. */
+export class TopicIdOfLog {
+  private readonly disk: Disk;
+  private known: string | undefined;
+  private isDirty = false;
+  private writing: Promise<void> | undefined;
+  private readonly inTurn: (work: () => Promise<void>) => Promise<void>;
+
+  /** `inTurn` runs work on small files when its turn has come. */
+  constructor(
+    disk: Disk,
+    fromFile: string | undefined,
+    inTurn: (work: () => Promise<void>) => Promise<void>,
+  ) {
+    this.disk = disk;
+    this.known = fromFile;
+    this.inTurn = inTurn;
+  }
+
+  get value(): string | undefined {
+    return this.known;
+  }
+
+  /** The file does not have it yet. */
+  get dirty(): boolean {
+    return this.isDirty;
+  }
+
+  /** Throws INCONSISTENT_TOPIC_ID when the log belongs to another topic of the same name. */
+  assign(topicId: string): void {
+    if (this.known === topicId) return;
+    if (this.known !== undefined) {
+      throw new LogError(
+        'INCONSISTENT_TOPIC_ID',
+        `the log belongs to topic id ${this.known}, not ${topicId}: the topic was deleted and made anew meanwhile`,
+      );
+    }
+    this.known = topicId;
+    this.isDirty = true;
+  }
+
+  /** Resolves when the file has it, durably. `place` tells the directory of the log as it is now. */
+  written(place: () => string): Promise<void> {
+    this.writing ??= this.inTurn(() => this.write(place)).finally(() => {
+      this.writing = undefined;
+    });
+    return this.writing;
+  }
+
+  /** The log goes away. */
+  stopWriting(): void {
+    this.isDirty = false;
+  }
+
+  private async write(place: () => string): Promise<void> {
+    while (this.isDirty) {
+      const directory = place();
+      const content = Buffer.from(`version: 0\ntopic_id: ${this.known}`);
+      const isThere = () => this.isDirty && place() === directory;
+      try {
+        await replaceFileAsync(this.disk, `${directory}/${PARTITION_METADATA}`, content, isThere);
+      } catch (error) {
+        if (isThere() || !isMissing(error)) throw error;
+      }
+      if (isThere()) this.isDirty = false;
+    }
+  }
+}

@@ -1,0 +1,72 @@
+import type { LogConfig } from '../common/log-config.ts';
+import type { LogSegment } from '../segment/segment.ts';
+
+/** Segments that go in one turn: each has some files to rename. */
+const MOST_AT_ONCE = 50;
+
+export interface RetentionQuestion {
+  readonly segments: readonly LogSegment[];
+  readonly highWatermark: number;
+  readonly logEndOffset: number;
+}
+
+export interface RetentionRule {
+  readonly applies: (segment: LogSegment, next: LogSegment | undefined) => boolean;
+  readonly reason: string;
+}
+
+/** By which segments go. Each rule looks at what the ones before it have left of the log. */
+export function* retentionRules(
+  log: { readonly config: LogConfig; readonly logStartOffset: number; readonly sizeBytes: number },
+  nowMs: number,
+): Generator<RetentionRule, void> {
+  const { retentionBytes, retentionMs } = log.config;
+  yield { applies: beforeLogStart(log.logStartOffset), reason: 'it is below the log start offset' };
+  if (!log.config.delete) return;
+  yield { applies: beyondRetentionBytes(log.sizeBytes, retentionBytes), reason: 'of retention.bytes' };
+  yield { applies: beyondRetentionMs(nowMs, retentionMs), reason: 'of retention.ms' };
+}
+
+/**
+ * The segments from the oldest on that may go by a rule, or the first of them. None at or above the high watermark goes, as it may
+ * still be truncated, nor an active segment without records.
+ */
+export function deletableSegments(question: RetentionQuestion, rule: RetentionRule['applies']): LogSegment[] {
+  const deletable: LogSegment[] = [];
+  for (const [index, segment] of question.segments.entries()) {
+    const next = question.segments[index + 1];
+    const end = next?.baseOffset ?? question.logEndOffset;
+    const isEmptyActive = next === undefined && segment.sizeBytes === 0;
+    if (
+      deletable.length === MOST_AT_ONCE ||
+      isEmptyActive ||
+      question.highWatermark < end ||
+      !rule(segment, next)
+    )
+      break;
+    deletable.push(segment);
+  }
+  return deletable;
+}
+
+/** Everything in the segment is below the log start. */
+function beforeLogStart(logStartOffset: number) {
+  return (_: LogSegment, next: LogSegment | undefined): boolean =>
+    next !== undefined && next.baseOffset <= logStartOffset;
+}
+
+/** The log stays at or above `retention.bytes` without the segment. */
+function beyondRetentionBytes(sizeBytes: number, retentionBytes: number) {
+  let excess = sizeBytes - retentionBytes;
+  return (segment: LogSegment): boolean => {
+    if (retentionBytes < 0 || excess - segment.sizeBytes < 0) return false;
+    excess -= segment.sizeBytes;
+    return true;
+  };
+}
+
+/** The segment's latest record is older than `retention.ms`. */
+function beyondRetentionMs(nowMs: number, retentionMs: number) {
+  return (segment: LogSegment): boolean =>
+    retentionMs >= 0 && nowMs - Number(segment.largestTimestampMs) > retentionMs;
+}

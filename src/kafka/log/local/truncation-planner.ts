@@ -1,0 +1,66 @@
+import { assert } from '../../../base/assert.ts';
+import { asLongAs, type FileComputation, runBlocking } from '../common/file-io.ts';
+import { producersAt } from '../producer/producer-replay.ts';
+import type { ProducerStateManager } from '../producer/producer-state-manager.ts';
+import type { LogSegment, SegmentCut } from '../segment/segment.ts';
+import type { LocalLog } from './local-log.ts';
+import type { LogOffsets } from './log-offsets.ts';
+
+interface CutPlan {
+  readonly cut: SegmentCut;
+  readonly producers: ProducerStateManager;
+  /** How many the log had been through when it was read. */
+  readonly truncations: number;
+}
+
+/**
+ * Reads what a truncation has to know, and changes nothing. A plan is about the records before its offset: appends, retention
+ * and compaction leave it true, another truncation does not.
+ */
+export class CutPlanner {
+  private readonly local: LocalLog;
+  private readonly producers: ProducerStateManager;
+  private readonly offsets: LogOffsets;
+  private prepared: CutPlan | undefined;
+
+  constructor(local: LocalLog, producers: ProducerStateManager, offsets: LogOffsets) {
+    this.local = local;
+    this.producers = producers;
+    this.offsets = offsets;
+  }
+
+  isPrepared(offset: number): boolean {
+    return this.prepared?.cut.offset === offset && this.prepared.truncations === this.local.truncations;
+  }
+
+  /** Off the main thread. It comes to nothing when it is overtaken, or not wanted any more. */
+  async prepare(offset: number, isWanted: () => boolean): Promise<void> {
+    const { truncations } = this.local;
+    const planning = asLongAs(() => truncations === this.local.truncations && isWanted(), this.plan(offset));
+    const plan = await this.local.compute('prepare a truncation', planning, async () => undefined);
+    if (plan !== undefined) this.prepared = plan;
+  }
+
+  /** For a truncation in this turn. What is not prepared is read within the call. */
+  take(offset: number): CutPlan {
+    const plan = this.isPrepared(offset) ? this.prepared : undefined;
+    this.prepared = undefined;
+    if (plan === undefined) return runBlocking(this.plan(offset));
+    // The cleaner may have put another one in its place.
+    const segment = this.segmentOf(offset);
+    return segment === plan.cut.segment ? plan : { ...plan, cut: runBlocking(segment.planCut(offset)) };
+  }
+
+  private *plan(offset: number): FileComputation<CutPlan> {
+    const { truncations, segments } = this.local;
+    const segment = this.segmentOf(offset);
+    const producers = yield* producersAt(this.producers, segments, this.offsets, offset);
+    return { cut: yield* segment.planCut(offset), producers, truncations };
+  }
+
+  private segmentOf(offset: number): LogSegment {
+    const segment = this.local.segments.floor(offset);
+    assert(segment !== undefined, `offset ${offset} is before the first segment`);
+    return segment;
+  }
+}

@@ -1,0 +1,99 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
+import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import type { FileComputation } from '../common/file-io.ts';
+import { scanBatches } from '../segment/batch-scan.ts';
+import type { LogSegment } from '../segment/segment.ts';
+import type { Segments } from '../segment/segments.ts';
+import type { ProducerStateManager } from './producer-state-manager.ts';
+
+/** Replayed in one turn while others are served: some 2,000 of the smallest batches. */
+const STEP_BYTES = 128 * 1024;
+
+export interface ReplayOptions {
+  readonly logStartOffset: number;
+  readonly lastOffset: number;
+  readonly messageFormatMagic: number;
+  readonly cleanShutdown?: boolean;
+}
+
+/**
+ * Brings producer state to an offset of the log: from the last snapshot at or before it, replaying what follows,
+ * and taking snapshots where the last two segments begin and at the end.
+ */
+export function* replayProducers(
+  state: ProducerStateManager,
+  segments: Segments,
+  options: ReplayOptions,
+): FileComputation<void> {
+  const { lastOffset } = options;
+  const last = segments.count > 0 ? segments.active.baseOffset : undefined;
+  const beforeLast = last === undefined ? undefined : segments.lower(last)?.baseOffset;
+  const snapshotAt = [beforeLast, last, lastOffset].filter((offset) => offset !== undefined);
+  const neverHadProducers = state.snapshots.latest === undefined && options.cleanShutdown === true;
+  if (options.messageFormatMagic < 2 || neverHadProducers) {
+    // A log from before idempotent producers: empty snapshots spare the scan, now and after a truncation.
+    for (const offset of snapshotAt) {
+      state.mapEndOffset = offset;
+      state.takeSnapshot(true);
+    }
+    return;
+  }
+  const hadNone = state.isEmpty && state.mapEndOffset >= lastOffset;
+  state.truncateAndReload(options.logStartOffset, lastOffset);
+  // The snapshot may know some that have been forgotten since: what became of them is in the log.
+  const nothingToFind = hadNone && state.isEmpty;
+  if (lastOffset > state.mapEndOffset && !nothingToFind) {
+    for (const segment of segments.range(state.mapEndOffset, lastOffset)) {
+      const start = Math.max(segment.baseOffset, state.mapEndOffset, options.logStartOffset);
+      state.mapEndOffset = start;
+      if (snapshotAt.includes(segment.baseOffset)) state.takeSnapshot(true);
+      yield* replaySegment(segment, { from: start, to: lastOffset }, (batch) => state.replay(batch));
+    }
+  }
+  state.mapEndOffset = lastOffset;
+  state.takeSnapshot(true);
+}
+
+/** What the producers were like at an offset of the log. Changes neither `present` nor a file. */
+export function* producersAt(
+  present: ProducerStateManager,
+  segments: Segments,
+  offsets: { readonly logStart: number; readonly highWatermark: number },
+  to: number,
+): FileComputation<ProducerStateManager> {
+  const state = present.earlier(Math.min(offsets.logStart, to), to);
+  const from = state.mapEndOffset;
+  state.mapEndOffset = to;
+  if (from === to || (present.isEmpty && state.isEmpty)) return state;
+  const { highWatermark } = offsets;
+  const replay = (batch: RecordBatch): void => {
+    // Ended transactions would pile up, for the turn of the cut to forget.
+    if (state.replay(batch) !== undefined && batch.lastOffset < highWatermark)
+      state.onHighWatermark(highWatermark);
+  };
+  for (const segment of segments.range(from, to))
+    yield* replaySegment(segment, { from, to }, replay, STEP_BYTES);
+  return state;
+}
+
+function* replaySegment(
+  segment: LogSegment,
+  { from, to }: { readonly from: number; readonly to: number },
+  replay: (batch: RecordBatch) => void,
+  chunkBytes?: number,
+): FileComputation<void> {
+  const first = yield* segment.locate(from);
+  if (first === undefined) return;
+  const end = yield* segment.locate(to);
+  const range = { from: first.position, to: end?.position ?? segment.sizeBytes };
+  const visit = (batch: RecordBatch): boolean => {
+    replay(batch);
+    return true;
+  };
+  try {
+    yield* scanBatches(segment.records, range, visit, chunkBytes);
+  } catch (error) {
+    // Old damage: producers go on with the next segment, as readers do.
+    if (!(error instanceof MalformedError)) throw error;
+  }
+}

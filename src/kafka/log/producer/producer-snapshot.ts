@@ -1,0 +1,117 @@
+import { crc32c } from '@node-rs/crc32';
+import { ByteReader } from '../../../base/byte-reader.ts';
+import { ByteWriter } from '../../../base/byte-writer.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { type BatchMetadata, ProducerStateEntry } from './producer-state-entry.ts';
+
+const VERSION = 1;
+const CRC_AT = 2;
+const ENTRIES_AT = 6;
+const ENTRY_BYTES = 46;
+const EARLIER_BATCHES = 1;
+const BATCH_BYTES = 24;
+
+/**
+ * The producers of a partition at one offset (`<offset>.snapshot`): int16 version 1, uint32 CRC-32C of the rest,
+ * int32 count, then per producer int64 id, int16 epoch, int32 last sequence, int64 last offset, int32 offset
+ * delta, int64 timestamp, int32 coordinator epoch, int64 first offset of its open transaction (-1 for none).
+ *
+ * That is what Kafka reads and writes, which comes back from it with the last batch of each producer alone: it takes
+ * the others that are under way then, when they are sent again, for new ones, and has the producer write them twice or
+ * try for ever. So the earlier ones follow, where Kafka does not look: int8 1, int32 count, and per producer that has
+ * any int64 id, int8 count, and per batch, oldest first, int32 last sequence, int64 last offset, int32 offset delta,
+ * int64 timestamp.
+ */
+export function encodeProducerSnapshot(entries: Iterable<ProducerStateEntry>): Buffer {
+  const sorted = [...entries].sort((a, b) => (a.producerId < b.producerId ? -1 : 1));
+  const writer = new ByteWriter(ENTRIES_AT + 4 + sorted.length * ENTRY_BYTES);
+  writer.int16(VERSION);
+  writer.uint32(0);
+  writer.int32(sorted.length);
+  for (const entry of sorted) {
+    writer.bigint64(entry.producerId);
+    writer.int16(entry.producerEpoch);
+    writer.int32(entry.lastSequence);
+    writer.int64(entry.lastOffset);
+    writer.int32(entry.lastBatch?.offsetDelta ?? 0);
+    writer.int64(entry.lastTimestamp);
+    writer.int32(entry.coordinatorEpoch);
+    writer.int64(entry.currentTransactionFirstOffset ?? -1);
+  }
+  writeEarlierBatches(writer, sorted);
+  const bytes = writer.toBuffer();
+  bytes.writeUInt32BE(crc32c(bytes.subarray(ENTRIES_AT)), CRC_AT);
+  return bytes;
+}
+
+function writeEarlierBatches(writer: ByteWriter, entries: readonly ProducerStateEntry[]): void {
+  const busy = entries.filter(({ earlierBatches }) => earlierBatches.length > 0);
+  if (busy.length === 0) return;
+  writer.int8(EARLIER_BATCHES);
+  writer.int32(busy.length);
+  for (const { producerId, earlierBatches } of busy) {
+    writer.bigint64(producerId);
+    writer.int8(earlierBatches.length);
+    for (const { lastSequence, lastOffset, offsetDelta, timestamp } of earlierBatches) {
+      writer.int32(lastSequence);
+      writer.int64(lastOffset);
+      writer.int32(offsetDelta);
+      writer.int64(timestamp);
+    }
+  }
+}
+
+/** Throws MalformedError for an unknown version, a wrong checksum or a cut file. */
+export function decodeProducerSnapshot(bytes: Buffer): ProducerStateEntry[] {
+  const reader = new ByteReader(bytes);
+  const version = reader.int16();
+  if (version !== VERSION) throw new MalformedError(`snapshot has version ${version}; ${VERSION} is known`);
+  const stored = reader.uint32();
+  const computed = crc32c(bytes.subarray(ENTRIES_AT));
+  if (stored !== computed) {
+    throw new MalformedError(`snapshot has checksum ${stored} where its bytes have ${computed}`);
+  }
+  const count = reader.checkCount(reader.int32(), ENTRY_BYTES);
+  const entries = Array.from({ length: count }, () => readEntry(reader));
+  if (reader.remaining > 0) readEarlierBatches(reader, entries);
+  return entries;
+}
+
+function readEarlierBatches(reader: ByteReader, entries: readonly ProducerStateEntry[]): void {
+  // What others may put there one day is theirs.
+  if (reader.int8() !== EARLIER_BATCHES) return;
+  const byId = new Map(entries.map((entry) => [entry.producerId, entry]));
+  const count = reader.checkCount(reader.int32(), 1 + BATCH_BYTES);
+  for (let index = 0; index < count; index++) {
+    const entry = byId.get(reader.bigint64());
+    const batches = Array.from({ length: reader.checkCount(reader.int8(), BATCH_BYTES) }, () =>
+      readBatchMetadata(reader),
+    );
+    entry?.recall(batches);
+  }
+}
+
+function readBatchMetadata(reader: ByteReader): BatchMetadata {
+  const lastSequence = reader.int32();
+  const lastOffset = reader.int64();
+  const offsetDelta = reader.int32();
+  return { lastSequence, lastOffset, offsetDelta, timestamp: reader.exactInt64() };
+}
+
+function readEntry(reader: ByteReader): ProducerStateEntry {
+  const entry = new ProducerStateEntry(reader.bigint64());
+  const producerEpoch = reader.int16();
+  const lastSequence = reader.int32();
+  const lastOffset = reader.int64();
+  const offsetDelta = reader.int32();
+  const timestamp = reader.exactInt64();
+  entry.coordinatorEpoch = reader.int32();
+  const transactionFirstOffset = reader.int64();
+  entry.setEpoch(producerEpoch);
+  if (lastOffset >= 0) {
+    entry.addBatch(producerEpoch, { lastSequence, lastOffset, offsetDelta, timestamp });
+  }
+  entry.lastTimestamp = timestamp;
+  entry.currentTransactionFirstOffset = transactionFirstOffset >= 0 ? transactionFirstOffset : undefined;
+  return entry;
+}

@@ -1,0 +1,354 @@
+import { assert } from '../../../base/assert.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
+import type { Clock } from '../../../env/clock.ts';
+import type { Log } from '../../../env/log.ts';
+import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import {
+  type ActiveProducer,
+  type AppendOrigin,
+  type LogOffsetMetadata,
+  offsetOnly,
+} from '../common/log-types.ts';
+import { ProducerKeepsakes } from './in-memory-producer-snapshots.ts';
+import { type CompletedTransaction, ProducerAppend, type StartedTransaction } from './producer-append.ts';
+import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
+import type { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
+import { ProducerStateEntry } from './producer-state-entry.ts';
+
+/** Longer than clients try to deliver a batch. */
+const REST_AFTER_MS = 600_000;
+
+interface UnreplicatedTransaction {
+  readonly firstOffset: LogOffsetMetadata;
+  readonly lastOffset: number;
+}
+
+/** So long at least a producer is known after a load: for the requests that it sends again, whatever times they have. */
+const KNOWN_AFTER_LOAD_MS = 3_600_000;
+
+/**
+ * Idempotent and transactional producers of one partition: their last sequences and epochs, open transactions,
+ * and the snapshots that save a restart from reading the whole log.
+ *
+ * A transaction goes open -> (marker appended) unreplicated -> (high watermark past the marker) forgotten. The
+ * first offset of the oldest that is not forgotten bounds what a read_committed consumer sees.
+ */
+export class ProducerStateManager {
+  private readonly clock: Clock;
+  private readonly log: Log;
+  private readonly expirationMs: () => number;
+  private producers = new Map<bigint, ProducerStateEntry>();
+  /** By first offset, which always grows, so that the first in order of insertion is the oldest. */
+  private open = new Map<number, StartedTransaction>();
+  private unreplicated = new Map<number, UnreplicatedTransaction>();
+  readonly snapshots: ProducerSnapshotFiles;
+  private readonly keepsakes = new ProducerKeepsakes();
+  /** State covers the log up to here. */
+  private endOffset = 0;
+  private lastSnapshotOffset = 0;
+  /** When a snapshot was loaded: nobody has been silent for longer for sure. */
+  private loadedMs = 0;
+
+  constructor(
+    snapshots: ProducerSnapshotFiles,
+    options: { readonly clock: Clock; readonly log: Log; readonly expirationMs: () => number },
+  ) {
+    this.clock = options.clock;
+    this.log = options.log;
+    this.expirationMs = options.expirationMs;
+    this.snapshots = snapshots;
+  }
+
+  get mapEndOffset(): number {
+    return this.endOffset;
+  }
+
+  set mapEndOffset(offset: number) {
+    this.endOffset = offset;
+  }
+
+  /** The log has grown by so many bytes, whose producers are known, and ends at `offset`. */
+  appended(offset: number, bytes: number): void {
+    this.endOffset = offset;
+    this.keepsakes.appended(bytes, offset, this.producers);
+  }
+
+  get isEmpty(): boolean {
+    return this.producers.size === 0 && this.unreplicated.size === 0;
+  }
+
+  entry(producerId: bigint): ProducerStateEntry | undefined {
+    return this.producers.get(producerId);
+  }
+
+  hasOpenTransaction(producerId: bigint): boolean {
+    return this.producers.get(producerId)?.currentTransactionFirstOffset !== undefined;
+  }
+
+  active(): ActiveProducer[] {
+    return [...this.producers.values()].map((entry) => ({
+      producerId: entry.producerId,
+      producerEpoch: entry.producerEpoch,
+      lastSequence: entry.lastSequence,
+      lastTimestamp: entry.lastTimestamp,
+      coordinatorEpoch: entry.coordinatorEpoch,
+      currentTxnStartOffset: entry.currentTransactionFirstOffset ?? -1,
+    }));
+  }
+
+  /** What of each producer must stay in the log, so that its state can be found there again. */
+  lastRecords(): Map<bigint, { lastDataOffset: number; producerEpoch: number }> {
+    const records = new Map<bigint, { lastDataOffset: number; producerEpoch: number }>();
+    for (const { producerId, lastOffset, producerEpoch } of this.producers.values()) {
+      records.set(producerId, { lastDataOffset: lastOffset, producerEpoch });
+    }
+    return records;
+  }
+
+  /** First offset of the oldest transaction that is open or whose marker is not yet replicated. */
+  get firstUnstableOffset(): LogOffsetMetadata | undefined {
+    let first = this.oldestOpen()?.firstOffset;
+    for (const { firstOffset } of this.unreplicated.values()) {
+      if (first === undefined || firstOffset.messageOffset < first.messageOffset) first = firstOffset;
+    }
+    return first;
+  }
+
+  private oldestOpen(): StartedTransaction | undefined {
+    for (const transaction of this.open.values()) return transaction;
+    return undefined;
+  }
+
+  onHighWatermark(highWatermark: number): void {
+    this.forgetReplicated(highWatermark);
+  }
+
+  private forgetReplicated(offset: number): void {
+    for (const [firstOffset, transaction] of this.unreplicated) {
+      if (transaction.lastOffset < offset) this.unreplicated.delete(firstOffset);
+    }
+  }
+
+  prepare(producerId: bigint, origin: AppendOrigin): ProducerAppend {
+    return new ProducerAppend(this.producers.get(producerId) ?? new ProducerStateEntry(producerId), origin);
+  }
+
+  /** Takes over what is in the log now, of all producers of an append. */
+  update(appends: Iterable<ProducerAppend>): void {
+    const started: StartedTransaction[] = [];
+    for (const append of appends) {
+      const { updated } = append;
+      const entry = this.producers.get(updated.producerId) ?? new ProducerStateEntry(updated.producerId);
+      this.producers.set(updated.producerId, entry);
+      entry.update(updated);
+      entry.heardMs = this.clock.monotonicMs();
+      started.push(...append.started);
+    }
+    this.begin(started);
+  }
+
+  /** A follower hears of many at once, producer by producer. */
+  private begin(transactions: StartedTransaction[]): void {
+    transactions.sort((a, b) => a.firstOffset.messageOffset - b.firstOffset.messageOffset);
+    for (const each of transactions) this.open.set(each.firstOffset.messageOffset, each);
+  }
+
+  /**
+   * The last stable offset once this transaction is complete: where the oldest other open one begins, which may be the next
+   * of the same producer.
+   */
+  lastStableOffset(completed: CompletedTransaction): number {
+    for (const firstOffset of this.open.keys()) if (firstOffset !== completed.firstOffset) return firstOffset;
+    return completed.lastOffset + 1;
+  }
+
+  complete(completed: CompletedTransaction): void {
+    const transaction = this.open.get(completed.firstOffset);
+    assert(transaction !== undefined, `no open transaction begins at ${completed.firstOffset}`);
+    this.open.delete(completed.firstOffset);
+    const { firstOffset } = transaction;
+    this.unreplicated.set(completed.firstOffset, { firstOffset, lastOffset: completed.lastOffset });
+  }
+
+  /**
+   * Replays a batch of the log. Returns the transaction that it ended, already completed here. A marker that cannot be
+   * read ends none, and stays in the log.
+   */
+  replay(batch: RecordBatch): { completed: CompletedTransaction; lastStableOffset: number } | undefined {
+    if (!batch.hasProducerId) return undefined;
+    const append = this.prepare(batch.producerId, 'replication');
+    let completed: CompletedTransaction | undefined;
+    try {
+      completed = append.append(batch);
+    } catch (error) {
+      if (!(error instanceof MalformedError)) throw error;
+      this.log.warn(`Passing over a control batch at offset ${batch.baseOffset}: ${error.message}`);
+      return undefined;
+    }
+    this.update([append]);
+    if (completed === undefined) return undefined;
+    const lastStableOffset = this.lastStableOffset(completed);
+    this.complete(completed);
+    return { completed, lastStableOffset };
+  }
+
+  /** Writes a snapshot of the present state unless there is one already. */
+  takeSnapshot(sync: boolean): void {
+    if (this.endOffset <= this.lastSnapshotOffset) return;
+    this.snapshots.write(this.endOffset, encodeProducerSnapshot(this.producers.values()), sync);
+    this.lastSnapshotOffset = this.endOffset;
+    this.keepsakes.clear();
+  }
+
+  /** As {@link takeSnapshot}, of the state at the call; resolves when it is durable. */
+  async takeSnapshotAsync(): Promise<void> {
+    if (this.endOffset <= this.lastSnapshotOffset) return;
+    const durable = this.snapshots.writeAsync(
+      this.endOffset,
+      encodeProducerSnapshot(this.producers.values()),
+    );
+    this.lastSnapshotOffset = this.endOffset;
+    this.keepsakes.clear();
+    await durable;
+  }
+
+  /**
+   * As {@link takeSnapshotAsync}, where a segment begins. For want of a descriptor, of which that may have taken the last, there is
+   * none: whoever looks for the producers there begins at an earlier one.
+   */
+  async takeSnapshotIfPossible(): Promise<void> {
+    try {
+      await this.takeSnapshotAsync();
+    } catch (error) {
+      if (!isOutOfDescriptors(error)) throw error;
+    }
+  }
+
+  /** Goes back to the state of the last snapshot at or before `logEndOffset`; the caller replays the rest. */
+  truncateAndReload(logStartOffset: number, logEndOffset: number): void {
+    this.removeSnapshotsOutside(logStartOffset, logEndOffset);
+    if (logEndOffset === this.endOffset) {
+      this.onLogStartOffset(logStartOffset);
+      return;
+    }
+    this.clear();
+    this.loadLatestSnapshot(logStartOffset);
+  }
+
+  /**
+   * A state beside this one, as it was last noted at or before an offset. It is for a replay and {@link adopt}, and must take no
+   * snapshots: the files are this one's.
+   */
+  earlier(logStartOffset: number, offset: number): ProducerStateManager {
+    const { clock, log, expirationMs, snapshots } = this;
+    const state = new ProducerStateManager(snapshots, { clock, log, expirationMs });
+    const keepsake = this.keepsakes.floor(offset);
+    const noted = keepsake === undefined ? snapshots.all : [...snapshots.all, keepsake.offset];
+    state.endOffset = logStartOffset;
+    for (const at of noted.filter((each) => each > logStartOffset && each <= offset).sort((a, b) => b - a)) {
+      try {
+        state.load(decodeProducerSnapshot(at === keepsake?.offset ? keepsake.state : snapshots.read(at)));
+        state.endOffset = at;
+        break;
+      } catch (error) {
+        if (!(error instanceof MalformedError)) throw error;
+        log.warn(`Passing over damaged producer snapshot ${snapshots.path(at)}: ${error.message}`);
+      }
+    }
+    return state;
+  }
+
+  /** The log is cut where `state` ends, which is of no use afterwards. */
+  adopt(state: ProducerStateManager, logStartOffset: number): void {
+    this.removeSnapshotsOutside(logStartOffset, state.endOffset);
+    this.keepsakes.clear();
+    this.producers = state.producers;
+    this.open = state.open;
+    this.unreplicated = state.unreplicated;
+    this.loadedMs = state.loadedMs;
+    this.endOffset = state.endOffset;
+    this.lastSnapshotOffset = this.snapshots.latest ?? logStartOffset;
+    this.takeSnapshot(false);
+  }
+
+  private removeSnapshotsOutside(logStartOffset: number, logEndOffset: number): void {
+    for (const offset of [...this.snapshots.all]) {
+      if (offset > logEndOffset || offset <= logStartOffset) this.snapshots.remove(offset);
+    }
+  }
+
+  private clear(): void {
+    this.producers.clear();
+    this.open.clear();
+    this.unreplicated.clear();
+  }
+
+  private loadLatestSnapshot(logStartOffset: number): void {
+    for (;;) {
+      const offset = this.snapshots.latest;
+      if (offset === undefined) {
+        this.lastSnapshotOffset = logStartOffset;
+        this.endOffset = logStartOffset;
+        return;
+      }
+      try {
+        this.load(decodeProducerSnapshot(this.snapshots.read(offset)));
+        this.lastSnapshotOffset = offset;
+        this.endOffset = offset;
+        return;
+      } catch (error) {
+        if (!(error instanceof MalformedError)) throw error;
+        this.log.warn(`Removing damaged producer snapshot ${this.snapshots.path(offset)}: ${error.message}`);
+        this.snapshots.remove(offset);
+      }
+    }
+  }
+
+  /**
+   * A snapshot tells no more than the times of records. Going by them alone would forget who has sent old records and sends
+   * them again; not at all, would keep everybody for ever where brokers are started anew each day.
+   */
+  private load(entries: readonly ProducerStateEntry[]): void {
+    const [nowMs, wallMs] = [this.clock.monotonicMs(), this.clock.nowMs()];
+    const longestMs = Math.max(0, this.expirationMs() - KNOWN_AFTER_LOAD_MS);
+    const transactions: StartedTransaction[] = [];
+    this.loadedMs = nowMs;
+    for (const entry of entries) {
+      const idleMs = Math.max(0, wallMs - Number(entry.lastTimestamp));
+      entry.heardMs = nowMs - Math.min(idleMs, longestMs);
+      this.producers.set(entry.producerId, entry);
+      const first = entry.currentTransactionFirstOffset;
+      if (first !== undefined) {
+        transactions.push({ producerId: entry.producerId, firstOffset: offsetOnly(first) });
+      }
+    }
+    this.begin(transactions);
+  }
+
+  /** Forgets producers of which nothing was heard for long; not those with an open transaction. */
+  removeExpired(): void {
+    const nowMs = this.clock.monotonicMs();
+    const expiredMs = nowMs - this.expirationMs();
+    for (const [producerId, entry] of this.producers) {
+      const { heardMs, currentTransactionFirstOffset } = entry;
+      if (currentTransactionFirstOffset === undefined && heardMs <= expiredMs)
+        this.producers.delete(producerId);
+      else if (Math.max(heardMs, this.loadedMs) <= nowMs - REST_AFTER_MS) entry.rest();
+    }
+  }
+
+  onLogStartOffset(logStartOffset: number): void {
+    this.forgetReplicated(logStartOffset);
+    if (this.endOffset < logStartOffset) this.endOffset = logStartOffset;
+    this.lastSnapshotOffset = this.snapshots.latest ?? logStartOffset;
+  }
+
+  truncateFullyAndStartAt(offset: number): void {
+    this.clear();
+    for (const snapshot of [...this.snapshots.all]) this.snapshots.remove(snapshot);
+    this.keepsakes.clear();
+    this.lastSnapshotOffset = 0;
+    this.endOffset = offset;
+  }
+}

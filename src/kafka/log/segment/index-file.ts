@@ -1,0 +1,283 @@
+import { assert } from '../../../base/assert.ts';
+import { Gathered } from '../../../base/coalesced-task.ts';
+import type { Int64 } from '../../../base/int64.ts';
+import type { Disk, DiskFile } from '../../../env/disk.ts';
+import { writeAsync } from '../../../env/off-thread.ts';
+import { type FileComputation, readAt } from '../common/file-io.ts';
+import { NamedFile } from '../common/named-file.ts';
+
+const PAGE_BYTES = 4096;
+const NOTHING = Buffer.alloc(0);
+
+/** Runs work that nobody waits for, and deals with its failure. */
+export type InBackground = (work: () => Promise<void>) => void;
+
+/** The entries from `first` up to, and without, `end`. */
+interface Page {
+  readonly first: number;
+  readonly end: number;
+  readonly buffer: Buffer;
+}
+
+/** Interrupts a lookup of {@link IndexFile.paged}. No `Error`, whose trace would cost more than the lookup. */
+class PageWanted {
+  readonly page: Page;
+
+  constructor(page: Page) {
+    this.page = page;
+  }
+}
+
+/**
+ * A file of fixed-size entries that grows at its end. New entries wait in memory and reach the file a page at a time, or with
+ * a sync. The last ones that were written stay in memory too, so that appends and readers at the end need no disk; older ones
+ * are read a page at a time.
+ *
+ *   0 <= start of the tail <= persisted <= count
+ *
+ * The file holds the entries and nothing else. Apache's brokers fill the active segment's index with zeros up to
+ * its limit; they (and this one) rebuild it after a crash and trim it otherwise.
+ */
+export class IndexFile {
+  private readonly file: NamedFile;
+  readonly entryBytes: number;
+  private readonly pageEntries: number;
+  private readonly keptEntries: number;
+  /** Whether the file was found to end in the middle of an entry. */
+  readonly hasPartialEntry: boolean;
+  private count: number;
+  /** Entries below this are on file. */
+  private persisted: number;
+  /** The entries from `tailStart` on, and room for more. */
+  private tail: Buffer = NOTHING;
+  private tailStart = 0;
+  private page: Page | undefined;
+  /** Within a lookup that must not wait for the disk: what has been read for it. */
+  private atHand: readonly Page[] | undefined;
+  private cuts = 0;
+  /** Counts what was done to the file; it may hold what is not durable when it is opened. */
+  private changes = 1;
+  /** How many of the changes are durable. */
+  private syncedChanges = 0;
+  private rounds: Gathered | undefined;
+  private isSyncWanted = false;
+  private isWriting = false;
+  /** Without it, as while a log is loaded, full pages are written within the call. */
+  inBackground: InBackground | undefined;
+
+  /** `keptBytes` of the file's end stay in memory. */
+  constructor(disk: Disk, path: string, entryBytes: number, keptBytes = PAGE_BYTES) {
+    this.file = new NamedFile(disk, path);
+    this.entryBytes = entryBytes;
+    this.pageEntries = Math.floor(PAGE_BYTES / entryBytes);
+    this.keptEntries = Math.floor(keptBytes / entryBytes);
+    const size = disk.stat(path)?.size;
+    if (size === undefined) disk.open(path, 'write').close();
+    this.hasPartialEntry = (size ?? 0) % entryBytes !== 0;
+    this.count = Math.floor((size ?? 0) / entryBytes);
+    this.persisted = this.count;
+    this.readTail();
+  }
+
+  get entries(): number {
+    return this.count;
+  }
+
+  /** The buffer and the position in it where entry `index` lies, until the next call. */
+  locate(index: number): { readonly buffer: Buffer; readonly at: number } {
+    assert(index >= 0 && index < this.count, () => `entry ${index} of ${this.count} in ${this.file.path}`);
+    if (index >= this.tailStart) return { buffer: this.tail, at: this.inTail(index) };
+    this.page = this.pageOf(index);
+    return { buffer: this.page.buffer, at: (index - this.page.first) * this.entryBytes };
+  }
+
+  /**
+   * Runs a lookup in this index, anew for each page that has to be read for it. So its answer is that of one turn, whatever is
+   * appended or cut meanwhile. Throws SegmentGoneError.
+   */
+  *paged<T>(lookup: () => T): FileComputation<T> {
+    let from = this.page;
+    let pages = from === undefined ? [] : [from];
+    for (;;) {
+      let wanted: Page;
+      // From the same page it takes the same way.
+      this.page = from;
+      this.atHand = pages;
+      try {
+        return lookup();
+      } catch (error) {
+        if (!(error instanceof PageWanted)) throw error;
+        wanted = error.page;
+      } finally {
+        this.atHand = undefined;
+      }
+      const { cuts } = this;
+      wanted.buffer.set(yield* readAt(this.file, wanted.first * this.entryBytes, wanted.buffer.length));
+      if (cuts === this.cuts) pages.push(wanted);
+      else [from, pages] = [undefined, []];
+    }
+  }
+
+  /**
+   * The last entry whose key is at most `target`; -1 when all are larger. Keys ascend. What is in memory is asked first: readers
+   * are at the end, or go on where they were, and halving from the middle would read a page at each step.
+   */
+  floor(target: Int64, keyAt: (slot: number) => Int64): number {
+    let low = -1;
+    let high = this.count - 1;
+    const narrow = (slot: number): void => {
+      if (slot <= low || slot > high) return;
+      if (keyAt(slot) <= target) low = slot;
+      else high = slot - 1;
+    };
+    narrow(this.tailStart);
+    if (this.page !== undefined) {
+      const { first, end } = this.page;
+      narrow(first);
+      narrow(end - 1);
+      narrow(end + this.pageEntries - 1);
+    }
+    while (low < high) narrow((low + high + 1) >>> 1);
+    return low;
+  }
+
+  private pageOf(index: number): Page {
+    const hasIt = ({ first, end }: Page): boolean => index >= first && index < end;
+    const known = this.page !== undefined && hasIt(this.page) ? this.page : this.atHand?.find(hasIt);
+    if (known !== undefined) return known;
+    const first = index - (index % this.pageEntries);
+    const end = Math.min(first + this.pageEntries, this.persisted);
+    const page = { first, end, buffer: Buffer.alloc((end - first) * this.entryBytes) };
+    if (this.atHand !== undefined) throw new PageWanted(page);
+    this.file.read(page.buffer, first * this.entryBytes);
+    return page;
+  }
+
+  /** Room for one more entry at the end, to be filled before anything else is called. */
+  append(): { readonly buffer: Buffer; readonly at: number } {
+    if ((this.count - this.persisted) % this.pageEntries === 0) this.persistSoon();
+    const at = this.inTail(this.count);
+    if (at === this.tail.length) this.moveTail(this.tailStart, Math.max(16, this.count - this.tailStart));
+    this.count += 1;
+    return { buffer: this.tail, at };
+  }
+
+  /** Writes what waits in memory, within the call. */
+  persist(): void {
+    if (this.persisted === this.count) return;
+    this.file.use('write', (file) => file.write([this.waiting], this.persisted * this.entryBytes));
+    // The write under way may land on top of this one, with entries that have been cut.
+    if (!this.isWriting) this.wrote(this.count);
+  }
+
+  /** Sends what waits in memory on its way. What cannot be written, for want of a descriptor, goes with the next page. */
+  persistSoon(): void {
+    if (this.inBackground === undefined) this.persist();
+    else if (this.persisted < this.count) this.inBackground(() => this.nextRound());
+  }
+
+  /** Keeps the first `entries` and cuts the file there. */
+  truncate(entries: number): void {
+    assert(entries <= this.count, `truncating ${this.file.path} to more than it has`);
+    this.persisted = Math.min(this.persisted, entries);
+    this.count = entries;
+    this.page = undefined;
+    this.cuts += 1;
+    this.file.use('write', (file) => this.cut(file));
+    if (entries <= this.tailStart) this.readTail();
+  }
+
+  /** Writes and makes durable. */
+  async sync(): Promise<void> {
+    if (this.persisted === this.count && this.changes === this.syncedChanges) return;
+    this.isSyncWanted = true;
+    await this.nextRound();
+  }
+
+  /** As {@link IndexFile.sync}, waiting for it. */
+  syncNow(): void {
+    this.persist();
+    if (this.changes === this.syncedChanges) return;
+    this.file.use('write', (file) => file.syncNow());
+    this.syncedChanges = this.changes;
+  }
+
+  moved(path: string): void {
+    this.file.path = path;
+  }
+
+  /** The file is on its way out: no other thread opens it any more. */
+  retire(): void {
+    this.file.isRetired = true;
+  }
+
+  private nextRound(): Promise<void> {
+    this.rounds ??= new Gathered(() => this.round());
+    return this.rounds.run();
+  }
+
+  private async round(): Promise<void> {
+    const syncs = this.isSyncWanted;
+    this.isSyncWanted = false;
+    await this.file.useAsync('update', async (file) => {
+      await this.writeWaiting(file);
+      const covered = this.changes;
+      if (!syncs || covered === this.syncedChanges) return;
+      await file.sync();
+      this.syncedChanges = Math.max(this.syncedChanges, covered);
+    });
+  }
+
+  private async writeWaiting(file: DiskFile): Promise<void> {
+    const { count, cuts } = this;
+    if (this.persisted === count) return;
+    this.isWriting = true;
+    try {
+      await writeAsync(file, [Buffer.from(this.waiting)], this.persisted * this.entryBytes);
+    } finally {
+      this.isWriting = false;
+    }
+    if (cuts === this.cuts) {
+      this.wrote(count);
+      return;
+    }
+    // A cut has overtaken the write.
+    this.cut(file);
+    await this.writeWaiting(file);
+  }
+
+  private cut(file: DiskFile): void {
+    file.truncate(this.persisted * this.entryBytes);
+    this.changes += 1;
+  }
+
+  private wrote(count: number): void {
+    this.persisted = count;
+    this.changes += 1;
+    const start = count - this.keptEntries;
+    if (start - this.tailStart >= this.pageEntries) this.moveTail(start, 0);
+  }
+
+  private get waiting(): Buffer {
+    return this.tail.subarray(this.inTail(this.persisted), this.inTail(this.count));
+  }
+
+  private inTail(index: number): number {
+    return (index - this.tailStart) * this.entryBytes;
+  }
+
+  private moveTail(start: number, spareEntries: number): void {
+    const tail = Buffer.alloc((this.count - start + spareEntries) * this.entryBytes);
+    this.tail.copy(tail, 0, this.inTail(start), this.inTail(this.count));
+    this.tail = tail;
+    this.tailStart = start;
+  }
+
+  /** While all entries are on file. */
+  private readTail(): void {
+    this.tailStart = Math.max(0, this.count - this.keptEntries);
+    if (this.count === 0) return;
+    this.tail = Buffer.alloc(this.inTail(this.count));
+    this.file.read(this.tail, this.tailStart * this.entryBytes);
+  }
+}

@@ -1,0 +1,363 @@
+import { assert } from '../../../base/assert.ts';
+import type { DiskFile } from '../../../env/disk.ts';
+import type { FileSink } from '../../../env/net.ts';
+import { truncateAsync, writeAsync } from '../../../env/off-thread.ts';
+import type { ReadableFile } from '../common/file-io.ts';
+import { FileSlices } from '../common/file-slices.ts';
+import { isDiskError } from '../common/log-error.ts';
+
+/** Most that one write takes: a cut, and whoever waits for less, must not wait for more than this. */
+const MAX_WRITE_BYTES = 4 * 1024 * 1024;
+const MAX_WRITE_CHUNKS = 1024;
+
+export interface WriteListener {
+  /** More of the file is in the page cache than before. */
+  written(): void;
+  /** The disk has refused a write: nothing behind the last one that was told of is there, nor will be. */
+  failed(error: Error): void;
+}
+
+/** Chunks that follow one another in the file. */
+interface Stretch {
+  readonly start: number;
+  readonly chunks: readonly Uint8Array[];
+  readonly end: number;
+}
+
+/**
+ * The file of a segment's batches, as its users see it: what was appended can be read at once. The bytes go to the file
+ * within the call, or, once there is a listener, off the main thread: one write at a time, and what comes meanwhile goes
+ * out together with the next one.
+ *
+ *   0 <= written <= start of the write under way <= start of what waits <= length
+ *
+ * A cut holds for readers at once. On the file it comes after the write under way and before all that is appended after
+ * it; a crash in between leaves bytes that recovery takes for records that were never cut, as after a cut that was not
+ * synced.
+ */
+export class RecordFile implements ReadableFile {
+  private readonly file: DiskFile;
+  /** The descriptor stays open for them. */
+  readonly slices: FileSlices;
+  private listener: WriteListener | undefined;
+  private end: number;
+  /** The page cache has everything below. */
+  private writtenBytes: number;
+  private underWay: Stretch | undefined;
+  private waiting: Uint8Array[] = [];
+  private waitingBytes = 0;
+  /** How long the file is, or is about to be: longer than its records when it was made so, or cut and not yet cut there. */
+  private fileBytes: number;
+  /** Where the file has to be cut before anything more is written. */
+  private cutAt: number | undefined;
+  private isCutting = false;
+  private isHeld = false;
+  private error: Error | undefined;
+  private closes = false;
+  private whenIdle: { readonly resolve: () => void; readonly reject: (error: Error) => void }[] = [];
+
+  constructor(file: DiskFile) {
+    this.file = file;
+    this.slices = new FileSlices(this, () => this.closeDescriptor());
+    this.end = file.size();
+    this.writtenBytes = this.end;
+    this.fileBytes = this.end;
+  }
+
+  get path(): string {
+    return this.file.path;
+  }
+
+  get length(): number {
+    return this.end;
+  }
+
+  /** Everything below is in the page cache. */
+  get written(): number {
+    return this.writtenBytes;
+  }
+
+  /** Nothing is on its way to the file. */
+  get isSettled(): boolean {
+    return !this.isBusy && !this.isHeld && this.cutAt === undefined && this.waiting.length === 0;
+  }
+
+  private get isBusy(): boolean {
+    return this.underWay !== undefined || this.isCutting;
+  }
+
+  /** From now on nobody waits for the file within a call. */
+  writeBehind(listener: WriteListener): void {
+    this.listener = listener;
+  }
+
+  /** Nothing reaches the file before `isReady` resolves; with its error this file fails, too. */
+  holdUntil(isReady: Promise<void>): void {
+    this.isHeld = true;
+    isReady.then(
+      () => {
+        this.isHeld = false;
+        this.work();
+        this.tellWaiting();
+        this.listener?.written();
+      },
+      (error: Error) => {
+        this.isHeld = false;
+        if (!this.closes) this.fail(error);
+      },
+    );
+  }
+
+  /** The chunk must not change afterwards. */
+  append(chunk: Uint8Array): void {
+    if (this.error !== undefined) throw this.error;
+    if (this.listener === undefined && this.isSettled) {
+      this.file.write([chunk], this.end);
+      this.end += chunk.length;
+      this.writtenBytes = this.end;
+      this.fileBytes = Math.max(this.fileBytes, this.end);
+      return;
+    }
+    this.waiting.push(chunk);
+    this.waitingBytes += chunk.length;
+    this.end += chunk.length;
+    this.work();
+    if (this.error !== undefined) throw this.error;
+  }
+
+  /** Drops what lies behind `length`, also zeros behind the records, for which the file may have been made larger. */
+  cut(length: number): void {
+    assert(length <= this.end, `cutting ${this.path} to more than it has`);
+    this.slices.cut(length);
+    const rest = Math.max(0, length - this.waitingStart);
+    if (rest < this.waitingBytes) {
+      this.waiting = takeBytes(this.waiting, rest);
+      this.waitingBytes = rest;
+    }
+    this.end = length;
+    this.writtenBytes = Math.min(this.writtenBytes, length);
+    if (length >= this.fileBytes) return;
+    this.fileBytes = length;
+    if (this.listener === undefined && this.isSettled) {
+      this.file.truncate(length);
+      return;
+    }
+    this.cutAt = length;
+    this.work();
+  }
+
+  /** Makes the file so long at once, with zeros behind the records. */
+  preallocate(bytes: number): void {
+    this.file.truncate(bytes);
+    this.fileBytes = bytes;
+  }
+
+  read(target: Uint8Array, position: number): number {
+    const fromFile = this.readPending(target, position);
+    const count = fromFile === 0 ? 0 : this.file.read(target.subarray(0, fromFile), position);
+    return count < fromFile ? count : Math.max(0, Math.min(target.length, this.end - position));
+  }
+
+  async readAsync(target: Uint8Array, position: number): Promise<number> {
+    const total = Math.max(0, Math.min(target.length, this.end - position));
+    // First what is in memory: it may be in the file when the rest has been read.
+    const fromFile = this.readPending(target, position);
+    const count = fromFile === 0 ? 0 : await this.file.readAsync(target.subarray(0, fromFile), position);
+    return count < fromFile ? count : total;
+  }
+
+  readCached(target: Uint8Array, position: number): boolean {
+    return position + target.length <= this.writtenBytes && this.file.readCached?.(target, position) === true;
+  }
+
+  /** As {@link FileSink.sendFile}. */
+  sendTo(sink: FileSink, position: number, length: number): Promise<number> | undefined {
+    // A follower may know records to be committed that are on their way to its file: those are read.
+    const written = Math.min(length, this.writtenBytes - position);
+    return written > 0 ? sink.sendFile?.(this.file, position, written) : Promise.resolve(0);
+  }
+
+  /** Fills in what is on its way to the file; returns how many bytes before that are in the file. */
+  private readPending(target: Uint8Array, position: number): number {
+    const wanted = Math.max(0, Math.min(target.length, this.end - position));
+    const fromFile = Math.max(0, Math.min(wanted, this.writtenBytes - position));
+    if (fromFile === wanted) return fromFile;
+    const { underWay } = this;
+    const start = this.waitingStart;
+    if (underWay !== undefined)
+      copyFrom(underWay.chunks, underWay.start, target.subarray(0, wanted), position);
+    copyFrom(this.waiting, start, target.subarray(0, wanted), position);
+    return fromFile;
+  }
+
+  /** Makes durable what was appended before the call, when it is in the file. */
+  async sync(): Promise<void> {
+    await this.settled();
+    await this.file.sync();
+  }
+
+  /** As {@link RecordFile.sync}, waiting for it: for files without a listener. */
+  syncNow(): void {
+    assert(this.isSettled, `${this.path} is written to`);
+    this.file.syncNow();
+  }
+
+  /** Resolves when what was appended or cut before the call is done, or given up by {@link RecordFile.close}. */
+  async settled(): Promise<void> {
+    const upTo = this.end;
+    const isDone = (): boolean =>
+      this.writtenBytes >= upTo && !this.isHeld && this.cutAt === undefined && !this.isCutting;
+    while (!this.isSettled && !isDone()) {
+      await new Promise<void>((resolve, reject) => this.whenIdle.push({ resolve, reject }));
+    }
+    if (this.error !== undefined) throw this.error;
+  }
+
+  /** Lets the descriptor go when the write under way has ended; what waits is not written. */
+  close(): void {
+    this.closes = true;
+    this.isHeld = false;
+    this.dropWaiting();
+    if (this.isBusy) return;
+    this.slices.closeFile();
+    this.tellWaiting();
+  }
+
+  /** Runs during cleanup, also after the disk has failed. A file without a listener has no unsynced records to lose. */
+  private closeDescriptor(): void {
+    try {
+      this.file.close();
+    } catch (error) {
+      if (!isDiskError(error)) throw error;
+      this.listener?.failed(error);
+    }
+  }
+
+  private dropWaiting(): void {
+    this.slices.cut(this.writtenBytes);
+    this.waiting = [];
+    this.waitingBytes = 0;
+    this.cutAt = undefined;
+  }
+
+  /** Where in the file the first chunk that waits will be. */
+  private get waitingStart(): number {
+    return this.end - this.waitingBytes;
+  }
+
+  private work(): void {
+    if (this.isBusy || this.isHeld || this.closes || this.error !== undefined) return;
+    const { cutAt } = this;
+    if (cutAt !== undefined) {
+      this.cutAt = undefined;
+      this.isCutting = true;
+      this.follow(
+        () => truncateAsync(this.file, cutAt),
+        () => {
+          this.isCutting = false;
+        },
+      );
+    } else if (this.waiting.length > 0) {
+      const next = this.takeWaiting();
+      this.underWay = next;
+      this.fileBytes = Math.max(this.fileBytes, next.end);
+      this.follow(
+        () => writeAsync(this.file, next.chunks, next.start),
+        () => {
+          this.underWay = undefined;
+          // Of what has been cut meanwhile nothing counts.
+          this.writtenBytes = Math.min(next.end, this.cutAt ?? next.end);
+        },
+      );
+    }
+  }
+
+  private takeWaiting(): Stretch {
+    const start = this.waitingStart;
+    let end = start;
+    let count = 0;
+    for (const { length } of this.waiting) {
+      if (count > 0 && (end - start + length > MAX_WRITE_BYTES || count === MAX_WRITE_CHUNKS)) break;
+      end += length;
+      count += 1;
+    }
+    this.waitingBytes -= end - start;
+    return { start, chunks: this.waiting.splice(0, count), end };
+  }
+
+  private follow(begin: () => Promise<void> | undefined, done: () => void): void {
+    let work: Promise<void> | undefined;
+    try {
+      work = begin();
+    } catch (error) {
+      if (!(error instanceof Error)) throw error;
+      this.fail(error);
+      return;
+    }
+    if (work === undefined) {
+      done();
+      this.work();
+      return;
+    }
+    work.then(
+      () => {
+        done();
+        this.progressed();
+      },
+      (error: Error) => this.fail(error),
+    );
+  }
+
+  private tellWaiting(): void {
+    const heard = this.whenIdle;
+    this.whenIdle = [];
+    for (const { resolve } of heard) resolve();
+  }
+
+  private progressed(): void {
+    this.tellWaiting();
+    if (this.closes) {
+      this.slices.closeFile();
+      return;
+    }
+    this.work();
+    this.listener?.written();
+  }
+
+  private fail(error: Error): void {
+    this.error = error;
+    this.underWay = undefined;
+    this.isCutting = false;
+    this.dropWaiting();
+    this.end = this.writtenBytes;
+    const heard = this.whenIdle;
+    this.whenIdle = [];
+    for (const { reject } of heard) reject(error);
+    if (this.closes) this.slices.closeFile();
+    // Also of a file that nobody needs any more: the disk is the same.
+    this.listener?.failed(error);
+  }
+}
+
+/** The first `bytes` of some chunks. */
+function takeBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
+  const taken: Uint8Array[] = [];
+  let rest = bytes;
+  for (const chunk of chunks) {
+    if (rest <= 0) break;
+    taken.push(chunk.length <= rest ? chunk : chunk.subarray(0, rest));
+    rest -= chunk.length;
+  }
+  return taken;
+}
+
+/** Copies what chunks, which begin at `start`, have of the stretch that `target` shows from `position` on. */
+function copyFrom(chunks: readonly Uint8Array[], start: number, target: Uint8Array, position: number): void {
+  let at = start;
+  for (const chunk of chunks) {
+    const from = Math.max(0, position - at);
+    const to = Math.min(chunk.length, position + target.length - at);
+    if (from < to) target.set(chunk.subarray(from, to), at + from - position);
+    at += chunk.length;
+  }
+}

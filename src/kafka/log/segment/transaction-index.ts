@@ -1,0 +1,133 @@
+import { assert } from '../../../base/assert.ts';
+import { readOffset, writeInt64 } from '../../../base/int64.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import type { Disk } from '../../../env/disk.ts';
+import { type InBackground, IndexFile } from './index-file.ts';
+
+const ENTRY_BYTES = 34;
+/** Every fetch of committed records asks within its turn: so much of the end, some 7,700 entries, needs no disk. */
+const KEPT_BYTES = 256 * 1024;
+const CURRENT_VERSION = 0;
+
+/** A transaction that was aborted in this partition, with the last stable offset when its marker came. */
+export interface AbortedTransactionEntry {
+  readonly producerId: bigint;
+  readonly firstOffset: number;
+  /** Of the abort marker. */
+  readonly lastOffset: number;
+  readonly lastStableOffset: number;
+}
+
+/**
+ * The aborted transactions whose markers lie in a segment (`.txnindex`): int16 version 0, int64 producer id, first
+ * offset, last offset, last stable offset. The file exists only once there is an entry.
+ */
+export class TransactionIndex {
+  private readonly disk: Disk;
+  private path: string;
+  private readonly baseOffset: number;
+  private index: IndexFile | undefined;
+  /** For the file, once there is one. */
+  inBackground: InBackground | undefined;
+
+  constructor(disk: Disk, path: string, baseOffset: number) {
+    this.disk = disk;
+    this.path = path;
+    this.baseOffset = baseOffset;
+    if (disk.stat(path) !== undefined) this.index = new IndexFile(disk, path, ENTRY_BYTES, KEPT_BYTES);
+  }
+
+  /** Undefined while there is no file. */
+  get file(): IndexFile | undefined {
+    return this.index;
+  }
+
+  /** Creates the file if there is none, which takes a file descriptor. */
+  create(): IndexFile {
+    this.index ??= new IndexFile(this.disk, this.path, ENTRY_BYTES, KEPT_BYTES);
+    return this.index;
+  }
+
+  append(entry: AbortedTransactionEntry): void {
+    const index = this.create();
+    index.inBackground = this.inBackground;
+    const count = index.entries;
+    assert(
+      count === 0 || this.entry(index, count - 1).lastOffset < entry.lastOffset,
+      `aborted transactions out of order in ${this.path}`,
+    );
+    const { buffer, at } = index.append();
+    buffer.writeInt16BE(CURRENT_VERSION, at);
+    buffer.writeBigInt64BE(entry.producerId, at + 2);
+    writeInt64(buffer, at + 10, entry.firstOffset);
+    writeInt64(buffer, at + 18, entry.lastOffset);
+    writeInt64(buffer, at + 26, entry.lastStableOffset);
+  }
+
+  /**
+   * Adds to `into` the aborted transactions that touch a fetch of [fetchOffset, upperBound). Returns true when no
+   * later segment can hold more of them.
+   */
+  collect(fetchOffset: number, upperBound: number, into: AbortedTransactionEntry[]): boolean {
+    for (const entry of this.all(this.countBefore(fetchOffset))) {
+      if (entry.firstOffset < upperBound) into.push(entry);
+      if (entry.lastStableOffset >= upperBound) return true;
+    }
+    return false;
+  }
+
+  *all(from = 0): Generator<AbortedTransactionEntry, void> {
+    if (this.index === undefined) return;
+    for (let slot = from; slot < this.index.entries; slot++) yield this.entry(this.index, slot);
+  }
+
+  /** Drops the transactions whose markers are at `offset` or later. */
+  truncateTo(offset: number): void {
+    this.index?.truncate(this.countBefore(offset));
+  }
+
+  private countBefore(offset: number): number {
+    const { index } = this;
+    return index === undefined
+      ? 0
+      : index.floor(offset - 1, (slot) => this.entry(index, slot).lastOffset) + 1;
+  }
+
+  reset(): void {
+    this.index?.truncate(0);
+  }
+
+  /** What is wrong with the entries; undefined when nothing is. */
+  damage(nextBaseOffset = Number.POSITIVE_INFINITY): string | undefined {
+    if (this.index?.hasPartialEntry === true) return 'its length is no multiple of its entries';
+    try {
+      for (const entry of this.all()) {
+        if (entry.lastOffset < this.baseOffset) return 'a transaction ends before its base';
+        if (entry.lastOffset >= nextBaseOffset) return 'a transaction ends beyond its segment';
+      }
+    } catch (error) {
+      if (error instanceof MalformedError) return error.message;
+      throw error;
+    }
+    return undefined;
+  }
+
+  moved(path: string): void {
+    this.path = path;
+    this.index?.moved(path);
+  }
+
+  private entry(index: IndexFile, slot: number): AbortedTransactionEntry {
+    const { buffer, at } = index.locate(slot);
+    const version = buffer.readInt16BE(at);
+    if (version > CURRENT_VERSION) {
+      throw new MalformedError(`an entry has version ${version}; ${CURRENT_VERSION} is the latest known`);
+    }
+    return {
+      producerId: buffer.readBigInt64BE(at + 2),
+      firstOffset: readOffset(buffer, at + 10),
+      lastOffset: readOffset(buffer, at + 18),
+      lastStableOffset: readOffset(buffer, at + 26),
+    };
+  }
+}

@@ -1,0 +1,216 @@
+import { getOrPut } from '../../base/get-or-put.ts';
+import { RefusalLog } from '../../base/refusal-log.ts';
+import { quantilesOf, type Summary } from '../../base/summary.ts';
+import type { Clock } from '../../env/clock.ts';
+import type { Env } from '../../env/env.ts';
+import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
+import type { Message } from '../../wire/kafka/schema/index.ts';
+import type { ConnectionInfo } from '../api/common/handler.ts';
+import { type ErrorCounter, type ErrorCounts, errorCounterOf } from './error-counts.ts';
+import { CLIENT_ID_LENGTH } from './request-log.ts';
+import { isFromFollower } from './request-throttle.ts';
+
+/** One request on its way, with times on the monotonic clock. A connection uses the same ones again and again. */
+export class RequestTrace {
+  /** Undefined for what the dispatcher has not seen. */
+  api: Api | undefined;
+  version = 0;
+  clientId: string | null = null;
+  bytes = 0;
+  isFromFollower = false;
+  /** For how long its client wants it to wait. */
+  wantedWaitMs = 0;
+  throttleMs = 0;
+  /** It has been read, and its connection is free for it. */
+  arrivedMs = 0;
+  beganMs = 0;
+  /** The handler has returned, perhaps with a promise. */
+  handledMs = 0;
+  readyMs = 0;
+  leavingMs = 0;
+
+  begin(api: Api, version: number, clientId: string | null, request: unknown): void {
+    this.api = api;
+    this.version = version;
+    this.clientId = clientId;
+    this.throttleMs = 0;
+    this.isFromFollower = api.key === ApiKey.Fetch && isFromFollower(request);
+    if (api.key === ApiKey.Fetch || api.key === ApiKey.ShareFetch) {
+      this.wantedWaitMs = Math.max(0, (request as { maxWaitMs: number }).maxWaitMs);
+    } else {
+      const waitsForMembers = api.key === ApiKey.JoinGroup || api.key === ApiKey.SyncGroup;
+      this.wantedWaitMs = waitsForMembers ? Number.POSITIVE_INFINITY : 0;
+    }
+  }
+}
+
+const COLUMN = {
+  total: 0,
+  requestQueue: 1,
+  local: 2,
+  remote: 3,
+  responseQueue: 4,
+  responseSend: 5,
+  throttle: 6,
+  bytes: 7,
+} as const;
+const WIDTH = 8;
+const ROWS = 1024;
+/** Beyond this the rows would tell of a fraction of a second, and writing them would show in the throughput. */
+const BUSY_PER_SECOND = 2000;
+/** Prime, so that it does not keep step with a client that sends a few requests at a time. */
+const BUSY_STRIDE = 17;
+/** More than any API has. */
+const VERSIONS = 32;
+
+/** All requests of one name. */
+export class RequestKind {
+  readonly name: string;
+  readonly byVersion = new Float64Array(VERSIONS);
+  readonly errors: ErrorCounts = { none: 0, others: new Map() };
+  readonly errorCounters: ErrorCounter[] = [];
+  /** Requests until the next one whose times are written down. */
+  private untilRow = 1;
+  private stride = 1;
+  private secondBeganMs = 0;
+  private countOfSecond = 0;
+  private rows = 0;
+  /** A row for each of the latest requests, which is cheaper to write than a summary for each column. */
+  private latest: Float64Array | undefined;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  add(trace: RequestTrace, clock: Clock): void {
+    this.byVersion[trace.version] = (this.byVersion[trace.version] ?? 0) + 1;
+    if (--this.untilRow === 0) this.sample(trace, clock.monotonicMs());
+  }
+
+  private sample(trace: RequestTrace, nowMs: number): void {
+    this.writeRow(trace, nowMs);
+    this.countOfSecond += this.stride;
+    const passedMs = nowMs - this.secondBeganMs;
+    if (passedMs >= 1000) {
+      this.stride = (this.countOfSecond * 1000) / passedMs > BUSY_PER_SECOND ? BUSY_STRIDE : 1;
+      this.secondBeganMs = nowMs;
+      this.countOfSecond = 0;
+    }
+    this.untilRow = this.stride;
+  }
+
+  private writeRow(trace: RequestTrace, sentMs: number): void {
+    this.latest ??= new Float64Array(ROWS * WIDTH);
+    const { latest } = this;
+    const row = (this.rows++ % ROWS) * WIDTH;
+    latest[row + COLUMN.total] = sentMs - trace.arrivedMs;
+    latest[row + COLUMN.requestQueue] = trace.beganMs - trace.arrivedMs;
+    latest[row + COLUMN.local] = trace.handledMs - trace.beganMs;
+    latest[row + COLUMN.remote] = trace.readyMs - trace.handledMs;
+    latest[row + COLUMN.responseQueue] = trace.leavingMs - trace.readyMs;
+    latest[row + COLUMN.responseSend] = sentMs - trace.leavingMs;
+    latest[row + COLUMN.throttle] = trace.throttleMs;
+    latest[row + COLUMN.bytes] = trace.bytes;
+  }
+
+  column(name: keyof typeof COLUMN): Pick<Summary, 'count' | 'quantiles'> {
+    const { byVersion, rows, latest } = this;
+    return {
+      count: byVersion.reduce((sum, count) => sum + count),
+      quantiles(fractions) {
+        const values = new Float64Array(Math.min(rows, ROWS));
+        const column = COLUMN[name];
+        for (let row = 0; row < values.length; row++) values[row] = latest?.[row * WIDTH + column] ?? 0;
+        return quantilesOf(values, fractions);
+      },
+    };
+  }
+}
+
+/** A connection that is served, as metrics see it. */
+export interface ServedConnection {
+  readonly info: ConnectionInfo;
+  readonly queued: { readonly requests: number; readonly responses: number };
+}
+
+/** Counts the requests and connections of a broker, and logs requests that are slow. */
+export class RequestCounts {
+  slowRequests = 0;
+  /** `streamkeeper.slow.request.ms` */
+  slowMs = -1;
+  readonly connections = new Set<ServedConnection>();
+  /** By listener. */
+  readonly accepted = new Map<string, { count: number }>();
+  private readonly env: Pick<Env, 'clock'>;
+  private readonly slowLog: RefusalLog;
+  /** Without an endpoint nobody would read the times. */
+  private readonly isScraped: boolean;
+  /** By API key. */
+  private readonly byKey: RequestKind[] = [new RequestKind('Produce'), new RequestKind('Fetch')];
+  private readonly consumerFetches = new RequestKind('FetchConsumer');
+  private readonly followerFetches = new RequestKind('FetchFollower');
+
+  constructor(env: Pick<Env, 'clock' | 'log'>, isScraped: boolean) {
+    this.env = env;
+    this.slowLog = new RefusalLog(env);
+    this.isScraped = isScraped;
+  }
+
+  get kinds(): RequestKind[] {
+    return [...Object.values(this.byKey), this.consumerFetches, this.followerFetches];
+  }
+
+  connected(connection: ServedConnection): void {
+    this.connections.add(connection);
+    getOrPut(this.accepted, connection.info.listenerName, () => ({ count: 0 })).count += 1;
+  }
+
+  /** An answer has been encoded. */
+  answered(api: Api, response: Message, version: number, draft: unknown): void {
+    if (!this.isScraped) return;
+    const kind = this.kindOf(api);
+    kind.errorCounters[version] ??= errorCounterOf(response, version);
+    kind.errorCounters[version](draft, kind.errors);
+  }
+
+  /** The socket has taken the answer, or there is none to send. */
+  completed(trace: RequestTrace, connection: ConnectionInfo): void {
+    const { api } = trace;
+    if (api === undefined) return;
+    trace.api = undefined;
+    const excusedMs = Math.min(trace.wantedWaitMs, trace.readyMs - trace.handledMs);
+    if (this.slowMs >= 0 && trace.readyMs - trace.arrivedMs - excusedMs >= this.slowMs) {
+      this.tellOfSlow(api, trace, connection);
+    }
+    if (!this.isScraped) return;
+    const { clock } = this.env;
+    this.kindOf(api).add(trace, clock);
+    if (api.key !== ApiKey.Fetch) return;
+    (trace.isFromFollower ? this.followerFetches : this.consumerFetches).add(trace, clock);
+  }
+
+  private kindOf(api: Api): RequestKind {
+    return this.byKey[api.key] ?? this.addKind(api);
+  }
+
+  private addKind({ key, name }: Api): RequestKind {
+    this.byKey[key] = new RequestKind(name);
+    return this.byKey[key];
+  }
+
+  private tellOfSlow(api: Api, trace: RequestTrace, connection: ConnectionInfo): void {
+    this.slowRequests += 1;
+    this.slowLog.warn('a request was slow', {
+      request: api.name,
+      apiVersion: trace.version,
+      clientId: trace.clientId?.slice(0, CLIENT_ID_LENGTH),
+      client: `${connection.clientHost}:${connection.clientPort}`,
+      principal: connection.principal,
+      requestBytes: trace.bytes,
+      queueMs: Math.round(trace.beganMs - trace.arrivedMs),
+      localMs: Math.round(trace.handledMs - trace.beganMs),
+      remoteMs: Math.round(trace.readyMs - trace.handledMs),
+      'streamkeeper.slow.request.ms': this.slowMs,
+    });
+  }
+}

@@ -1,0 +1,167 @@
+import { ByteReader } from '../../base/byte-reader.ts';
+import { MalformedError } from '../../base/malformed-error.ts';
+import type { Env } from '../../env/env.ts';
+import { withLogger } from '../../env/log.ts';
+import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
+import { beginFrame, endFrame } from '../../wire/kafka/frame.ts';
+import { type RequestHeader, ResponseHeader, readRequestHeader } from '../../wire/kafka/headers.ts';
+import { unsupportedApiVersions } from '../api/18-api-versions.ts';
+import {
+  type Answer,
+  type ConnectionInfo,
+  closeConnection,
+  type Handler,
+  type HandlerResult,
+  noResponse,
+  type RequestContext,
+} from '../api/common/handler.ts';
+import type { HandlerTable } from '../api/table.ts';
+import type { Authorizer } from '../authorizer/access.ts';
+import type { ReadRoom } from '../log/common/read-memory-budget.ts';
+import type { RequestCounts, RequestTrace } from './request-counts.ts';
+import { logRequest } from './request-log.ts';
+import type { RequestThrottle } from './request-throttle.ts';
+import type { AnswerPart } from './response-sender.ts';
+
+/**
+ * Stands between the connections and the handlers: may answer a request itself, delay it or change its answer.
+ * The place for injected faults. `next` may be given another request or context to go on with.
+ */
+export type RequestInterceptor = (
+  request: unknown,
+  context: RequestContext,
+  next: (request?: unknown, context?: RequestContext) => Answer<unknown>,
+) => Answer<unknown>;
+
+/** The frame to send back, or what else happens to the connection. */
+export type DispatchResult = readonly AnswerPart[] | typeof noResponse | typeof closeConnection;
+
+/** Turns a request frame into the chunks of its response frame. */
+export class RequestDispatcher {
+  private readonly env: Env;
+  private readonly table: HandlerTable;
+  private readonly interceptors: readonly RequestInterceptor[];
+  private readonly throttle: RequestThrottle | undefined;
+  private readonly authorizer: Authorizer | undefined;
+  private readonly counts: RequestCounts | undefined;
+
+  constructor(
+    env: Env,
+    table: HandlerTable,
+    interceptors: readonly RequestInterceptor[] = [],
+    {
+      throttle,
+      authorizer,
+      counts,
+    }: { throttle?: RequestThrottle; authorizer?: Authorizer | undefined; counts?: RequestCounts } = {},
+  ) {
+    this.env = withLogger(env, 'kafka.request.logger');
+    this.table = table;
+    this.interceptors = interceptors;
+    this.throttle = throttle;
+    this.authorizer = authorizer;
+    this.counts = counts;
+  }
+
+  /**
+   * Throws {@link MalformedError} for bytes that are no request, for unknown APIs and for versions that are not
+   * served, upon which Apache too closes the connection (`SocketServer.processCompletedReceives`). Whoever gives `room` sends
+   * parts that are not in memory.
+   */
+  dispatch(
+    bytes: Buffer,
+    connection: ConnectionInfo,
+    room?: ReadRoom,
+    trace?: RequestTrace,
+  ): DispatchResult | Promise<DispatchResult> {
+    const receivedMs = this.env.clock.monotonicMs();
+    const reader = new ByteReader(bytes);
+    const { header, api } = readRequestHeader(reader);
+    const { requestApiKey: apiKey, requestApiVersion: apiVersion } = header;
+    const handler = this.table.get(apiKey);
+    if (api === undefined || handler === undefined) {
+      throw new MalformedError(`API ${api?.name ?? apiKey} version ${apiVersion} is not served here`);
+    }
+    if (apiVersion < handler.minVersion || apiVersion > handler.maxVersion) {
+      if (apiKey === ApiKey.ApiVersions)
+        return this.encode(api, handler, header, unsupportedApiVersions(), 0);
+      throw new MalformedError(`${api.name} version ${apiVersion} is not served here`);
+    }
+    const request = handler.request.at(apiVersion).read(reader);
+    const { correlationId, clientId } = header;
+    const requestBytes = bytes.length;
+    if (trace !== undefined) {
+      trace.begin(api, apiVersion, clientId, request);
+      trace.beganMs = receivedMs;
+      trace.bytes = requestBytes;
+    }
+    const { throttle } = this;
+    const meter = throttle?.meterFor(connection, clientId, receivedMs);
+    const context = {
+      apiKey,
+      apiVersion,
+      correlationId,
+      clientId,
+      connection,
+      receivedMs,
+      requestBytes,
+      room,
+      meter,
+      authorizer: this.authorizer,
+    };
+    const answer = this.run(handler, request, context);
+    if (this.env.log.isEnabled('debug')) logRequest(this.env, api.name, context, answer);
+    if (throttle !== undefined && meter !== undefined) {
+      return throttle.answer(meter, request, context, answer, (result) => {
+        if (trace !== undefined) trace.throttleMs = meter.throttleTimeMs;
+        return this.finish(api, handler, header, result);
+      });
+    }
+    if (answer instanceof Promise) return answer.then((result) => this.finish(api, handler, header, result));
+    return this.finish(api, handler, header, answer);
+  }
+
+  private run(handler: Handler, request: unknown, context: RequestContext, depth = 0): Answer<unknown> {
+    const interceptor = this.interceptors[depth];
+    if (interceptor === undefined) return handler.handle(request, context);
+    return this.intercept(interceptor, handler, request, context, depth);
+  }
+
+  /** Apart from `run`, which would pay for the closure at every request. */
+  private intercept(
+    interceptor: RequestInterceptor,
+    handler: Handler,
+    request: unknown,
+    context: RequestContext,
+    depth: number,
+  ): Answer<unknown> {
+    return interceptor(request, context, (nextRequest = request, nextContext = context) =>
+      this.run(handler, nextRequest, nextContext, depth + 1),
+    );
+  }
+
+  private finish(
+    api: Api,
+    handler: Handler,
+    header: RequestHeader,
+    result: HandlerResult<unknown>,
+  ): DispatchResult {
+    if (result === noResponse || result === closeConnection) return result;
+    return this.encode(api, handler, header, result, header.requestApiVersion);
+  }
+
+  private encode(
+    api: Api,
+    handler: Handler,
+    header: RequestHeader,
+    draft: unknown,
+    version: number,
+  ): readonly AnswerPart[] {
+    const writer = beginFrame();
+    const { correlationId } = header;
+    ResponseHeader.at(api.responseHeaderVersion(version)).write(writer, { correlationId });
+    handler.response.at(version).write(writer, draft);
+    this.counts?.answered(api, handler.response, version, draft);
+    return endFrame(writer);
+  }
+}

@@ -1,0 +1,34 @@
+import type { Env } from '../../env/env.ts';
+import type { Answer, RequestContext } from '../api/common/handler.ts';
+
+/** A client chooses its id, of up to 32 KiB. */
+export const CLIENT_ID_LENGTH = 256;
+
+/** A line for a request when it has its answer. Bodies stay out, unlike in Apache's: they hold records and passwords. */
+export function logRequest(
+  { log, clock }: Pick<Env, 'log' | 'clock'>,
+  request: string,
+  context: RequestContext,
+  answer: Answer<unknown>,
+): void {
+  const { apiVersion, correlationId, clientId, connection, receivedMs, requestBytes } = context;
+  const write = (text: string) =>
+    log.debug(text, {
+      request,
+      apiVersion,
+      correlationId,
+      clientId: clientId?.slice(0, CLIENT_ID_LENGTH),
+      client: `${connection.clientHost}:${connection.clientPort}`,
+      listener: connection.listenerName,
+      principal: connection.principal,
+      requestBytes,
+      tookMs: Math.round((clock.monotonicMs() - receivedMs) * 1000) / 1000,
+    });
+  if (!(answer instanceof Promise)) write('completed a request');
+  // Why it failed is told by the connection, which waits for the same promise.
+  else
+    answer.then(
+      () => write('completed a request'),
+      () => write('a request has failed'),
+    );
+}

@@ -1,0 +1,29 @@
+import type { Clock } from '../../../env/clock.ts';
+import type { Log } from '../../../env/log.ts';
+import type { Timers } from '../../../env/timers.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import type { PartitionImage } from '../../metadata/cluster-image.ts';
+import type { IsrChanges } from './isr-changes.ts';
+import type { ReplicaCounts } from './replica-counts.ts';
+import type { ReplicationGuards } from './safety-checks.ts';
+
+/** What the partitions of a broker have in common. */
+export interface PartitionContext {
+  readonly brokerId: number;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly guards: ReplicationGuards;
+  readonly isrChanges: IsrChanges;
+  readonly counts: ReplicaCounts;
+  /** `replica.lag.time.max.ms` */
+  readonly replicaLagTimeMaxMs: number;
+  /** Epoch of this broker's registration. */
+  brokerEpoch(): number;
+  /** Epoch of a broker's registration, -1 when only its being there is known; undefined when it is gone. */
+  liveBrokerEpoch(brokerId: number): number | undefined;
+  /** The partition in the metadata cache. */
+  metadataOf(topicPartition: TopicPartition): PartitionImage | undefined;
+  /** `min.insync.replicas` of a topic. */
+  minInsyncReplicas(topic: string): number;
+}

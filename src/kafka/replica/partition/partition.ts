@@ -1,0 +1,429 @@
+import { assert } from '../../../base/assert.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import { LogError } from '../../log/common/log-error.ts';
+import type {
+  AppendInfo,
+  AppendOrigin,
+  LogOffsetMetadata,
+  ReadIsolation,
+} from '../../log/common/log-types.ts';
+import { offsetOnly } from '../../log/common/log-types.ts';
+import type { Verified } from '../../log/producer/verifications.ts';
+import type { UnifiedLog } from '../../log/unified-log.ts';
+import type { LeaderAndIsrPartition } from '../../metadata/controller-commands.ts';
+import { noLeader, zeroUuid } from '../../metadata/model.ts';
+import { Flushes } from './flushes.ts';
+import { appendReplicated } from './follower-append.ts';
+import type { FollowerFetch } from './follower-state.ts';
+import { Leadership } from './leadership.ts';
+import type { PartitionContext } from './partition-context.ts';
+import type { TopicTraffic } from './replica-counts.ts';
+import { storedEnd } from './stored-end.ts';
+
+/** Told of what happens to partitions, in the turn in which it does. */
+export interface PartitionListener {
+  /** The high watermark has moved, here as the leader or as a follower. */
+  highWatermarkMoved(partition: Partition): void;
+  /** More of the log is stored here, and counts. */
+  stored(partition: Partition): void;
+  /** Every live replica has raised its log start. */
+  lowWatermarkMoved(partition: Partition): void;
+  /** As {@link UnifiedLog.prepareTruncation}, for what is cut with the log. */
+  prepareTruncation(partition: Partition, offset: number, isWanted: () => boolean): Promise<void> | undefined;
+  /** The log has been cut: resolves when recovery does not trust any more what was durable of it before. */
+  truncated(partition: Partition, log: UnifiedLog): Promise<void>;
+}
+
+/** A request that this partition refuses; the error goes to the client. */
+export interface Refused {
+  readonly error: ErrorCode;
+}
+
+export function isRefused(value: object): value is Refused {
+  return 'error' in value && typeof value.error === 'number';
+}
+
+const NO_EPOCH = -1;
+
+/**
+ * One replica on this broker.
+ *
+ * Roles: none -> leader | follower (by the controller); leader <-> follower at a higher leader epoch; any -> offline
+ * when its log directory fails.
+ */
+export class Partition {
+  readonly topicPartition: TopicPartition;
+  /** `zeroUuid` while nobody has told it. */
+  topicId: string;
+  /** Shared with the other replicas of its topic. */
+  traffic: TopicTraffic;
+  private readonly context: PartitionContext;
+  private readonly listener: PartitionListener;
+  private log: UnifiedLog | undefined;
+  private role: 'leader' | 'follower' | 'offline' = 'follower';
+  private state: LeaderAndIsrPartition | undefined;
+  /** While it leads. */
+  private leading: Leadership | undefined;
+  private resting = false;
+  private readonly flushes: Flushes;
+  /** Of a follower: what lies below counts as flushed. */
+  private trustedEnd = 0;
+  private cutIsKnown: Promise<void> | undefined;
+
+  constructor(
+    context: PartitionContext,
+    listener: PartitionListener,
+    topicPartition: TopicPartition,
+    topicId: string,
+  ) {
+    this.context = context;
+    this.listener = listener;
+    this.topicPartition = topicPartition;
+    this.topicId = topicId;
+    this.traffic = context.counts.trafficOf(topicPartition.topic);
+    this.flushes = new Flushes(context.timers, {
+      currentLog: () => this.log,
+      onDone: () => this.hasStored(),
+    });
+  }
+
+  get leaderEpoch(): number {
+    return this.state?.leaderEpoch ?? NO_EPOCH;
+  }
+
+  get leaderId(): number {
+    return this.state?.leader ?? noLeader;
+  }
+
+  get isLeader(): boolean {
+    return this.role === 'leader';
+  }
+
+  /** The controller has stopped this replica, and may set it going again in the same leader epoch. */
+  get isResting(): boolean {
+    return this.resting;
+  }
+
+  get isOffline(): boolean {
+    return this.role === 'offline';
+  }
+
+  /** As the leader knows it; what the controller told last, for a follower. */
+  get isr(): readonly number[] {
+    return this.leading === undefined ? (this.state?.isr ?? []) : [...this.leading.isr];
+  }
+
+  /** False for another topic of the same name. */
+  isOfTopic(topicId: string): boolean {
+    return topicId === zeroUuid || this.topicId === zeroUuid || this.topicId === topicId;
+  }
+
+  /** The log, once there is one and its directory is online. */
+  get localLog(): UnifiedLog | undefined {
+    return this.log;
+  }
+
+  /** What the leader knows of its followers; undefined for a follower. */
+  get leadership(): Leadership | undefined {
+    return this.leading;
+  }
+
+  /** Takes the lead of an epoch that is later than any before. */
+  makeLeader(state: LeaderAndIsrPartition, log: UnifiedLog): void {
+    this.use(log);
+    this.role = 'leader';
+    this.resting = false;
+    this.state = state;
+    if (this.leading === undefined) {
+      const { context, topicPartition } = this;
+      const topicId = () => this.topicId;
+      const onChange = () => this.advanceHighWatermark();
+      this.leading = new Leadership({ context, topicPartition, topicId, onChange }, log, state);
+    } else {
+      this.leading.reelected(state);
+    }
+    this.advanceHighWatermark();
+  }
+
+  /** Follows another leader, or nobody as long as there is none. */
+  makeFollower(state: LeaderAndIsrPartition, log: UnifiedLog): void {
+    this.use(log);
+    this.role = 'follower';
+    this.resting = false;
+    this.state = state;
+    this.leading = undefined;
+    if (!this.context.guards.countsWhatIsFlushed) this.trustedEnd = log.logEndOffset;
+  }
+
+  /** The controller wants this replica to rest; the log stays. */
+  stop(): void {
+    if (this.state !== undefined) this.state = { ...this.state, leader: noLeader };
+    this.resting = true;
+    this.role = 'follower';
+    this.leading = undefined;
+  }
+
+  /** A copy in another log directory has taken the place of the log. */
+  moveTo(log: UnifiedLog): void {
+    this.use(log);
+    this.leading?.moveTo(log);
+    this.hasStored();
+  }
+
+  private use(log: UnifiedLog): void {
+    // While its log was being made this was no replica yet, and its topic may have been forgotten.
+    this.traffic = this.context.counts.trafficOf(this.topicPartition.topic);
+    this.log = log;
+    log.writes.onProgress = () => {
+      if (this.log === log) this.hasStored();
+    };
+    log.cleanable.isFullyReplicated = () => this.isFullyReplicated;
+  }
+
+  /** Whether every assigned replica is in the ISR. A follower learns of ISR changes only from the metadata cache. */
+  private get isFullyReplicated(): boolean {
+    const { leading } = this;
+    if (leading !== undefined) return [...leading.followerStates.keys()].every((id) => leading.isr.has(id));
+    const known = this.context.metadataOf(this.topicPartition);
+    if (known === undefined || known.leaderEpoch < this.leaderEpoch) return false;
+    return known.replicas.every((id) => known.isr.includes(id));
+  }
+
+  private hasStored(): void {
+    this.advanceHighWatermark();
+    this.listener.stored(this);
+  }
+
+  /** Its log directory has failed. */
+  markOffline(): void {
+    this.role = 'offline';
+    this.log = undefined;
+    this.leading = undefined;
+  }
+
+  /** Compares the leader epoch that a client believes in (KIP-320); -1 is none. */
+  checkLeaderEpoch(currentLeaderEpoch: number): ErrorCode {
+    if (currentLeaderEpoch < 0 || currentLeaderEpoch === this.leaderEpoch) return ErrorCode.NONE;
+    return currentLeaderEpoch < this.leaderEpoch
+      ? ErrorCode.FENCED_LEADER_EPOCH
+      : ErrorCode.UNKNOWN_LEADER_EPOCH;
+  }
+
+  /** The log, for a request that only the leader may answer (or, for debugging clients, a follower). */
+  logFor(currentLeaderEpoch: number, leaderOnly: boolean): UnifiedLog | Refused {
+    if (this.isOffline) return { error: ErrorCode.KAFKA_STORAGE_ERROR };
+    const error = this.context.guards.fencesFetchers
+      ? this.checkLeaderEpoch(currentLeaderEpoch)
+      : ErrorCode.NONE;
+    if (error !== ErrorCode.NONE) return { error };
+    if (this.log === undefined || (leaderOnly && !this.isLeader)) {
+      return { error: ErrorCode.NOT_LEADER_OR_FOLLOWER };
+    }
+    return this.log;
+  }
+
+  // --- as the leader
+
+  /** Appends validated batches. With acks=-1 enough replicas must be in sync beforehand. Throws LogError. */
+  append(
+    records: Buffer,
+    options: { acks: number; origin: AppendOrigin; verified?: Verified | undefined },
+  ): AppendInfo | Refused {
+    const log = this.logFor(NO_EPOCH, true);
+    if (isRefused(log)) return log;
+    if (options.acks === -1 && this.leading?.isUnderMinIsr === true) {
+      return { error: ErrorCode.NOT_ENOUGH_REPLICAS };
+    }
+    // The answer waits for the followers anyway.
+    if (options.acks === -1 && (this.leading?.isr.size ?? 0) > 1) log.writes.gather();
+    const info = log.appendAsLeader(records, this.leaderEpoch, options.origin, options.verified);
+    if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
+    this.advanceHighWatermark();
+    return info;
+  }
+
+  /**
+   * Sees to it that all that is here is stored: resolves when it is, with false when the log is gone; undefined when it
+   * is already. Until then nobody may be told that this follower has it.
+   */
+  settled(): Promise<boolean> | undefined {
+    const { log } = this;
+    if (log === undefined) return undefined;
+    if (this.cutIsKnown !== undefined) return this.cutIsKnown.then(() => true);
+    const flushed = log.logEndOffset <= this.trustedEnd ? undefined : this.flushes.due(log);
+    if (flushed !== undefined || log.writes.isSettled || !this.context.guards.countsWhatIsWritten)
+      return flushed;
+    return this.written(log);
+  }
+
+  /** The log may have moved to another directory meanwhile, and that one counts then. */
+  private async written(begunIn: UnifiedLog): Promise<boolean> {
+    for (let log = begunIn; ; ) {
+      const isWritten = await isSettled(log);
+      if (this.log === undefined || this.log === log) return isWritten;
+      log = this.log;
+    }
+  }
+
+  /** Whether the leader has stored its own records up to `requiredOffset` (acks=1). */
+  checkStored(requiredOffset: number): { done: boolean; error: ErrorCode } {
+    const log = this.logFor(NO_EPOCH, true);
+    if (isRefused(log)) return { done: true, error: log.error };
+    this.flushes.due(log);
+    const { messageOffset } = storedEnd(log, this.context.guards);
+    return { done: messageOffset >= requiredOffset, error: ErrorCode.NONE };
+  }
+
+  /** Whether records up to `requiredOffset` are on all in-sync replicas, and those are enough (acks=-1). */
+  checkEnoughReplicas(requiredOffset: number): { done: boolean; error: ErrorCode } {
+    const log = this.logFor(NO_EPOCH, true);
+    if (isRefused(log)) return { done: true, error: log.error };
+    if (log.highWatermark < requiredOffset) return { done: false, error: ErrorCode.NONE };
+    const enough = this.leading?.hasEnoughToAcknowledge === true;
+    return { done: true, error: enough ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND };
+  }
+
+  /** A follower has fetched; the error that it gets for it. */
+  followerFetched(replicaId: number, fetch: FollowerFetch): ErrorCode {
+    const { leading } = this;
+    if (leading === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    const before = leading.followerStates.get(replicaId);
+    const [logEnd, logStart] = [before?.logEnd.messageOffset, before?.logStartOffset];
+    const error = leading.fetched(replicaId, fetch);
+    if (error !== ErrorCode.NONE) return error;
+    if (logEnd !== fetch.logEnd.messageOffset) this.advanceHighWatermark();
+    if (logStart !== fetch.logStartOffset) this.listener.lowWatermarkMoved(this);
+    return error;
+  }
+
+  /** Lets followers that have fallen behind leave the ISR; nothing waits any longer for those that were to join. */
+  checkIsr(): void {
+    this.leading?.maybeShrink();
+    this.advanceHighWatermark();
+  }
+
+  /** DeleteRecords; -1 means up to the high watermark. Throws LogError for an offset beyond it. */
+  deleteRecords(offset: number): { requestedOffset: number; lowWatermark: number } | Refused {
+    const log = this.logFor(NO_EPOCH, true);
+    if (isRefused(log)) return log;
+    if (!log.config.delete) return { error: ErrorCode.POLICY_VIOLATION };
+    const requestedOffset = offset === -1 ? log.highWatermark : offset;
+    if (requestedOffset < 0) return { error: ErrorCode.OFFSET_OUT_OF_RANGE };
+    log.maybeIncrementLogStartOffset(requestedOffset, 'client delete records');
+    return { requestedOffset, lowWatermark: this.lowWatermark() };
+  }
+
+  /** Below it no live replica has records. */
+  lowWatermark(): number {
+    return this.leading?.lowWatermark() ?? -1;
+  }
+
+  /**
+   * Whether a client must not be told the end of the log yet: a new leader does not know whether what was committed
+   * before its epoch is all of what it has (KIP-207).
+   */
+  get isEndUnknown(): boolean {
+    const { leading, log } = this;
+    return leading !== undefined && log !== undefined && log.highWatermark < leading.epochStartOffset;
+  }
+
+  private advanceHighWatermark(): void {
+    const { log, leading } = this;
+    if (log === undefined || leading === undefined) return;
+    const end = leading.committableEnd();
+    if (end !== undefined && log.maybeIncrementHighWatermark(end) !== undefined) {
+      this.listener.highWatermarkMoved(this);
+    }
+    // Also what was on the disk already, or came before `flush.messages` was lowered.
+    this.flushes.due(log);
+  }
+
+  // --- as a follower
+
+  /**
+   * Appends a leader's batches as they are and takes over its offsets. The high watermark never goes back: what was
+   * committed under an earlier leader is committed. Throws what {@link appendReplicated} does.
+   */
+  appendFetched(
+    records: Buffer,
+    leader: { readonly highWatermark: number; readonly logStartOffset: number },
+    leaderEpoch: number,
+  ): AppendInfo {
+    const { log } = this;
+    assert(log !== undefined && !this.isLeader, 'only a follower with a log takes records from its leader');
+    const before = log.logEndOffset;
+    const info = appendReplicated(log, records, leaderEpoch);
+    this.context.counts.replicationBytesIn += records.length;
+    if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
+    if (info.firstOffset >= 0 && info.firstOffset < before) this.hasCut(log);
+    const known = Math.min(leader.highWatermark, log.logEndOffset);
+    if (log.highWatermark < known && log.maybeIncrementHighWatermark(offsetOnly(known)) !== undefined) {
+      this.listener.highWatermarkMoved(this);
+    }
+    const logStart = Math.min(leader.logStartOffset, log.highWatermark);
+    if (logStart > log.logStartOffset) log.maybeIncrementLogStartOffset(logStart, "the leader's has risen");
+    return info;
+  }
+
+  /** Until this resolves no records may come in place of those that were cut off; undefined when they may. */
+  get recoveryKnowsCut(): Promise<void> | undefined {
+    return this.cutIsKnown;
+  }
+
+  private hasCut(log: UnifiedLog): void {
+    const isKnown = this.listener.truncated(this, log).then(() => {
+      if (this.cutIsKnown === isKnown) this.cutIsKnown = undefined;
+    });
+    this.cutIsKnown = isKnown;
+  }
+
+  /** As {@link UnifiedLog.prepareTruncation}. */
+  prepareTruncation(offset: number, isWanted: () => boolean): Promise<void> | undefined {
+    return (
+      this.log?.prepareTruncation(offset, isWanted) ?? this.listener.prepareTruncation(this, offset, isWanted)
+    );
+  }
+
+  /** Drops what the leader does not have. Throws LogError. */
+  truncateTo(offset: number): void {
+    const { log } = this;
+    if (log === undefined || this.isLeader) return;
+    if (offset < log.highWatermark) {
+      const { topic, partition } = this.topicPartition;
+      this.context.log.warn(
+        `${topic}-${partition} is cut to ${offset}, below its high watermark ${log.highWatermark}`,
+      );
+    }
+    if (log.truncateTo(offset)) this.hasCut(log);
+  }
+
+  /** Drops everything: the leader's log starts beyond the end of this one. Throws LogError. */
+  startAt(offset: number): void {
+    const { log } = this;
+    if (log === undefined || this.isLeader) return;
+    log.truncateFullyAndStartAt(offset);
+    this.hasCut(log);
+  }
+
+  // --- reading
+
+  /** Where a reader of this isolation finds the end. */
+  endOffset(isolation: ReadIsolation): LogOffsetMetadata {
+    assert(this.log !== undefined, 'a partition without log has no end offset');
+    const offsets = this.log.offsets();
+    if (isolation === 'log-end') return offsets.logEnd;
+    return isolation === 'high-watermark' ? offsets.highWatermark : offsets.lastStable;
+  }
+}
+
+/** Waits for what is on its way to the files of a log; false when it does not come there. */
+async function isSettled({ writes }: UnifiedLog): Promise<boolean> {
+  try {
+    await writes.settled();
+    return true;
+  } catch (error) {
+    if (error instanceof LogError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,145 @@
+import type { Env } from '../../../../env/env.ts';
+import type { CompressionName } from '../../../../wire/kafka/records/batch.ts';
+import { COMPRESSION_NAMES } from '../../../../wire/kafka/records/batch.ts';
+import type { BrokerConfig } from '../../../config/broker-config.ts';
+import { heartbeatKinds } from '../../../config/group-rules.ts';
+import { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
+import { assignorNames } from '../../../coordinator/group/modern/targets.ts';
+import type { GroupConfig } from '../../../coordinator/group/state/group-config.ts';
+import type { TopicPartitions } from '../../../coordinator/group/state/results.ts';
+import type { CoordinatorGuards } from '../../../coordinator/safety-checks.ts';
+import type { ShareStates } from '../../../coordinator/share/share-states.ts';
+import type { GroupConfigs } from '../../../dynamic-config/group-configs.ts';
+import type { TopicConfigs } from '../../../dynamic-config/topic-configs.ts';
+import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
+import { groupMetadataTopic } from '../../../metadata/topic-name.ts';
+import type { Partition } from '../../../replica/partition/partition.ts';
+import type { ReplicaManager } from '../../../replica/replica-manager.ts';
+import { ReplicaCoordinatorLog } from './coordinator-log.ts';
+import type { CoordinatorTopic } from './coordinator-topic.ts';
+
+const MINUTE_MS = 60_000;
+
+function groupConfig(config: BrokerConfig): GroupConfig {
+  const policy = config.groupConsumerMigrationPolicy.toLowerCase();
+  return {
+    minSessionTimeoutMs: config.groupMinSessionTimeoutMs,
+    maxSessionTimeoutMs: config.groupMaxSessionTimeoutMs,
+    maxSize: config.groupMaxSize,
+    initialRebalanceDelayMs: config.groupInitialRebalanceDelayMs,
+    offsetMetadataMaxBytes: config.offsetMetadataMaxBytes,
+    offsetsRetentionMs: config.offsetsRetentionMinutes * MINUTE_MS,
+    offsetsRetentionCheckIntervalMs: config.offsetsRetentionCheckIntervalMs,
+    offsetsTopicPartitions: config.offsetsTopicNumPartitions,
+    offsetsCommitTimeoutMs: config.offsetsCommitTimeoutMs,
+    offsetsLoadBufferBytes: config.offsetsLoadBufferSize,
+    epochKinds: heartbeatKinds.filter((kind) => config.groupCoordinatorRebalanceProtocols.includes(kind)),
+    assignors: assignorNames(config.groupConsumerAssignors),
+    consumerMaxSize: config.groupConsumerMaxSize,
+    shareMaxSize: config.groupShareMaxSize,
+    mayUpgrade: policy === 'upgrade' || policy === 'bidirectional',
+    mayDowngrade: policy === 'downgrade' || policy === 'bidirectional',
+  };
+}
+
+/** The codec that `offsets.topic.compression.codec` numbers. */
+function offsetsCodec(config: BrokerConfig): CompressionName {
+  return COMPRESSION_NAMES[config.offsetsTopicCompressionCodec] ?? 'none';
+}
+
+/** A coordinator whose state is kept by the partitions of a topic. */
+export interface TopicCoordinator {
+  elect(partition: number, leaderEpoch: number): Promise<void>;
+  resign(partition: number, leaderEpoch: number | undefined): void;
+  highWatermarkAdvanced(partition: number, highWatermark: number): void;
+}
+
+/**
+ * Ties a coordinator to the replicas of its topic: it is elected and resigns with their leadership, and hears of their high
+ * watermarks.
+ */
+export function bindCoordinator(
+  coordinator: TopicCoordinator,
+  parts: { env: Env; topic: CoordinatorTopic; replicas: ReplicaManager; metadata: MetadataCache },
+): void {
+  const { env, topic, replicas, metadata } = parts;
+  const isOurs = ({ topicPartition }: Partition) => topicPartition.topic === topic.name;
+  const resign = (partition: Partition) => {
+    if (isOurs(partition)) coordinator.resign(partition.topicPartition.partition, partition.leaderEpoch);
+  };
+  replicas.listen({
+    becameLeader(partition) {
+      if (!isOurs(partition)) return;
+      const index = partition.topicPartition.partition;
+      coordinator.elect(index, partition.leaderEpoch).catch((error: unknown) => {
+        env.log.error('what a partition keeps for its coordinator cannot be loaded', {
+          ...partition.topicPartition,
+          error,
+        });
+      });
+    },
+    becameFollower: resign,
+    resigned(partition, isGone) {
+      // A topic that is made anew begins at epoch 0 again.
+      if (isGone && isOurs(partition)) coordinator.resign(partition.topicPartition.partition, undefined);
+      else resign(partition);
+    },
+    highWatermarkAdvanced(partition) {
+      if (!isOurs(partition)) return;
+      const highWatermark = partition.localLog?.highWatermark;
+      if (highWatermark === undefined) return;
+      coordinator.highWatermarkAdvanced(partition.topicPartition.partition, highWatermark);
+    },
+  });
+  metadata.listen((image) => {
+    if (image.topic(topic.name) === undefined) {
+      topic.deleted();
+      return;
+    }
+    // Until then clients may be sent to a broker that tells them to look again.
+    topic.learn().catch((error: unknown) => {
+      env.log.error("cannot read how many partitions a coordinator's topic has", {
+        topic: topic.name,
+        error,
+      });
+    });
+  });
+}
+
+/** Makes the group coordinator, which hears of deleted topics too. */
+export function createGroupCoordinator(parts: {
+  env: Env;
+  config: BrokerConfig;
+  topicConfigs: TopicConfigs;
+  replicas: ReplicaManager;
+  metadata: MetadataCache;
+  offsetsTopic: CoordinatorTopic;
+  shareStates: ShareStates;
+  groupConfigs: GroupConfigs;
+  guards: CoordinatorGuards;
+}): GroupCoordinator {
+  const { env, config, topicConfigs, replicas, metadata, offsetsTopic } = parts;
+  const maxBytes = () => topicConfigs.logConfigOf(groupMetadataTopic).maxMessageBytes;
+  const coordinator = new GroupCoordinator({
+    env,
+    pace: replicas.pace,
+    config: groupConfig(config),
+    offsetsTopicPartitions: () => offsetsTopic.partitions,
+    partitionLog: new ReplicaCoordinatorLog(groupMetadataTopic, replicas, maxBytes),
+    compression: offsetsCodec(config),
+    image: () => metadata.image,
+    settingsOf: (groupId) => parts.groupConfigs.settingsOf(groupId),
+    shareStates: parts.shareStates,
+    guards: parts.guards,
+  });
+  bindCoordinator(coordinator, { env, topic: offsetsTopic, replicas, metadata });
+  metadata.listen((image, before) => {
+    const deleted: TopicPartitions[] = [];
+    for (const topic of before.topics()) {
+      if (!image.hasStill(topic))
+        deleted.push({ topic: topic.name, partitions: [...topic.partitions.keys()] });
+    }
+    if (deleted.length > 0) coordinator.partitionsDeleted(deleted);
+  });
+  return coordinator;
+}

@@ -1,0 +1,76 @@
+import type { Env } from '../../../env/env.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
+import { shareStatePartitions } from '../../config/share-state-topic.ts';
+import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
+import type { CoordinatorGuards } from '../../coordinator/safety-checks.ts';
+import type { GroupConfigs } from '../../dynamic-config/group-configs.ts';
+import type { TopicConfigs } from '../../dynamic-config/topic-configs.ts';
+import type { Dial } from '../../inter-broker/broker-link.ts';
+import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import {
+  groupMetadataTopic,
+  shareGroupStateTopic,
+  transactionStateTopic,
+} from '../../metadata/topic-name.ts';
+import type { ReplicaManager } from '../../replica/replica-manager.ts';
+import type { ShareGuards } from '../../share/safety-checks.ts';
+import type { ZkStores } from '../../zk/stores.ts';
+import { CoordinatorTopic } from './common/coordinator-topic.ts';
+import { createGroupCoordinator } from './common/coordinators.ts';
+import { createShares, type Shares } from './shares/shares.ts';
+import { createTransactions, type Transactions } from './transactions/transactions.ts';
+
+/** The coordinators of one broker. */
+export interface Coordination {
+  readonly groups: GroupCoordinator;
+  readonly transactions: Transactions;
+  readonly shares: Shares;
+  /** To be awaited before this broker leads any partition of the topic. */
+  loadTopic(topic: string): Promise<void>;
+  close(): void;
+}
+
+export interface CoordinationParts {
+  readonly env: Env;
+  readonly config: () => BrokerConfig;
+  readonly brokerId: number;
+  /** The way to the inter-broker listener of others. */
+  readonly dial: Dial;
+  readonly metadata: MetadataCache;
+  readonly topicConfigs: TopicConfigs;
+  readonly groupConfigs: GroupConfigs;
+  readonly replicas: ReplicaManager;
+  readonly stores: ZkStores;
+  readonly guards: CoordinatorGuards;
+  readonly shareGuards: Partial<ShareGuards> | undefined;
+}
+
+export async function createCoordination(parts: CoordinationParts): Promise<Coordination> {
+  const { config, stores } = parts;
+  const topicOf = (name: string, partitions: () => number) =>
+    new CoordinatorTopic(name, stores.topics, partitions);
+  const offsetsTopic = topicOf(groupMetadataTopic, () => config().offsetsTopicNumPartitions);
+  const stateTopic = topicOf(transactionStateTopic, () => config().transactionStateLogNumPartitions);
+  const sharesTopic = topicOf(shareGroupStateTopic, () => shareStatePartitions(config()));
+  const topics = [offsetsTopic, stateTopic, sharesTopic];
+  await Promise.all(topics.map((topic) => topic.learn()));
+  const shares = createShares({ ...parts, stateTopic: sharesTopic });
+  const groups = createGroupCoordinator({
+    ...parts,
+    config: config(),
+    offsetsTopic,
+    shareStates: shares.states,
+  });
+  const transactions = createTransactions({ ...parts, groups, stateTopic });
+  return {
+    groups,
+    transactions,
+    shares,
+    loadTopic: async (name) => topics.find((topic) => topic.name === name)?.learn(),
+    close() {
+      transactions.close();
+      groups.close();
+      shares.close();
+    },
+  };
+}

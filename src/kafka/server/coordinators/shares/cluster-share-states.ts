@@ -1,0 +1,55 @@
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type {
+  SharePartitionId,
+  ShareStateOutcome,
+  ShareStates,
+} from '../../../coordinator/share/share-states.ts';
+import { type StateAnswer, type StateKeeper, UNSET } from '../../../coordinator/share/state-requests.ts';
+
+/** The state of share partitions as the coordinator of groups asks for it. */
+export function clusterShareStates(
+  keeper: StateKeeper,
+  endsOf: (partitions: readonly SharePartitionId[]) => Promise<readonly (number | undefined)[]>,
+): ShareStates {
+  return {
+    initialize: (groupId, stateEpoch, partitions) =>
+      Promise.all(
+        partitions.map(async ({ startOffset, ...id }) =>
+          outcome(id, await keeper.ask('initialize', { groupId, ...id }, { stateEpoch, startOffset })),
+        ),
+      ),
+
+    delete: (groupId, partitions) =>
+      Promise.all(
+        partitions.map(async (id) => {
+          const answer = await keeper.ask('delete', { groupId, ...id }, {});
+          // Its state has gone with the topic.
+          const isGone = answer.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+          return outcome(id, isGone ? { errorCode: ErrorCode.NONE, errorMessage: null } : answer);
+        }),
+      ),
+
+    async summarize(groupId, partitions) {
+      const summaries = await Promise.all(
+        partitions.map(async (id) => ({ id, answer: await keeper.ask('summarize', { groupId, ...id }, {}) })),
+      );
+      // Afterwards: no end lies below what was delivered by then.
+      const ends = await endsOf(partitions);
+      return summaries.map(({ id, answer }, at) => {
+        const { leaderEpoch, deliveryCompleteCount } = answer;
+        const startOffset = answer.errorCode === ErrorCode.NONE ? answer.startOffset : UNSET;
+        const end = ends[at];
+        const isKnown = end !== undefined && startOffset !== UNSET && deliveryCompleteCount !== UNSET;
+        const lag = isKnown ? Math.max(0, end - startOffset - deliveryCompleteCount) : UNSET;
+        return { leaderEpoch, startOffset, lag, ...outcome(id, answer) };
+      });
+    },
+  };
+}
+
+function outcome(
+  { topicId, partition }: SharePartitionId,
+  { errorCode, errorMessage }: Pick<StateAnswer, 'errorCode' | 'errorMessage'>,
+): ShareStateOutcome {
+  return { topicId, partition, error: errorCode, message: errorMessage };
+}

@@ -1,0 +1,50 @@
+import type { Env } from '../../../../env/env.ts';
+import type { ShareCoordinator } from '../../../coordinator/share/share-coordinator.ts';
+import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
+import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
+import type { TopicStore } from '../../../zk/topic-store.ts';
+
+export interface DeletedTopicsParts {
+  readonly env: Env;
+  readonly metadata: MetadataCache;
+  readonly topics: Pick<TopicStore, 'currentTopics' | 'assignment'>;
+  readonly coordinator: ShareCoordinator;
+  readonly intervalMs: number;
+}
+
+/**
+ * Has the share state of deleted topics deleted: when this broker hears of a deletion, and now and then for those that no
+ * coordinator has heard of, whose state ShareCoordinatorService (4.3) keeps for ever. Returns the function that ends it.
+ */
+export function forgetDeletedTopics({
+  env,
+  metadata,
+  topics,
+  coordinator,
+  intervalMs,
+}: DeletedTopicsParts): () => void {
+  const sweep = async (): Promise<void> => {
+    const ids = new Set(
+      [...coordinator.topicIds()].filter((id) => metadata.image.topicById(id) === undefined),
+    );
+    if (ids.size === 0) return;
+    // An image may be behind, so ZooKeeper has the last word.
+    for (const name of await topics.currentTopics())
+      ids.delete((await topics.assignment(name))?.topicId ?? '');
+    coordinator.forgetTopics(ids);
+  };
+  const timer = env.timers.every(intervalMs, () => {
+    sweep().catch((error: unknown) => {
+      env.log.warn('cannot look which topics with share state are gone', { error });
+    });
+  });
+  const stopListening = metadata.listen((image, before) => {
+    if (image.topic(shareGroupStateTopic) === undefined) return;
+    const gone = [...before.topics()].filter((topic) => !image.hasStill(topic));
+    if (gone.length > 0) coordinator.forgetTopics(new Set(gone.map(({ id }) => id)));
+  });
+  return () => {
+    timer.cancel();
+    stopListening();
+  };
+}

@@ -1,0 +1,28 @@
+import type { Log } from '../../../../env/log.ts';
+import { LogError } from '../../../log/common/log-error.ts';
+import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
+import { isRefused } from '../../../replica/partition/partition.ts';
+import type { ReplicaManager } from '../../../replica/replica-manager.ts';
+
+/**
+ * Has a partition of `__share_group_state` begin at the offset, if this broker leads it still; followers do the same with their next
+ * fetch. Unlike ShareCoordinatorService (4.3) it flushes first: a power loss could take the snapshots that replace what is deleted.
+ */
+export async function pruneState(
+  { replicas, log }: { readonly replicas: Pick<ReplicaManager, 'lookup'>; readonly log: Log },
+  partition: number,
+  offset: number,
+): Promise<void> {
+  const replica = replicas.lookup({ topic: shareGroupStateTopic, partition });
+  if (isRefused(replica)) return;
+  const { leadership } = replica;
+  try {
+    await replica.localLog?.flush();
+    if (leadership === undefined || replica.leadership !== leadership) return;
+    const deleted = replica.deleteRecords(offset);
+    if (isRefused(deleted)) log.warn('redundant share state cannot be deleted', { partition, ...deleted });
+  } catch (error) {
+    if (!(error instanceof LogError)) throw error;
+    log.warn('redundant share state cannot be deleted', { partition, error });
+  }
+}

@@ -1,0 +1,133 @@
+import type { Env } from '../../../../env/env.ts';
+import type { ShareDeliveryApi } from '../../../api/common/share-request.ts';
+import type { BrokerConfig } from '../../../config/broker-config.ts';
+import { servesShareGroups } from '../../../config/share-state-topic.ts';
+import { ShareCoordinator } from '../../../coordinator/share/share-coordinator.ts';
+import type { ShareStates } from '../../../coordinator/share/share-states.ts';
+import type { GroupConfigs } from '../../../dynamic-config/group-configs.ts';
+import type { TopicConfigs } from '../../../dynamic-config/topic-configs.ts';
+import { connectTimeouts, type Dial } from '../../../inter-broker/broker-link.ts';
+import { BrokerLinks } from '../../../inter-broker/broker-links.ts';
+import { partitionEnds } from '../../../inter-broker/partition-ends.ts';
+import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
+import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
+import type { ReplicaManager } from '../../../replica/replica-manager.ts';
+import { SHARE_GUARDS, type ShareGuards } from '../../../share/safety-checks.ts';
+import { SharePartitions } from '../../../share/share-partitions.ts';
+import { ShareSessions } from '../../../share/share-sessions.ts';
+import type { ZkStores } from '../../../zk/stores.ts';
+import { ReplicaCoordinatorLog } from '../common/coordinator-log.ts';
+import type { CoordinatorTopic } from '../common/coordinator-topic.ts';
+import { bindCoordinator } from '../common/coordinators.ts';
+import { createTopicCreation } from '../common/topic-creation.ts';
+import { clusterShareStates } from './cluster-share-states.ts';
+import { forgetDeletedTopics } from './deleted-topics.ts';
+import { pruneState } from './prune-state.ts';
+import { StateRouter } from './state-router.ts';
+
+/** What a broker has for share groups, but for their members. It does nothing until it is asked. */
+export interface Shares {
+  /** Whether `group.coordinator.rebalance.protocols` has them. */
+  readonly areServed: boolean;
+  readonly coordinator: ShareCoordinator;
+  readonly states: ShareStates;
+  readonly delivery: ShareDeliveryApi;
+  close(): void;
+}
+
+export interface SharesParts {
+  readonly env: Env;
+  readonly config: () => BrokerConfig;
+  readonly brokerId: number;
+  readonly dial: Dial;
+  readonly metadata: MetadataCache;
+  readonly topicConfigs: TopicConfigs;
+  readonly groupConfigs: GroupConfigs;
+  readonly replicas: ReplicaManager;
+  readonly stores: ZkStores;
+  readonly stateTopic: CoordinatorTopic;
+  /** Rules of delivery to go without; none by default. */
+  readonly shareGuards?: Partial<ShareGuards> | undefined;
+}
+
+/** What an answer of another broker may take beyond the time that it gives a write. */
+const ANSWER_GRACE_MS = 3000;
+
+export function createShares(parts: SharesParts): Shares {
+  const { env, brokerId, metadata, replicas, stores, groupConfigs } = parts;
+  const config = parts.config();
+  const coordinator = createCoordinator(parts);
+  const requestTimeoutMs = config.shareCoordinatorWriteTimeoutMs + ANSWER_GRACE_MS;
+  const { firstMs } = connectTimeouts(config);
+  const linkOptions = {
+    brokerId,
+    metadata,
+    interBrokerListener: config.resolvedListeners.interBrokerListener,
+    dial: parts.dial,
+    connectTimeouts: { firstMs: Math.min(firstMs, requestTimeoutMs), maxMs: requestTimeoutMs },
+    requestTimeoutMs,
+  };
+  const { createInternalTopic } = createTopicCreation(parts);
+  const createTopic = () => createInternalTopic(shareGroupStateTopic);
+  const keeper = new StateRouter(env, { coordinator, createTopic, ...linkOptions });
+  const links = new BrokerLinks(linkOptions);
+  const settingsOf = (groupId: string) => groupConfigs.settingsOf(groupId);
+  const sessions: ShareSessions = new ShareSessions({
+    maxSessions: config.groupShareMaxShareSessions,
+    onJoined: (groupId, id) => partitions.joined(groupId, id),
+    onLeft: (groupId, memberId) => partitions.left(groupId, memberId),
+  });
+  const partitions = new SharePartitions({
+    env,
+    keeper,
+    guards: { ...SHARE_GUARDS, ...parts.shareGuards },
+    settingsOf,
+    metadata,
+    replicas,
+    isInUse: (groupId) => sessions.hasGroup(groupId),
+  });
+  const intervalMs = config.shareCoordinatorStateTopicPruneIntervalMs;
+  const stopForgetting = forgetDeletedTopics({
+    env,
+    metadata,
+    topics: stores.topics,
+    coordinator,
+    intervalMs,
+  });
+  return {
+    areServed: servesShareGroups(config),
+    coordinator,
+    states: clusterShareStates(keeper, (ids) =>
+      partitionEnds({ log: env.log, brokerId, metadata, replicas, links }, ids),
+    ),
+    delivery: { env, metadata, sessions, partitions, settingsOf, maxBytes: config.fetchMaxBytes },
+    close() {
+      stopForgetting();
+      partitions.close();
+      keeper.close();
+      links.close();
+      coordinator.runtime.close();
+    },
+  };
+}
+
+function createCoordinator(parts: SharesParts): ShareCoordinator {
+  const { env, metadata, topicConfigs, replicas, stateTopic } = parts;
+  const config = parts.config();
+  const maxBytes = () => topicConfigs.logConfigOf(shareGroupStateTopic).maxMessageBytes;
+  const coordinator = new ShareCoordinator({
+    env,
+    pace: replicas.pace,
+    partitionLog: new ReplicaCoordinatorLog(shareGroupStateTopic, replicas, maxBytes),
+    statePartitions: () => stateTopic.partitions,
+    loadBufferBytes: config.shareCoordinatorLoadBufferSize,
+    writeTimeoutMs: config.shareCoordinatorWriteTimeoutMs,
+    updatesPerSnapshot: config.shareCoordinatorSnapshotUpdateRecordsPerSnapshot,
+    pruneIntervalMs: config.shareCoordinatorStateTopicPruneIntervalMs,
+    hasPartition: (topicId, partition) =>
+      metadata.image.topicById(topicId)?.partitions.has(partition) === true,
+    prune: (partition, offset) => void pruneState({ replicas, log: env.log }, partition, offset),
+  });
+  bindCoordinator(coordinator.runtime, { env, topic: stateTopic, replicas, metadata });
+  return coordinator;
+}

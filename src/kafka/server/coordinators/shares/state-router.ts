@@ -1,0 +1,119 @@
+import type { Env } from '../../../../env/env.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type { ShareCoordinator } from '../../../coordinator/share/share-coordinator.ts';
+import {
+  bareAnswer,
+  isUnanswered,
+  type ShareKey,
+  type StateAnswer,
+  type StateKeeper,
+  type StateQuestion,
+  type StateQuestions,
+} from '../../../coordinator/share/state-requests.ts';
+import { BrokerLinks, type BrokerLinksOptions } from '../../../inter-broker/broker-links.ts';
+import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
+import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
+import { StateChannel } from './state-channel.ts';
+
+export interface StateRouterOptions extends BrokerLinksOptions {
+  readonly metadata: MetadataCache;
+  readonly coordinator: ShareCoordinator;
+  /** Has `__share_group_state` created, unless that is under way; does not wait. */
+  readonly createTopic: () => void;
+}
+
+const LINKS_PER_BROKER = 4;
+/** For how long a question is repeated; with its last attempt that is less than clients wait for an answer. */
+const PATIENCE_MS = 10_000;
+const FIRST_BACKOFF_MS = 20;
+const MAX_BACKOFF_MS = 500;
+
+/** Brings questions to the coordinator of their share partition, here or elsewhere, and repeats them while it moves or loads. */
+export class StateRouter implements StateKeeper {
+  private readonly env: Env;
+  private readonly options: StateRouterOptions;
+  private readonly links: readonly BrokerLinks[];
+  private readonly channels = new Map<number, StateChannel>();
+  /** Each ends a backoff. */
+  private readonly pauses = new Set<() => void>();
+  private createdMs = -Infinity;
+  private isClosed = false;
+
+  constructor(env: Env, options: StateRouterOptions) {
+    this.env = env;
+    this.options = options;
+    this.links = Array.from({ length: LINKS_PER_BROKER }, () => new BrokerLinks(options));
+  }
+
+  async ask<Q extends StateQuestion>(
+    question: Q,
+    key: ShareKey,
+    details: StateQuestions[Q],
+  ): Promise<StateAnswer> {
+    const { clock } = this.env;
+    const deadlineMs = clock.monotonicMs() + PATIENCE_MS;
+    for (let backoffMs = FIRST_BACKOFF_MS; ; backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS)) {
+      const answer = (await this.keeperOf(key)?.ask(question, key, details)) ?? noCoordinator();
+      // The coordinator may hear of a new topic later than this broker.
+      const isEarly = answer.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.exists(key);
+      if (!(isUnanswered(answer) || isEarly) || this.isClosed || clock.monotonicMs() >= deadlineMs)
+        return answer;
+      await this.pause(backoffMs);
+    }
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const links of this.links) links.close();
+    for (const end of this.pauses) end();
+  }
+
+  private exists({ topicId, partition }: ShareKey): boolean {
+    return this.options.metadata.image.topicById(topicId)?.partitions.has(partition) === true;
+  }
+
+  private keeperOf(key: ShareKey): StateKeeper | undefined {
+    if (this.isClosed) return undefined;
+    const { metadata, coordinator, brokerId } = this.options;
+    const topic = metadata.image.topic(shareGroupStateTopic);
+    if (topic === undefined) this.createTopic();
+    const leader = topic?.partitions.get(coordinator.partitionFor(key))?.leader;
+    if (leader === brokerId) return coordinator;
+    if (leader === undefined || metadata.image.broker(leader) === undefined) return undefined;
+    const channel =
+      this.channels.get(leader) ??
+      new StateChannel(
+        this.env.timers,
+        this.links.map((links) => links.to(leader)),
+      );
+    this.channels.set(leader, channel);
+    return channel;
+  }
+
+  /** Not for each of a thousand partitions that wait for it. */
+  private createTopic(): void {
+    const nowMs = this.env.clock.monotonicMs();
+    if (nowMs - this.createdMs < MAX_BACKOFF_MS) return;
+    this.createdMs = nowMs;
+    this.options.createTopic();
+  }
+
+  private pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        timer.cancel();
+        this.pauses.delete(end);
+        resolve();
+      };
+      const timer = this.env.timers.after(delayMs, end);
+      this.pauses.add(end);
+    });
+  }
+}
+
+function noCoordinator(): StateAnswer {
+  return bareAnswer(
+    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+    `${shareGroupStateTopic} has no leader: are as many brokers running as share.coordinator.state.topic.replication.factor says?`,
+  );
+}

@@ -1,0 +1,200 @@
+import { getOrPut } from '../../../../base/get-or-put.ts';
+import type { Env } from '../../../../env/env.ts';
+import { ErrorCode, errorOf } from '../../../../wire/kafka/errors.ts';
+import {
+  WriteTxnMarkersRequest,
+  WriteTxnMarkersResponse,
+} from '../../../../wire/kafka/messages/27-write-txn-markers.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
+import type { MarkedEnd } from '../../../api/27-write-txn-markers.ts';
+import { byTopic } from '../../../api/common/by-topic.ts';
+import type { TransactionMarkers } from '../../../coordinator/transaction/transaction-coordinator.ts';
+import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
+import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
+import { GatheringChannel } from './gathering-channel.ts';
+import type { EndErrors, TransactionEnds } from './transaction-ends.ts';
+
+/** Until partitions that could not be told are told again. */
+const RETRY_MS = 100;
+/** Of WriteTxnMarkers, which names the protocol. */
+const PROTOCOL_2_VERSION = 2;
+
+export interface MarkerSenderOptions {
+  readonly brokerId: number;
+  readonly metadata: MetadataCache;
+  /** For the partitions that this broker leads itself. */
+  readonly ends: Pick<TransactionEnds, 'write'>;
+  readonly links: BrokerLinks;
+  /** Of WriteTxnMarkers, as all brokers know it. */
+  readonly version: () => number;
+  /** Of a topic that this broker does not know all of: those that it has and will keep. */
+  readonly partitionsOf: (topic: string) => Promise<ReadonlySet<number>>;
+}
+
+type Ended = Parameters<TransactionMarkers['write']>[0];
+
+/** Partitions will not take the end any more: a newer coordinator or producer has written to them. */
+const FENCED: ReadonlySet<ErrorCode> = new Set([
+  ErrorCode.INVALID_PRODUCER_EPOCH,
+  ErrorCode.TRANSACTION_COORDINATOR_FENCED,
+]);
+/** These can have no transactions in them. */
+const WITHOUT_TRANSACTIONS: ReadonlySet<ErrorCode> = new Set([
+  ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
+  ErrorCode.UNSUPPORTED_VERSION,
+]);
+
+/**
+ * Has the leaders of a transaction's partitions write down its end (`TransactionMarkerChannelManager`), until all have. What is
+ * to go to one broker while a request to it is under way goes out together with the next.
+ */
+export class MarkerSender implements TransactionMarkers {
+  private readonly env: Env;
+  private readonly options: MarkerSenderOptions;
+  private readonly channels = new Map<number, GatheringChannel<bigint, Marker, MarkerAnswer>>();
+  /** One object for each time that this broker keeps a partition of `__transaction_state`. */
+  private readonly terms = new Map<number, { isOver: boolean }>();
+
+  constructor(env: Env, options: MarkerSenderOptions) {
+    this.env = env;
+    this.options = options;
+  }
+
+  forget(statePartition: number): void {
+    const term = this.terms.get(statePartition);
+    if (term !== undefined) term.isOver = true;
+    this.terms.delete(statePartition);
+  }
+
+  async write(ended: Ended): Promise<boolean> {
+    const term = this.terms.get(ended.statePartition) ?? { isOver: false };
+    this.terms.set(ended.statePartition, term);
+    let open = Array.from(ended.partitions).flatMap(([topic, partitions]) =>
+      Array.from(partitions, (partition) => ({ topic, partition })),
+    );
+    for (;;) {
+      if (term.isOver) return false;
+      if (open.length === 0) return true;
+      const errors = await this.tellAll(ended, open);
+      const fenced = open.find((each) => FENCED.has(errors.get(topicPartitionKey(each)) ?? ErrorCode.NONE));
+      if (fenced !== undefined) {
+        const { transactionalId, producerId, producerEpoch } = ended;
+        const error = errorOf(errors.get(topicPartitionKey(fenced)) ?? ErrorCode.NONE).name;
+        this.env.log.info('the end of a transaction comes too late', {
+          ...{ transactionalId, producerId, producerEpoch, ...fenced, error },
+        });
+        return false;
+      }
+      open = open.filter((each) => {
+        const error = errors.get(topicPartitionKey(each));
+        return error !== ErrorCode.NONE && (error === undefined || !WITHOUT_TRANSACTIONS.has(error));
+      });
+      if (open.length > 0)
+        await new Promise<void>((resolve) => void this.env.timers.after(RETRY_MS, resolve));
+    }
+  }
+
+  /** What became of each partition; nothing is said of those that cannot be told at the moment. */
+  private async tellAll(ended: Ended, partitions: readonly TopicPartition[]): Promise<EndErrors> {
+    const { metadata } = this.options;
+    const { image } = metadata;
+    const errors = new Map<string, ErrorCode>();
+    const byLeader = new Map<number, TopicPartition[]>();
+    const unknown: TopicPartition[] = [];
+    for (const each of partitions) {
+      const leader = image.partition(each.topic, each.partition)?.leader;
+      if (leader === undefined) unknown.push(each);
+      else if (image.broker(leader) !== undefined)
+        byLeader.set(leader, [...(byLeader.get(leader) ?? []), each]);
+    }
+    // Their records have gone with them.
+    for (const each of await this.gone(unknown)) errors.set(topicPartitionKey(each), ErrorCode.NONE);
+    const { producerId, producerEpoch, committed, coordinatorEpoch, protocol } = ended;
+    const end = { producerId, producerEpoch, committed, coordinatorEpoch, protocol };
+    const answers = await Promise.all(Array.from(byLeader, ([leader, led]) => this.tell(leader, end, led)));
+    for (const answer of answers) for (const [key, error] of answer) errors.set(key, error);
+    return errors;
+  }
+
+  private async gone(unknown: readonly TopicPartition[]): Promise<readonly TopicPartition[]> {
+    const present = new Map<string, ReadonlySet<number>>();
+    try {
+      for (const topic of new Set(unknown.map((each) => each.topic)))
+        present.set(topic, await this.options.partitionsOf(topic));
+    } catch (error) {
+      this.env.log.info('cannot look whether partitions of a transaction are still there', { error });
+      return [];
+    }
+    return unknown.filter(({ topic, partition }) => present.get(topic)?.has(partition) !== true);
+  }
+
+  private async tell(
+    leader: number,
+    end: MarkedEnd,
+    partitions: readonly TopicPartition[],
+  ): Promise<EndErrors> {
+    if (leader === this.options.brokerId) return this.options.ends.write(end, partitions);
+    const channel = getOrPut(
+      this.channels,
+      leader,
+      () =>
+        new GatheringChannel<bigint, Marker, MarkerAnswer>({
+          keyOf: ({ producerId }) => producerId,
+          ask: (markers) => this.ask(leader, markers),
+        }),
+    );
+    const { committed: transactionResult, protocol, ...producer } = end;
+    const topics = Array.from(byTopic(partitions), ([name, each]) => ({
+      name,
+      partitionIndexes: each.map(({ partition }) => partition),
+    }));
+    const transactionVersion = protocol === 2 ? 2 : 0;
+    return errorsIn(await channel.send({ transactionResult, transactionVersion, topics, ...producer }));
+  }
+
+  private async ask(leader: number, markers: Marker[]): Promise<ReadonlyMap<bigint, MarkerAnswer>> {
+    const link = this.options.links.to(leader);
+    const messages = { request: WriteTxnMarkersRequest, response: WriteTxnMarkersResponse };
+    try {
+      // A transaction of protocol 2 may be left when that has been turned off.
+      const namesProtocol =
+        markers.some(({ transactionVersion }) => transactionVersion > 0) &&
+        (await link.serves(WriteTxnMarkersRequest, PROTOCOL_2_VERSION));
+      const version = namesProtocol ? PROTOCOL_2_VERSION : this.options.version();
+      const answer = await link.request(messages, version, { markers });
+      return new Map(answer.markers.map((each) => [each.producerId, each]));
+    } catch (error) {
+      this.env.log.info('a broker could not be told of the end of transactions', {
+        broker: leader,
+        error: String(error),
+      });
+      return new Map();
+    }
+  }
+}
+
+interface Marker {
+  readonly producerId: bigint;
+  readonly producerEpoch: number;
+  readonly transactionResult: boolean;
+  readonly coordinatorEpoch: number;
+  readonly transactionVersion: number;
+  readonly topics: { name: string; partitionIndexes: number[] }[];
+}
+
+interface MarkerAnswer {
+  readonly producerId: bigint;
+  readonly topics: readonly {
+    readonly name: string;
+    readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[];
+  }[];
+}
+
+function errorsIn(answer: MarkerAnswer | undefined): EndErrors {
+  const errors = new Map<string, ErrorCode>();
+  for (const { name: topic, partitions } of answer?.topics ?? []) {
+    for (const { partitionIndex: partition, errorCode } of partitions)
+      errors.set(topicPartitionKey({ topic, partition }), errorCode as ErrorCode);
+  }
+  return errors;
+}

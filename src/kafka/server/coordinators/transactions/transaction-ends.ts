@@ -1,0 +1,96 @@
+import type { Clock } from '../../../../env/clock.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import { buildEndTransactionMarker } from '../../../../wire/kafka/records/control.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
+import type { MarkedEnd } from '../../../api/27-write-txn-markers.ts';
+import type { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
+import type { TransactionEnd } from '../../../coordinator/shard.ts';
+import { groupMetadataTopic } from '../../../metadata/topic-name.ts';
+import { isRefused } from '../../../replica/partition/partition.ts';
+import type { ReplicaManager } from '../../../replica/replica-manager.ts';
+
+export interface TransactionEndsOptions {
+  readonly clock: Clock;
+  readonly replicas: Pick<ReplicaManager, 'lookup' | 'appendMarkers'>;
+  readonly groups: Pick<GroupCoordinator, 'endTransaction'>;
+  /** `request.timeout.ms` */
+  readonly timeoutMs: () => number;
+}
+
+/** An error for each partition, by `topic-partition`. */
+export type EndErrors = ReadonlyMap<string, ErrorCode>;
+
+/** Writes the ends of transactions, as their coordinators decide them, to partitions that this broker leads. */
+export class TransactionEnds {
+  private readonly options: TransactionEndsOptions;
+
+  constructor(options: TransactionEndsOptions) {
+    this.options = options;
+  }
+
+  /** Resolves when all in-sync replicas have them. */
+  async write({ protocol, ...end }: MarkedEnd, partitions: readonly TopicPartition[]): Promise<EndErrors> {
+    const errors = new Map<string, ErrorCode>();
+    const plain: TopicPartition[] = [];
+    const ofGroups: TopicPartition[] = [];
+    for (const topicPartition of partitions) {
+      const error = this.refusal(topicPartition, protocol === 2 ? end : undefined);
+      if (error !== undefined) errors.set(topicPartitionKey(topicPartition), error);
+      else (topicPartition.topic === groupMetadataTopic ? ofGroups : plain).push(topicPartition);
+    }
+    await Promise.all([
+      this.append(end, plain, errors),
+      ...ofGroups.map(async (topicPartition) => {
+        const error = await this.options.groups.endTransaction(topicPartition.partition, end);
+        // Nobody keeps the groups there, as when they cannot be read: who reads them next finds the end in the log.
+        if (error === ErrorCode.NOT_COORDINATOR) await this.append(end, [topicPartition], errors);
+        else errors.set(topicPartitionKey(topicPartition), asLeaderError(error));
+      }),
+    ]);
+    return errors;
+  }
+
+  /** `bumping`: an end that brings an epoch of its own. */
+  private refusal(
+    topicPartition: TopicPartition,
+    bumping: TransactionEnd | undefined,
+  ): ErrorCode | undefined {
+    const partition = this.options.replicas.lookup(topicPartition);
+    const log = isRefused(partition) ? undefined : partition.localLog;
+    if (log === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (log.config.messageFormatMagic < 2) return ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT;
+    const isLate =
+      bumping !== undefined && log.verifications.isLateEnd(bumping.producerId, bumping.producerEpoch);
+    return isLate ? ErrorCode.INVALID_PRODUCER_EPOCH : undefined;
+  }
+
+  private async append(
+    { committed, coordinatorEpoch, producerId, producerEpoch }: TransactionEnd,
+    partitions: readonly TopicPartition[],
+    errors: Map<string, ErrorCode>,
+  ): Promise<void> {
+    const { clock, replicas, timeoutMs } = this.options;
+    const marker = { type: committed ? 'COMMIT' : 'ABORT', coordinatorEpoch } as const;
+    const requests = partitions.map((topicPartition) => ({
+      topicPartition,
+      // Each log writes its own offset into it.
+      records: buildEndTransactionMarker(marker, { timestampMs: clock.nowMs(), producerId, producerEpoch }),
+    }));
+    const results = await replicas.appendMarkers(timeoutMs(), requests);
+    for (const [at, { error }] of results.entries()) {
+      const topicPartition = partitions[at];
+      if (topicPartition !== undefined) errors.set(topicPartitionKey(topicPartition), error);
+    }
+  }
+}
+
+/** Coordinators of transactions know the errors of leaders, and not those of groups. */
+function asLeaderError(error: number): ErrorCode {
+  switch (error) {
+    case ErrorCode.COORDINATOR_NOT_AVAILABLE:
+    case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
+      return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    default:
+      return error as ErrorCode;
+  }
+}

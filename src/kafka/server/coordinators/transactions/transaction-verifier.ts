@@ -1,0 +1,151 @@
+import { getOrPut } from '../../../../base/get-or-put.ts';
+import type { Env } from '../../../../env/env.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import {
+  AddPartitionsToTxnRequest,
+  AddPartitionsToTxnResponse,
+} from '../../../../wire/kafka/messages/24-add-partitions-to-txn.ts';
+import type { Infer } from '../../../../wire/kafka/schema/index.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
+import { byTopic } from '../../../api/common/by-topic.ts';
+import type { TransactionCoordinator } from '../../../coordinator/transaction/transaction-coordinator.ts';
+import type { ProtocolRequest, TransactionRequest } from '../../../coordinator/transaction/verdicts.ts';
+import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
+import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
+import { transactionStateTopic } from '../../../metadata/topic-name.ts';
+import { GatheringChannel } from './gathering-channel.ts';
+
+/** The first version that is for brokers. */
+const BROKERS_VERSION = 4;
+/**
+ * Between attempts to add partitions while the coordinator ends the transaction before, or adds those of another leader. Then it is
+ * left to the producer, after about as long as `add.partitions.to.txn.retry.backoff.max.ms` of Apache's 4.3.
+ */
+const ADD_AGAIN_MS = [1, 2, 4, 8, 15, 20, 25, 25];
+
+export interface TransactionVerifierOptions {
+  readonly brokerId: number;
+  readonly metadata: MetadataCache;
+  readonly coordinator: Pick<TransactionCoordinator, 'partitionFor' | 'verify' | 'addPartitions'>;
+  readonly verifyingLinks: BrokerLinks;
+  /** Answers on these wait for the replicas of `__transaction_state`. */
+  readonly addingLinks: BrokerLinks;
+}
+
+/** Errors by `topic-partition`, for those that the transaction does not have. */
+export type VerificationErrors = ReadonlyMap<string, ErrorCode>;
+
+interface Question extends TransactionRequest {
+  readonly verifyOnly: boolean;
+  readonly topics: { name: string; partitions: number[] }[];
+}
+
+type ErrorOf = (partition: TopicPartition) => number;
+type Channel = GatheringChannel<string, Question, ErrorOf>;
+
+/**
+ * Asks the coordinator of a transaction whether that has partitions, before its first records there are taken; in protocol 2 has it
+ * add them (KIP-890).
+ */
+export class TransactionVerifier {
+  private readonly env: Env;
+  private readonly options: TransactionVerifierOptions;
+  /** By protocol and broker. */
+  private readonly channels = { 1: new Map<number, Channel>(), 2: new Map<number, Channel>() };
+
+  constructor(env: Env, options: TransactionVerifierOptions) {
+    this.env = env;
+    this.options = options;
+  }
+
+  async verify(request: ProtocolRequest, partitions: readonly TopicPartition[]): Promise<VerificationErrors> {
+    let errorOf = await this.ask(request, partitions);
+    for (const pauseMs of request.protocol === 2 ? ADD_AGAIN_MS : []) {
+      if (!partitions.some((each) => errorOf(each) === ErrorCode.CONCURRENT_TRANSACTIONS)) break;
+      await new Promise<void>((resolve) => void this.env.timers.after(pauseMs, resolve));
+      errorOf = await this.ask(request, partitions);
+    }
+    const errors = new Map<string, ErrorCode>();
+    for (const each of partitions) {
+      const error = forProducers(errorOf(each) as ErrorCode);
+      if (error !== ErrorCode.NONE) errors.set(topicPartitionKey(each), error);
+    }
+    return errors;
+  }
+
+  private async ask(request: ProtocolRequest, partitions: readonly TopicPartition[]): Promise<ErrorOf> {
+    const { brokerId, metadata, coordinator, verifyingLinks, addingLinks } = this.options;
+    const { protocol, ...transaction } = request;
+    const statePartition = coordinator.partitionFor(transaction.transactionalId);
+    const leader = metadata.image.partition(transactionStateTopic, statePartition)?.leader;
+    const topics = Array.from(byTopic(partitions), ([name, each]) => ({
+      name,
+      partitions: each.map(({ partition }) => partition),
+    }));
+    if (leader === brokerId) {
+      if (protocol === 1) return ({ topic, partition }) => coordinator.verify(request, topic, partition);
+      const added = new Map(topics.map((topic) => [topic.name, new Set(topic.partitions)]));
+      const error = await coordinator.addPartitions(request, added);
+      return () => error;
+    }
+    if (leader === undefined || metadata.image.broker(leader) === undefined)
+      return () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
+    const links = protocol === 1 ? verifyingLinks : addingLinks;
+    const channel = getOrPut(
+      this.channels[protocol],
+      leader,
+      (): Channel =>
+        new GatheringChannel({
+          keyOf: ({ transactionalId }) => transactionalId,
+          ask: (questions) => this.askBroker(links, leader, questions),
+        }),
+    );
+    const errorOf = await channel.send({ verifyOnly: protocol === 1, topics, ...transaction });
+    return errorOf ?? (() => ErrorCode.NETWORK_EXCEPTION);
+  }
+
+  private async askBroker(
+    links: BrokerLinks,
+    brokerId: number,
+    transactions: Question[],
+  ): Promise<ReadonlyMap<string, ErrorOf>> {
+    const link = links.to(brokerId);
+    const toAll = (errorOf: (question: Question) => number) =>
+      new Map(transactions.map((each) => [each.transactionalId, () => errorOf(each)]));
+    try {
+      // Apache's brokers before 3.5 do not know the question; then their word is done without.
+      if (!(await link.serves(AddPartitionsToTxnRequest, BROKERS_VERSION)))
+        return toAll(({ verifyOnly }) => (verifyOnly ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE));
+      const messages = { request: AddPartitionsToTxnRequest, response: AddPartitionsToTxnResponse };
+      const answer = await link.request(messages, BROKERS_VERSION, { transactions });
+      if (answer.errorCode !== ErrorCode.NONE) return toAll(() => answer.errorCode);
+      return new Map(answer.resultsByTransaction.map((each) => [each.transactionalId, errorsIn(each)]));
+    } catch (error) {
+      this.env.log.info('the coordinator of a transaction does not answer', {
+        broker: brokerId,
+        error: String(error),
+      });
+      return new Map();
+    }
+  }
+}
+
+function errorsIn({
+  topicResults,
+}: Infer<typeof AddPartitionsToTxnResponse>['resultsByTransaction'][number]): ErrorOf {
+  const errors = new Map<string, number>();
+  for (const { name: topic, resultsByPartition } of topicResults) {
+    for (const { partitionIndex: partition, partitionErrorCode } of resultsByPartition)
+      errors.set(topicPartitionKey({ topic, partition }), partitionErrorCode);
+  }
+  return (partition) => errors.get(topicPartitionKey(partition)) ?? ErrorCode.INVALID_TXN_STATE;
+}
+
+function forProducers(error: ErrorCode): ErrorCode {
+  // They know that of the coordinator by another name here.
+  if (error === ErrorCode.PRODUCER_FENCED) return ErrorCode.INVALID_PRODUCER_EPOCH;
+  // It is this broker that is not authorized, which the coordinator's log says; the producer would take it for itself.
+  if (error === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return ErrorCode.INVALID_TXN_STATE;
+  // The coordinator has yet to hear of another partition of the request, which is no reason to give this one up.
+  return error === ErrorCode.OPERATION_NOT_ATTEMPTED ? ErrorCode.COORDINATOR_NOT_AVAILABLE : error;
+}

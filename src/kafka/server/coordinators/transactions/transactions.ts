@@ -1,0 +1,116 @@
+import type { Env } from '../../../../env/env.ts';
+import { ProducerIdManager } from '../../../api/common/producer-id-manager.ts';
+import { TransactionGate } from '../../../api/common/transaction-gate.ts';
+import type { BrokerConfig } from '../../../config/broker-config.ts';
+import type { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
+import type { CoordinatorGuards } from '../../../coordinator/safety-checks.ts';
+import { TransactionCoordinator } from '../../../coordinator/transaction/transaction-coordinator.ts';
+import type { TopicConfigs } from '../../../dynamic-config/topic-configs.ts';
+import { connectTimeouts, type Dial } from '../../../inter-broker/broker-link.ts';
+import { BrokerLinks } from '../../../inter-broker/broker-links.ts';
+import { interBrokerVersions } from '../../../inter-broker/inter-broker-versions.ts';
+import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
+import { transactionStateTopic } from '../../../metadata/topic-name.ts';
+import type { ReplicaManager } from '../../../replica/replica-manager.ts';
+import type { ZkStores } from '../../../zk/stores.ts';
+import { ReplicaCoordinatorLog } from '../common/coordinator-log.ts';
+import type { CoordinatorTopic } from '../common/coordinator-topic.ts';
+import { bindCoordinator } from '../common/coordinators.ts';
+import { MarkerSender } from './marker-sender.ts';
+import { TransactionEnds } from './transaction-ends.ts';
+import { TransactionVerifier } from './transaction-verifier.ts';
+
+/** What a broker has for transactions. */
+export interface Transactions {
+  readonly coordinator: TransactionCoordinator;
+  readonly producerIds: ProducerIdManager;
+  readonly ends: TransactionEnds;
+  readonly gate: TransactionGate;
+  close(): void;
+}
+
+export interface TransactionsParts {
+  readonly env: Env;
+  readonly config: () => BrokerConfig;
+  readonly brokerId: number;
+  readonly dial: Dial;
+  readonly metadata: MetadataCache;
+  readonly topicConfigs: TopicConfigs;
+  readonly replicas: ReplicaManager;
+  readonly groups: GroupCoordinator;
+  readonly stores: Pick<ZkStores, 'topics' | 'producerIds'>;
+  readonly stateTopic: CoordinatorTopic;
+  readonly guards: CoordinatorGuards;
+}
+
+export function createTransactions(parts: TransactionsParts): Transactions {
+  const { env, config, brokerId, metadata, topicConfigs, replicas, groups, stores, stateTopic } = parts;
+  const now = config();
+  const timeoutMs = () => config().requestTimeoutMs;
+  const linkOptions = {
+    brokerId,
+    metadata,
+    interBrokerListener: now.resolvedListeners.interBrokerListener,
+    dial: parts.dial,
+    connectTimeouts: connectTimeouts(now),
+    requestTimeoutMs: now.requestTimeoutMs,
+  };
+  // Ends wait for replicas, and all that comes behind them on their connection: producers do not.
+  const markerLinks = new BrokerLinks(linkOptions);
+  const verifyingLinks = new BrokerLinks(linkOptions);
+  const addingLinks = new BrokerLinks(linkOptions);
+  const ends = new TransactionEnds({ clock: env.clock, replicas, groups, timeoutMs });
+  const markers = new MarkerSender(env, {
+    brokerId,
+    metadata,
+    ends,
+    links: markerLinks,
+    version: () => interBrokerVersions(config().interBrokerProtocolVersion).writeTxnMarkers,
+    async partitionsOf(topic) {
+      const found = await stores.topics.assignment(topic);
+      // A deletion may have to wait for a broker that is away.
+      const isGoing = (await stores.topics.deletions()).includes(topic);
+      return new Set(isGoing ? [] : found?.partitions.keys());
+    },
+  });
+  const producerIds = new ProducerIdManager(() => stores.producerIds.nextBlock(brokerId));
+  const maxBytes = () => topicConfigs.logConfigOf(transactionStateTopic).maxMessageBytes;
+  const coordinator = new TransactionCoordinator({
+    env,
+    pace: replicas.pace,
+    config: {
+      maxTimeoutMs: () => config().transactionMaxTimeoutMs,
+      expirationMs: now.transactionalIdExpirationMs,
+      expiryIntervalMs: now.transactionRemoveExpiredTransactionCleanupIntervalMs,
+      loadBufferBytes: now.transactionStateLogLoadBufferSize,
+      writeTimeoutMs: now.requestTimeoutMs,
+    },
+    partitionLog: new ReplicaCoordinatorLog(transactionStateTopic, replicas, maxBytes),
+    statePartitions: () => stateTopic.partitions,
+    producerIds,
+    markers,
+    guards: parts.guards,
+  });
+  bindCoordinator(coordinator, { env, topic: stateTopic, replicas, metadata });
+  const verifier = new TransactionVerifier(env, {
+    brokerId,
+    metadata,
+    coordinator,
+    verifyingLinks,
+    addingLinks,
+  });
+  return {
+    coordinator,
+    producerIds,
+    ends,
+    gate: new TransactionGate({
+      replicas,
+      verifier,
+      servesProtocol2: now.streamkeeperTransactionsV2 !== 'off',
+    }),
+    close() {
+      coordinator.close();
+      for (const links of [markerLinks, verifyingLinks, addingLinks]) links.close();
+    },
+  };
+}

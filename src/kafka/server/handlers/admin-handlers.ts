@@ -1,0 +1,82 @@
+import { saslHandshakeHandler } from '../../api/17-sasl-handshake.ts';
+import { describeAclsHandler } from '../../api/29-describe-acls.ts';
+import { createAclsHandler } from '../../api/30-create-acls.ts';
+import { deleteAclsHandler } from '../../api/31-delete-acls.ts';
+import { describeConfigsHandler } from '../../api/32-describe-configs.ts';
+import { alterConfigsHandler } from '../../api/33-alter-configs.ts';
+import { saslAuthenticateHandler } from '../../api/36-sasl-authenticate.ts';
+import { createDelegationTokenHandler } from '../../api/38-create-delegation-token.ts';
+import { renewDelegationTokenHandler } from '../../api/39-renew-delegation-token.ts';
+import { expireDelegationTokenHandler } from '../../api/40-expire-delegation-token.ts';
+import { describeDelegationTokenHandler } from '../../api/41-describe-delegation-token.ts';
+import { incrementalAlterConfigsHandler } from '../../api/44-incremental-alter-configs.ts';
+import { describeClientQuotasHandler } from '../../api/48-describe-client-quotas.ts';
+import { alterClientQuotasHandler } from '../../api/49-alter-client-quotas.ts';
+import { describeUserScramCredentialsHandler } from '../../api/50-describe-user-scram-credentials.ts';
+import { alterUserScramCredentialsHandler } from '../../api/51-alter-user-scram-credentials.ts';
+import { envelopeHandler } from '../../api/58-envelope.ts';
+import { describeProducersHandler } from '../../api/61-describe-producers.ts';
+import { listConfigResourcesHandler } from '../../api/74-list-config-resources.ts';
+import type { Handler } from '../../api/common/handler.ts';
+import { ConfigAdmin } from '../../api/configs/config-admin.ts';
+import { ConfigAlterations } from '../../api/configs/config-alterations.ts';
+import { ClientQuotaAdmin } from '../../api/quotas/client-quota-admin.ts';
+import { ScramAdmin } from '../../api/scram/scram-admin.ts';
+import { configRules } from './config-rules.ts';
+import type { HandlerParts } from './handler-dependencies.ts';
+
+/** Handlers for those who look after a cluster: configuration, quotas, credentials, ACLs, tokens, producers. */
+export function adminHandlers(parts: HandlerParts): Handler[] {
+  const { metadata, replicas, acls, tokens } = parts;
+  return [
+    ...configHandlers(parts),
+    ...userHandlers(parts),
+    describeAclsHandler(acls),
+    createAclsHandler(acls),
+    deleteAclsHandler(acls),
+    createDelegationTokenHandler(tokens),
+    renewDelegationTokenHandler(tokens),
+    expireDelegationTokenHandler(tokens),
+    describeDelegationTokenHandler(tokens),
+    describeProducersHandler({ metadata, replicas }),
+    ...refusingHandlers(),
+  ];
+}
+
+function configHandlers(parts: HandlerParts): Handler[] {
+  const { env, config, security, identity, metadata, stores, groupConfigs } = parts;
+  const rules = configRules({ random: env.random, config, security });
+  const configuredGroups = () => groupConfigs.groupIds();
+  const configAdmin = new ConfigAdmin({
+    brokerId: identity.brokerId,
+    metadata,
+    configs: stores.configs,
+    rules,
+    loggers: parts.loggers,
+    groupWritten: (groupId, overrides) => groupConfigs.set(groupId, overrides),
+    log: env.log,
+  });
+  return [
+    describeConfigsHandler({ configAdmin }),
+    alterConfigsHandler({ configAdmin }),
+    incrementalAlterConfigsHandler({ configAdmin }),
+    ...(rules.hasGroups() ? [listConfigResourcesHandler({ metadata, configuredGroups })] : []),
+  ];
+}
+
+function userHandlers({ env: { net, log }, stores: { configs }, controller }: HandlerParts): Handler[] {
+  const alterations = new ConfigAlterations();
+  const quotas = new ClientQuotaAdmin({ configs, net, alterations, log });
+  const scram = new ScramAdmin({ configs, alterations, log });
+  return [
+    describeClientQuotasHandler({ quotas }),
+    alterClientQuotasHandler({ quotas }),
+    describeUserScramCredentialsHandler({ scram }),
+    alterUserScramCredentialsHandler({ scram, isController: () => controller.isActive }),
+  ];
+}
+
+/** APIs that a broker in ZooKeeper mode advertises as Apache's does, and refuses as it does. */
+function refusingHandlers(): Handler[] {
+  return [saslHandshakeHandler(), saslAuthenticateHandler(), envelopeHandler()];
+}

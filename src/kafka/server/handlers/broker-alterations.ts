@@ -1,0 +1,70 @@
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import type { Random } from '../../../env/random.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { AlterOutcome, ConfigRules } from '../../api/configs/config-rules.ts';
+import type { ListenerSecurity } from '../../authentication/listener-security.ts';
+import {
+  alterBroker,
+  type BrokerScope,
+  replaceBrokerConfigs,
+  withAltered,
+} from '../../config/alter-configs.ts';
+import { type BrokerConfig, definitionOf } from '../../config/broker-config.ts';
+import { asStored, inClear, isDynamicPassword } from '../../config/dynamic-passwords.ts';
+
+type Settings = ReadonlyMap<string, string>;
+
+export interface BrokerAlterationParts {
+  readonly random: Random;
+  /** As it is now. */
+  readonly config: () => BrokerConfig;
+  readonly security: Pick<ListenerSecurity, 'check' | 'exchangeStores'>;
+}
+
+/** Changes to the settings of brokers, from what stands in ZooKeeper to what is to stand there. */
+export function brokerAlterations(
+  parts: BrokerAlterationParts,
+): Pick<ConfigRules, 'alterBroker' | 'replaceBroker'> {
+  const { config } = parts;
+  return {
+    alterBroker(scope, current, alterations) {
+      const clear = inClear(config().passwordEncoderSecret, current);
+      // Apache drops the passwords that it cannot decode, although the right secret may only be missing for now.
+      const untouched = new Map(
+        [...current].filter(([key]) => !alterations.some(({ name }) => name === key)),
+      );
+      return toStore(parts, scope, alterBroker(config(), scope, clear, alterations), untouched);
+    },
+    replaceBroker: (scope, given) =>
+      toStore(parts, scope, replaceBrokerConfigs(config(), scope, given), new Map()),
+  };
+}
+
+async function toStore(
+  { random, config, security }: BrokerAlterationParts,
+  scope: BrokerScope,
+  outcome: AlterOutcome,
+  untouched: Settings,
+): Promise<AlterOutcome> {
+  if ('errorCode' in outcome) return outcome;
+  const changed = new Map([...outcome.configs].filter(([key]) => !untouched.has(key)));
+  const next = withAltered(config(), scope, outcome.configs);
+  try {
+    for (const key of changed.keys()) checkEncodable(key, scope);
+    const configs = new Map([...untouched, ...asStored(random, config(), changed)]);
+    if (scope === 'default') return { configs };
+    await security.check(next);
+    return { configs, written: () => security.exchangeStores(next) };
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return { errorCode: ErrorCode.INVALID_REQUEST, message: error.message };
+  }
+}
+
+function checkEncodable(key: string, scope: BrokerScope): void {
+  if (isDynamicPassword(key)) {
+    if (scope === 'default') throw new ConfigError('Password config can be defined only at broker level');
+  } else if (definitionOf(key)?.type === 'PASSWORD') {
+    throw new ConfigError(`${key} would stand in ZooKeeper for all to read: set it in server.properties`);
+  }
+}

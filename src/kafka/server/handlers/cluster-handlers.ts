@@ -1,0 +1,53 @@
+import type { Log } from '../../../env/log.ts';
+import type { Timers } from '../../../env/timers.ts';
+import { leaderAndIsrHandler } from '../../api/04-leader-and-isr.ts';
+import { stopReplicaHandler } from '../../api/05-stop-replica.ts';
+import { updateMetadataHandler } from '../../api/06-update-metadata.ts';
+import { controlledShutdownHandler } from '../../api/07-controlled-shutdown.ts';
+import { electLeadersHandler } from '../../api/43-elect-leaders.ts';
+import { alterPartitionReassignmentsHandler } from '../../api/45-alter-partition-reassignments.ts';
+import { listPartitionReassignmentsHandler } from '../../api/46-list-partition-reassignments.ts';
+import { alterPartitionHandler } from '../../api/56-alter-partition.ts';
+import { updateFeaturesHandler } from '../../api/57-update-features.ts';
+import { allocateProducerIdsHandler } from '../../api/67-allocate-producer-ids.ts';
+import { CommandOrder } from '../../api/common/command-order.ts';
+import type { Handler } from '../../api/common/handler.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
+import type { Controller } from '../../controller/controller.ts';
+import { interBrokerVersions } from '../../inter-broker/inter-broker-versions.ts';
+import type { CommandTarget } from '../../metadata/controller-commands.ts';
+import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import { REPLICATION_GUARDS, type ReplicationGuards } from '../../replica/partition/safety-checks.ts';
+
+export interface ClusterHandlersParts {
+  readonly env: { readonly timers: Timers; readonly log: Log };
+  readonly config: () => BrokerConfig;
+  readonly commands: CommandTarget;
+  readonly controller: Controller;
+  readonly metadata: MetadataCache;
+  /** Rules to go without; none by default. */
+  readonly guards: Partial<ReplicationGuards> | undefined;
+}
+
+/** What the controller asks of brokers, and what brokers and operators ask of the controller. */
+export function clusterHandlers(parts: ClusterHandlersParts): Handler[] {
+  const { env, config, commands, controller, metadata } = parts;
+  const { refusesLateCommands } = { ...REPLICATION_GUARDS, ...parts.guards };
+  const order = new CommandOrder(env.log, refusesLateCommands);
+  return [
+    leaderAndIsrHandler({ commands, order }),
+    stopReplicaHandler({ commands, order }),
+    updateMetadataHandler({ commands, order }),
+    controlledShutdownHandler({ controller }),
+    alterPartitionHandler({ controller }),
+    allocateProducerIdsHandler({ controller }),
+    electLeadersHandler({ controller, metadata, timers: env.timers }),
+    alterPartitionReassignmentsHandler({ controller }),
+    listPartitionReassignmentsHandler({ controller }),
+    updateFeaturesHandler({
+      controller,
+      isFeatureVersioningSupported: () =>
+        interBrokerVersions(config().interBrokerProtocolVersion).isFeatureVersioningSupported,
+    }),
+  ];
+}

@@ -1,0 +1,42 @@
+import type { Env } from '../../../env/env.ts';
+import type { LoggerLevels } from '../../api/configs/logger-configs.ts';
+import type { ListenerSecurity } from '../../authentication/listener-security.ts';
+import type { AclAdmin } from '../../authorizer/acl-admin.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
+import type { Controller } from '../../controller/controller.ts';
+import type { GroupConfigs } from '../../dynamic-config/group-configs.ts';
+import type { TopicConfigs } from '../../dynamic-config/topic-configs.ts';
+import type { LogManager } from '../../log/log-manager.ts';
+import type { CommandTarget } from '../../metadata/controller-commands.ts';
+import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import type { ReplicationGuards } from '../../replica/partition/safety-checks.ts';
+import type { ReplicaManager } from '../../replica/replica-manager.ts';
+import type { TokenManager } from '../../tokens/token-manager.ts';
+import type { ZkStores } from '../../zk/stores.ts';
+import type { Coordination } from '../coordinators/coordination.ts';
+import type { BrokerIdentity } from '../startup/broker-identity.ts';
+
+/** The parts of a broker, as its handlers reach them. */
+export interface HandlerParts {
+  readonly env: Env;
+  /** As it is now: dynamic configuration replaces it. */
+  readonly config: () => BrokerConfig;
+  readonly identity: BrokerIdentity;
+  readonly stores: ZkStores;
+  readonly metadata: MetadataCache;
+  readonly logs: LogManager;
+  readonly loggers: LoggerLevels;
+  readonly topicConfigs: TopicConfigs;
+  readonly groupConfigs: GroupConfigs;
+  readonly replicas: ReplicaManager;
+  readonly controller: Controller;
+  readonly commands: CommandTarget;
+  readonly coordination: Coordination;
+  readonly security: Pick<ListenerSecurity, 'check' | 'exchangeStores'>;
+  /** Undefined without an authorizer. */
+  readonly acls: AclAdmin | undefined;
+  /** Undefined without a key for delegation tokens. */
+  readonly tokens: TokenManager | undefined;
+  /** Rules of replication to go without; none by default. */
+  readonly guards: Partial<ReplicationGuards> | undefined;
+}

@@ -1,0 +1,117 @@
+import { produceHandler } from '../../api/00-produce.ts';
+import { fetchHandler } from '../../api/01-fetch.ts';
+import { listOffsetsHandler } from '../../api/02-list-offsets.ts';
+import { metadataHandler } from '../../api/03-metadata.ts';
+import { createTopicsHandler } from '../../api/19-create-topics.ts';
+import { deleteTopicsHandler } from '../../api/20-delete-topics.ts';
+import { deleteRecordsHandler } from '../../api/21-delete-records.ts';
+import { initProducerIdHandler } from '../../api/22-init-producer-id.ts';
+import { offsetForLeaderEpochHandler } from '../../api/23-offset-for-leader-epoch.ts';
+import { alterReplicaLogDirsHandler } from '../../api/34-alter-replica-log-dirs.ts';
+import { describeLogDirsHandler } from '../../api/35-describe-log-dirs.ts';
+import { createPartitionsHandler } from '../../api/37-create-partitions.ts';
+import { describeClusterHandler } from '../../api/60-describe-cluster.ts';
+import type { Handler } from '../../api/common/handler.ts';
+import { groupHandlers } from '../../api/group-handlers.ts';
+import { shareHandlers } from '../../api/share-handlers.ts';
+import { transactionHandlers } from '../../api/transaction-handlers.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
+import { describeTopic } from '../../config/describe-configs.ts';
+import { FetchSessions } from '../../replica/fetch-session.ts';
+import { createTopicCreation } from '../coordinators/common/topic-creation.ts';
+import { adminHandlers } from './admin-handlers.ts';
+import { clusterHandlers } from './cluster-handlers.ts';
+import type { HandlerParts } from './handler-dependencies.ts';
+
+/** `min.incremental.fetch.session.eviction.ms`, which no configuration changes. */
+const FETCH_SESSION_EVICTION_MS = 120_000;
+
+/** Every handler of the broker, with what it needs. */
+export function createHandlers(parts: HandlerParts): Handler[] {
+  return [
+    ...dataHandlers(parts),
+    ...topicHandlers(parts),
+    ...adminHandlers(parts),
+    ...clusterHandlers(parts),
+  ];
+}
+
+function dataHandlers(parts: HandlerParts): Handler[] {
+  const { env, config, metadata, logs, topicConfigs, replicas } = parts;
+  const { gate } = parts.coordination.transactions;
+  const sessions = new FetchSessions({
+    clock: env.clock,
+    random: env.random,
+    slots: config().maxIncrementalFetchSessionCacheSlots,
+    evictionMs: FETCH_SESSION_EVICTION_MS,
+  });
+  const settingsFor = (topic: string) => topicConfigs.settingsOf(topic);
+  return [
+    produceHandler({ replicas, metadata, gate }),
+    fetchHandler({ env, replicas, metadata, sessions, settingsFor, maxBytes: config().fetchMaxBytes }),
+    listOffsetsHandler({ replicas }),
+    deleteRecordsHandler({ replicas }),
+    offsetForLeaderEpochHandler({ replicas }),
+    alterReplicaLogDirsHandler({ moves: replicas.moves }),
+    describeLogDirsHandler({ logs }),
+  ];
+}
+
+function topicHandlers(parts: HandlerParts): Handler[] {
+  const { env, config, identity, stores, metadata, controller } = parts;
+  const { clusterId } = identity;
+  const { timers, log } = env;
+  const isController = () => controller.isActive;
+  const { admin, autoTopicCreation, createInternalTopic } = createTopicCreation(parts);
+  const { shares } = parts.coordination;
+  const { producerIds, coordinator, ends, gate } = parts.coordination.transactions;
+  const groupPartition = (groupId: string) => parts.coordination.groups.partitionFor(groupId);
+  const autoCreateTopicsEnable = () => config().autoCreateTopicsEnable;
+  const isTopicQueuedForDeletion = (topic: string) => controller.isTopicQueuedForDeletion(topic);
+  const { deleteTopicEnable } = config();
+  return [
+    metadataHandler({ metadata, clusterId, autoTopicCreation, autoCreateTopicsEnable }),
+    createTopicsHandler({
+      admin,
+      metadata,
+      timers,
+      isController,
+      describeConfigs: (overrides) => createdConfigs(config(), overrides),
+    }),
+    deleteTopicsHandler({ admin, metadata, timers, isController, deleteTopicEnable }),
+    createPartitionsHandler({ admin, metadata, timers, isController, isTopicQueuedForDeletion }),
+    describeClusterHandler({ metadata, clusterId }),
+    initProducerIdHandler({ producerIds, coordinator }),
+    ...transactionHandlers({
+      coordinator,
+      ends,
+      groupPartition,
+      servesProtocol2: gate.servesProtocol2,
+      image: () => metadata.image,
+    }),
+    ...(shares.areServed ? shareHandlers(shares.delivery, shares.coordinator) : []),
+    ...groupHandlers({
+      coordinator: parts.coordination.groups,
+      image: () => metadata.image,
+      zooKeeperOffsets: stores.consumerOffsets,
+      offsetMetadataMaxBytes: config().offsetMetadataMaxBytes,
+      log,
+      gate,
+      transactionPartition: (id) => coordinator.partitionFor(id),
+      sharePartition: shares.areServed ? (key) => shares.coordinator.partitionFor(key) : undefined,
+      createInternalTopic,
+    }),
+  ];
+}
+
+/** The configuration of a new topic, as CreateTopics answers it (KIP-525). */
+function createdConfigs(config: BrokerConfig, overrides: ReadonlyMap<string, string>) {
+  const options = { keys: null, includeSynonyms: false, includeDocumentation: false };
+  return describeTopic(config, overrides, options).map((entry) => ({
+    name: entry.name,
+    value: entry.value,
+    readOnly: entry.readOnly,
+    configSource: entry.configSource ?? -1,
+    isSensitive: entry.isSensitive,
+  }));
+}

@@ -1,0 +1,67 @@
+import type { Env } from '../../../env/env.ts';
+import type { BrokerAddress } from '../../inter-broker/broker-link.ts';
+import type { BrokerStore } from '../../zk/broker-store.ts';
+import type { BrokerRegistration } from '../../zk/znodes/broker-id.ts';
+
+/** Another broker is registered at an address of this one. */
+export class AddressTakenError extends Error {
+  override name = 'AddressTakenError';
+}
+
+const LOOK_AGAIN_MS = 500;
+const CONNECT_TIMEOUT_MS = 1000;
+
+/**
+ * Makes sure that no other broker is registered at an address that this one is to advertise: nobody could tell the two
+ * apart. A broker that was killed stays registered for a while; where nobody listens any more that is waited for, up to
+ * `waitMs`. Kafka (`KafkaServer.createBrokerInfo`, 3.9) gives up at once. To be called before the own ports are open. Fails
+ * with {@link AddressTakenError}.
+ */
+export async function checkAdvertisedAddresses(
+  env: Env,
+  brokers: Pick<BrokerStore, 'ids' | 'broker'>,
+  registration: Pick<BrokerRegistration, 'brokerId' | 'endpoints'>,
+  waitMs: number,
+): Promise<void> {
+  const giveUpMs = env.clock.monotonicMs() + waitMs;
+  for (let isFirst = true; ; isFirst = false) {
+    const taken = await findTaken(brokers, registration);
+    if (taken === undefined) return;
+    const { host, port, brokerId } = taken;
+    if (env.clock.monotonicMs() >= giveUpMs || (await isServed(env, taken))) {
+      throw new AddressTakenError(
+        `Configured end points ${host}:${port} in advertised listeners are already registered by broker ${brokerId}: ` +
+          'give this broker advertised.listeners of its own, or stop the other one',
+      );
+    }
+    if (isFirst)
+      env.log.warn('waiting for the session that has registered this address to expire', { ...taken });
+    await new Promise<void>((resolve) => void env.timers.after(LOOK_AGAIN_MS, resolve));
+  }
+}
+
+async function findTaken(
+  brokers: Pick<BrokerStore, 'ids' | 'broker'>,
+  { brokerId, endpoints }: Pick<BrokerRegistration, 'brokerId' | 'endpoints'>,
+): Promise<(BrokerAddress & { readonly brokerId: number }) | undefined> {
+  const ids = (await brokers.ids()).filter((id) => id !== brokerId);
+  const others = (await Promise.all(ids.map((id) => brokers.broker(id)))).flatMap((found) => found ?? []);
+  for (const other of others) {
+    // Port 0 is bound only later, and is nobody else's then.
+    const taken = other.endpoints.find(({ host, port }) =>
+      endpoints.some((own) => own.port !== 0 && own.host === host && own.port === port),
+    );
+    if (taken !== undefined) return { brokerId: other.brokerId, host: taken.host, port: taken.port };
+  }
+  return undefined;
+}
+
+async function isServed(env: Env, { host, port }: BrokerAddress): Promise<boolean> {
+  try {
+    const connection = await env.net.connect({ host, port, timeoutMs: CONNECT_TIMEOUT_MS });
+    connection.destroy();
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,114 @@
+import { isDeepStrictEqual } from 'node:util';
+import { addressOf } from '../../../base/address.ts';
+import type { Env } from '../../../env/env.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
+import { connectionLimits } from '../../config/connection-limits.ts';
+import type { BoundListener, SocketServer } from '../../network/socket-server.ts';
+import type { ZkStores } from '../../zk/stores.ts';
+import type { BrokerRegistration } from '../../zk/znodes/broker-id.ts';
+import { checkAdvertisedAddresses } from './advertised-addresses.ts';
+
+/** How much longer than a session's life the registration of an earlier life of this broker is waited for. */
+const REGISTRATION_GRACE_MS = 2_000;
+
+export interface PresenceParts {
+  readonly env: Env;
+  readonly brokerId: number;
+  /** As it is now. */
+  readonly config: () => BrokerConfig;
+  readonly brokers: ZkStores['brokers'];
+}
+
+/** Where a broker listens, and the registration in ZooKeeper by which others find it there. */
+export class BrokerPresence {
+  listeners: readonly BoundListener[] = [];
+  /** Of the registration that stands (KIP-380). */
+  epoch = -1;
+  /** False from the end of a session until the next one has registered. */
+  isRegistered = false;
+  /** What these have registered is this broker's own. */
+  readonly ownSessions = new Set<bigint>();
+  private readonly parts: PresenceParts;
+  private ownName = '';
+
+  constructor(parts: PresenceParts) {
+    this.parts = parts;
+  }
+
+  get bootstrapServers(): string {
+    return this.registration().endpoints.map(addressOf).join(',');
+  }
+
+  /** Resolves when no other process is registered under this broker's id. */
+  async vacant(): Promise<void> {
+    await this.parts.brokers.vacant(this.parts.brokerId, this.patienceMs(), this.ownSessions);
+  }
+
+  /** Opens the ports, then lets the cluster know of them. */
+  async open(sockets: SocketServer): Promise<void> {
+    const { env, brokers, config } = this.parts;
+    await checkAdvertisedAddresses(env, brokers, this.registration(), this.patienceMs());
+    this.listeners = await sockets.start(config().resolvedListeners.endpoints);
+    await this.findOwnName();
+    await this.register();
+  }
+
+  async register(): Promise<void> {
+    this.epoch = await this.parts.brokers.register(this.registration(), this.patienceMs(), this.ownSessions);
+    this.isRegistered = true;
+  }
+
+  /** Where this broker listens, and how others find it, may change while it runs. */
+  async reconfigure(sockets: SocketServer, config: BrokerConfig, before: BrokerConfig): Promise<void> {
+    const { env, brokers } = this.parts;
+    try {
+      sockets.setLimits(await connectionLimits(config, env.net));
+    } catch (error) {
+      env.log.error('the limits of connections stay as they were', { error });
+    }
+    const [now, then] = [config.resolvedListeners, before.resolvedListeners];
+    try {
+      if (!isDeepStrictEqual(now.endpoints, then.endpoints)) {
+        this.listeners = await sockets.setListeners(now.endpoints);
+      }
+      if (isDeepStrictEqual(now, then)) return;
+      await checkAdvertisedAddresses(env, brokers, this.registration(), 0);
+    } catch (error) {
+      const text = 'cannot listen where the changed configuration says; others are told of what was before';
+      env.log.error(text, { error });
+      return;
+    }
+    await this.findOwnName();
+    await brokers.update(this.registration());
+    env.log.info('listeners have changed', { bootstrapServers: this.bootstrapServers });
+  }
+
+  /** How long the registration of a broker that was killed may stand. */
+  private patienceMs(): number {
+    return this.parts.config().zookeeperSessionTimeoutMs + REGISTRATION_GRACE_MS;
+  }
+
+  /** Told to others where a listener names no host. */
+  private async findOwnName(): Promise<void> {
+    const { net } = this.parts.env;
+    const isAskedFor = this.parts.config().resolvedListeners.advertised.some(({ host }) => host === '');
+    if (isAskedFor) this.ownName = (await net.canonicalHostname?.()) ?? net.hostname();
+  }
+
+  private registration(): BrokerRegistration {
+    const { resolvedListeners, brokerRack } = this.parts.config();
+    const ports = new Map(this.listeners.map(({ listenerName, port }) => [listenerName, port]));
+    return {
+      brokerId: this.parts.brokerId,
+      endpoints: resolvedListeners.advertised.map(({ listenerName, securityProtocol, host, port }) => ({
+        listenerName,
+        securityProtocol,
+        host: host === '' ? this.ownName : host,
+        // Port 0 is known only once it is bound.
+        port: port === 0 ? (ports.get(listenerName) ?? 0) : port,
+      })),
+      rack: brokerRack,
+      jmxPort: -1,
+    };
+  }
+}

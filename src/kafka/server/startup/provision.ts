@@ -1,0 +1,102 @@
+/** Users and ACLs that stand in ZooKeeper before a broker opens a port: who could put them there later needs them first. */
+import { assert } from '../../../base/assert.ts';
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import type { Random } from '../../../env/random.ts';
+import {
+  credentialText,
+  MIN_ITERATIONS,
+  parseCredential,
+  type ScramMechanism,
+  saltPassword,
+  scramMechanisms,
+} from '../../../security/sasl/scram-credential.ts';
+import {
+  type Acl,
+  CLUSTER_NAME,
+  concrete,
+  OPERATIONS,
+  PATTERN_TYPES,
+  PERMISSION_TYPES,
+  RESOURCE_TYPES,
+} from '../../../wire/kafka/acl.ts';
+import type { AclAdmin } from '../../authorizer/acl-admin.ts';
+import type { ConfigStore } from '../../zk/config-store.ts';
+import { sanitize } from '../../zk/znodes/entity-config.ts';
+
+export { internalTopics } from '../../metadata/topic-name.ts';
+
+export type StoredAcl = Acl;
+
+export interface ProvisionParts {
+  readonly clusterId: string;
+  readonly configs: ConfigStore;
+  readonly acls: AclAdmin | undefined;
+}
+
+/** An ACL from anywhere, with defaults for pattern, permission and host; or what is wrong with it. */
+export function storedAclOf(given: Readonly<Record<string, unknown>>): StoredAcl | string {
+  const { principal, resourceName, host = '*' } = given;
+  const mistakes: string[] = [];
+  const word = <T extends string>(field: string, words: readonly T[], otherwise?: T): T | undefined => {
+    const found = words.find((each) => each === (given[field] ?? otherwise));
+    if (found === undefined) mistakes.push(`${field} is one of ${words.join(', ')}`);
+    return found;
+  };
+  const operation = word('operation', concrete(OPERATIONS));
+  const resourceType = word('resourceType', concrete(RESOURCE_TYPES));
+  const patternType = word('patternType', concrete(PATTERN_TYPES), 'LITERAL');
+  const permissionType = word('permissionType', concrete(PERMISSION_TYPES), 'ALLOW');
+  if (!operation || !resourceType || !patternType || !permissionType) return mistakes.join('; ');
+  if (typeof principal !== 'string' || !/^\w+:./.test(principal)) return 'principal is such as User:alice';
+  if (typeof resourceName !== 'string' || resourceName === '') return 'resourceName is a name, or * for all';
+  if (resourceType === 'CLUSTER' && resourceName !== CLUSTER_NAME)
+    return `the cluster is named ${CLUSTER_NAME}`;
+  if (typeof host !== 'string' || host === '') return 'host is an address, or * for all';
+  return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
+}
+
+/** Gives a user credentials of SCRAM for `mechanisms` alone, or without a password none; those that fit stay. */
+export async function setScramPassword(
+  random: Random,
+  configs: ConfigStore,
+  user: {
+    readonly name: string;
+    readonly password: string | undefined;
+    readonly mechanisms: readonly string[];
+  },
+): Promise<void> {
+  const { name, password, mechanisms } = user;
+  const change = { type: 'users', entity: sanitize(name) } as const;
+  const before = await configs.get(change.type, change.entity);
+  const config = new Map(before);
+  for (const mechanism of scramMechanisms) {
+    if (password === undefined || !mechanisms.includes(mechanism.name)) config.delete(mechanism.name);
+    else config.set(mechanism.name, credentialFor(random, mechanism, password, before.get(mechanism.name)));
+  }
+  if (scramMechanisms.every((each) => config.get(each.name) === before.get(each.name))) return;
+  await configs.setOrRemove(change.type, change.entity, config);
+}
+
+function credentialFor(random: Random, mechanism: ScramMechanism, password: string, stored = ''): string {
+  const salted = (salt: Buffer) =>
+    credentialText(mechanism, saltPassword(mechanism, password, salt, MIN_ITERATIONS));
+  const salt = parseCredential(stored)?.salt;
+  return salt !== undefined && salted(salt) === stored ? stored : salted(random.bytes(24));
+}
+
+/** Adds what is new in `after`, and removes what was only in `before`. The rest stays as operators have left it. */
+export async function changeAcls(
+  acls: AclAdmin | undefined,
+  before: readonly StoredAcl[],
+  after: readonly StoredAcl[],
+): Promise<void> {
+  assert(acls !== undefined, 'a broker that is given ACLs has an authorizer');
+  const without = (all: readonly StoredAcl[], others: readonly StoredAcl[]) => {
+    const known = new Set(others.map((acl) => JSON.stringify(acl)));
+    return all.filter((acl) => !known.has(JSON.stringify(acl)));
+  };
+  const added = await acls.create(without(after, before));
+  const removed = (await acls.delete(without(before, after))).flat().map(({ failure }) => failure);
+  const failure = [...added, ...removed].find((each) => each !== undefined);
+  if (failure !== undefined) throw new ConfigError(`the ACLs cannot be set: ${failure.errorMessage}`);
+}

@@ -1,0 +1,165 @@
+import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import {
+  KAFKA_TLS_KEYS,
+  type LoadedSecurity,
+  loadZooKeeperSecurity,
+} from '../../../clients/zookeeper/security-properties.ts';
+import type { Env } from '../../../env/env.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
+import { describeDiskError, isDiskError } from '../../log/common/log-error.ts';
+import { clientSessions, endSession, ensureChroot } from '../../zk/client-session.ts';
+import type { OpenSession } from '../../zk/port.ts';
+import { SessionFile } from '../../zk/session-file.ts';
+import { ZkConnection } from '../../zk/zk-connection.ts';
+
+/** The broker's way to ZooKeeper. */
+export interface ZooKeeperLink {
+  readonly connection: ZkConnection;
+  /** Ends the session in good order. */
+  close(): Promise<void>;
+}
+
+/**
+ * A standalone ZooKeeper that has just started in this process. It does not share its sessions with the ZooKeeper of a copy of
+ * the data, so a session in an unlocked log directory has no running owner, whatever the address and the lock's identity were.
+ */
+export interface OwnZooKeeper {
+  /** Of the other brokers that were started with it. One of their sessions may hold `/controller`. */
+  readonly otherLogDirs: readonly string[];
+  /** The saved password is outdated when `--secure` has been switched, or its secrets have been replaced. */
+  passwordOf(sessionId: bigint): Buffer;
+}
+
+/** Opens sessions that someone else provides. */
+export async function linkTo(env: Env, open: OpenSession): Promise<ZooKeeperLink> {
+  const connection = await ZkConnection.open(env, open);
+  return { connection, close: () => connection.close() };
+}
+
+/**
+ * Connects as `zookeeper.connect` says. A session that this broker's earlier life left in a log directory is ended
+ * first: its registration would be in the way until it runs out. `lockIdentity` is that of the lock on the directory,
+ * undefined from when it is lost.
+ */
+export async function connectZooKeeper(
+  env: Env,
+  config: BrokerConfig,
+  given: {
+    readonly systemProperties?: ReadonlyMap<string, string>;
+    readonly zookeeperSecurity?: LoadedSecurity;
+    readonly ownZooKeeper?: OwnZooKeeper;
+  },
+  logDir: string,
+  lockIdentity: () => string | undefined,
+): Promise<ZooKeeperLink> {
+  const options = await optionsOf(env, config, given.systemProperties ?? new Map(), given.zookeeperSecurity);
+  const { connectString } = options;
+  await ensureChroot(env, options);
+  const file = new SessionFile(env.disk, logDir);
+  const left = file.read();
+  const isSameLock = left?.connectString === connectString && left.lockIdentity === lockIdentity();
+  const own = given.ownZooKeeper;
+  if (own !== undefined) {
+    const end = (id: bigint) => endSession(env, options, { id, password: own.passwordOf(id) });
+    if (left !== null) await end(left.id);
+    for (const other of own.otherLogDirs) await endAbandonedSession(env, other, end);
+  } else if (isSameLock) await endSession(env, options, left);
+  const opened = (session: { id: bigint; password: Buffer }) => {
+    const identity = lockIdentity();
+    if (identity === undefined) return;
+    ifDiskAllows(env, () => file.write({ ...session, connectString, lockIdentity: identity }));
+  };
+  const connection = await ZkConnection.open(env, clientSessions(env, { ...options, opened }));
+  return {
+    connection,
+    async close() {
+      await connection.close();
+      ifDiskAllows(env, () => file.remove());
+    },
+  };
+}
+
+/** Ends the session that is saved in another broker's log directory, unless that broker is running. */
+async function endAbandonedSession(
+  env: Env,
+  logDir: string,
+  end: (id: bigint) => Promise<void>,
+): Promise<void> {
+  const file = new SessionFile(env.disk, logDir);
+  try {
+    const lock = file.read() === null ? undefined : env.disk.lock(logDir);
+    if (lock === undefined) return;
+    try {
+      const left = file.read();
+      if (left !== null) await end(left.id);
+    } finally {
+      lock.release();
+    }
+  } catch (error) {
+    if (!isDiskError(error)) throw error;
+    env.log.warn(`cannot close the ZooKeeper session saved in ${logDir}: ${describeDiskError(error)}`);
+  }
+}
+
+/** For a command that works in a broker's stead. One that logs in keeps what it creates for itself, unless it is told otherwise. */
+export async function visitZooKeeper(
+  env: Env,
+  config: BrokerConfig,
+  systemProperties: ReadonlyMap<string, string>,
+): Promise<ZkConnection> {
+  const options = await optionsOf(env, config, systemProperties);
+  const setsAcls = config.layers.static.has('zookeeper.set.acl')
+    ? options.setsAcls
+    : options.security.logIn !== undefined;
+  await ensureChroot(env, { ...options, setsAcls });
+  return ZkConnection.open(env, clientSessions(env, { ...options, setsAcls }));
+}
+
+async function optionsOf(
+  env: Env,
+  config: BrokerConfig,
+  systemProperties: ReadonlyMap<string, string>,
+  security?: LoadedSecurity,
+) {
+  const { zookeeperConnect: connectString, zookeeperSessionTimeoutMs, zookeeperConnectionTimeoutMs } = config;
+  if (connectString === null) {
+    throw new ConfigError(
+      'zookeeper.connect is not set: give it host:port of a ZooKeeper server',
+      'zookeeper.connect',
+    );
+  }
+  return {
+    connectString,
+    sessionTimeoutMs: zookeeperSessionTimeoutMs,
+    connectTimeoutMs: zookeeperConnectionTimeoutMs ?? zookeeperSessionTimeoutMs,
+    security: security ?? (await securityOf(env, config, systemProperties)),
+    setsAcls: config.zookeeperSetAcl,
+  };
+}
+
+/** Settings win over system properties, and those over defaults. */
+async function securityOf(env: Env, config: BrokerConfig, systemProperties: ReadonlyMap<string, string>) {
+  const properties = new Map([['zookeeper.ssl.protocol', config.zookeeperSslProtocol], ...systemProperties]);
+  for (const [key, value] of config.layers.static) {
+    if (Object.hasOwn(KAFKA_TLS_KEYS, key)) properties.set(key, value.trim());
+  }
+  const security = await loadZooKeeperSecurity(env, properties);
+  if (config.zookeeperSetAcl && !security.isIdentified) {
+    throw new ConfigError(
+      'zookeeper.set.acl is true, but ZooKeeper would not know this broker: give it a JAAS file with a section Client ' +
+        '(-Djava.security.auth.login.config in KAFKA_OPTS), or zookeeper.ssl.client.enable=true and zookeeper.ssl.keystore.location',
+      'zookeeper.set.acl',
+    );
+  }
+  return security;
+}
+
+/** The file of the session only shortens the next start: neither a new session nor a stop is to fail for its sake. */
+function ifDiskAllows({ log }: Env, change: () => void): void {
+  try {
+    change();
+  } catch (error) {
+    if (!isDiskError(error)) throw error;
+    log.warn(`the note of the ZooKeeper session is out of date: ${describeDiskError(error)}`);
+  }
+}

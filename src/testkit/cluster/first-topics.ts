@@ -1,0 +1,29 @@
+import type { NewTopic } from '../../clients/kafka/admin/topics.ts';
+import type { Env } from '../../env/env.ts';
+import { servesShareGroups, shareStateTopic } from '../../kafka/config/share-state-topic.ts';
+import { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
+import {
+  groupMetadataTopic,
+  shareGroupStateTopic,
+  transactionStateTopic,
+} from '../../kafka/metadata/topic-name.ts';
+import { offsetsTopic, transactionsTopic } from '../../kafka/server/coordinators/common/topic-creation.ts';
+import type { Blueprint } from '../common/blueprint.ts';
+
+/** What a new cluster is given: the topics of its options, and the internal ones, for which the first group would wait. */
+export function firstTopics(blueprint: Blueprint, env: Pick<Env, 'log'>): NewTopic[] {
+  const config = blueprint.brokerConfig(1, env);
+  const internal = new Map([
+    [groupMetadataTopic, offsetsTopic(config)],
+    [transactionStateTopic, transactionsTopic(config)],
+  ]);
+  if (servesShareGroups(config))
+    internal.set(shareGroupStateTopic, shareStateTopic(config, ClusterImage.empty));
+  const own = [...internal].map(([name, { numPartitions, replicationFactor, configs }]) => ({
+    name,
+    partitions: numPartitions,
+    replicationFactor,
+    configs: Object.fromEntries(configs),
+  }));
+  return [...own, ...blueprint.layout.topics];
+}

@@ -1,0 +1,65 @@
+import type { Env } from '../../env/env.ts';
+import type { BrokerOptions } from '../../kafka/server/broker.ts';
+import type { FaultHost } from '../common/fault-host.ts';
+import { FaultBook } from '../faults/fault-book.ts';
+import { Faults } from '../faults/faults.ts';
+import { withFaultyDisk } from '../faults/full-disk.ts';
+import { KafkaFaults } from '../faults/kafka-faults.ts';
+import { ZooKeeperFaults } from '../faults/zookeeper-faults.ts';
+import { BrokerInsides } from '../requests/broker-insides.ts';
+import { Traffic, type TrafficHost } from '../traffic/traffic.ts';
+import { TrafficLog } from '../traffic/traffic-log.ts';
+
+/**
+ * What stands between a cluster's servers and their clients and disks. Who starts the servers asks it for the environment
+ * and the options of each, at every start; users get `faults` and `traffic`.
+ */
+export class Interference {
+  readonly faults: Faults;
+  readonly traffic: Traffic;
+  readonly #book: FaultBook;
+  readonly #brokers: BrokerInsides;
+  readonly #kafka: KafkaFaults;
+  readonly #zookeeper: ZooKeeperFaults;
+  readonly #log: TrafficLog;
+
+  constructor(host: FaultHost & TrafficHost) {
+    this.#book = new FaultBook(host);
+    this.#brokers = new BrokerInsides(host);
+    this.#kafka = new KafkaFaults(host, this.#book, this.#brokers);
+    this.#zookeeper = new ZooKeeperFaults(host, this.#book);
+    this.#log = new TrafficLog(() => host.env.clock.monotonicMs(), this.#brokers);
+    this.faults = new Faults(host, this.#book, this.#brokers, this.#zookeeper);
+    this.traffic = new Traffic(host, this.#log);
+  }
+
+  /** For one life of a broker. */
+  broker(id: number, env: Env): { env: Env; options: Pick<BrokerOptions, 'interceptors' | 'onHandlers'> } {
+    const disk = withFaultyDisk(env.disk, () => this.#book.refusesWrite({ broker: id }));
+    return {
+      env: { ...env, disk, net: this.#zookeeper.netOf(id, env.net) },
+      options: {
+        interceptors: [this.#log.outside(id), this.#kafka.interceptor(id, env), this.#log.inside()],
+        onHandlers: (table, metadata) => this.#brokers.started(id, table, metadata),
+      },
+    };
+  }
+
+  /** For one life of a server of ZooKeeper. */
+  zookeeper(id: number, env: Env): Env {
+    const disk = withFaultyDisk(env.disk, () => this.#book.refusesWrite({ zookeeper: id }));
+    return { ...env, disk, net: this.#zookeeper.netOfServer(id, env) };
+  }
+
+  /** For the kit's own clients. */
+  kit(env: Env): Env {
+    return { ...env, net: this.#zookeeper.netOf('kit', env.net) };
+  }
+
+  /** No fault is left and nothing is recorded. What faults hold back is dropped, not carried out. */
+  reset(): void {
+    this.#book.liftAll('drop');
+    this.#log.clear();
+    this.#zookeeper.clear();
+  }
+}

@@ -1,0 +1,79 @@
+import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
+import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
+import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
+import type { IsolationLevel } from '../../clients/kafka/consumer/state/consumer-options.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
+import { type Inspector, SERVERS_PATIENCE } from '../common/inspector.ts';
+
+/** Only a partition that ends with what is not handed over, such as the marker of a transaction, takes so long. */
+const POLL_MS = 2;
+const ENDING = ['PrepareCommit', 'PrepareAbort'];
+/** A broker that has died unnoticed is asked too, and writes no markers. */
+const SILENCE_MS = 500;
+
+/** Where to begin in a partition; without an offset, at its earliest. */
+export type ReadFrom = TopicPartition & { readonly offset?: number | undefined };
+
+/** All that these partitions have now, by partition and offset. */
+export async function readToEnd(
+  inspector: Inspector,
+  starts: readonly ReadFrom[],
+  isolationLevel: IsolationLevel,
+  signal?: AbortSignal,
+): Promise<ConsumerRecord[]> {
+  const { env, clientOptions } = inspector;
+  const call = signal === undefined ? {} : { signal };
+  const endOf = await endsOf(inspector, starts, isolationLevel, call);
+  let unread = starts.filter((start) => (start.offset ?? 0) < endOf(start));
+  if (unread.length === 0) return [];
+  const consumer = new Consumer(env, {
+    isolationLevel,
+    autoOffsetReset: 'earliest',
+    allowAutoCreateTopics: false,
+    ...clientOptions,
+  });
+  try {
+    consumer.assign(unread.map(({ topic, partition }) => ({ topic, partition })));
+    for (const start of unread) if (start.offset !== undefined) consumer.seek(start, start.offset);
+    const records: ConsumerRecord[] = [];
+    while (unread.length > 0) {
+      for (const record of await consumer.poll({ timeoutMs: POLL_MS, ...call })) records.push(record);
+      const positions = await Promise.all(unread.map((start) => consumer.position(start, call)));
+      unread = unread.filter((start, index) => (positions[index] ?? 0) < endOf(start));
+    }
+    return records.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
+  } finally {
+    await consumer.close({ timeoutMs: 0 });
+  }
+}
+
+/** A commit is answered before its markers are written: until then its records would be missed, and count as no lag. */
+async function endsOf(
+  { admin, waiting }: Inspector,
+  partitions: readonly TopicPartition[],
+  isolationLevel: IsolationLevel,
+  call: { readonly signal?: AbortSignal },
+): Promise<(partition: TopicPartition) => number> {
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }));
+  const ends = async (isolationLevel: IsolationLevel) => {
+    const listed = await admin.listOffsets(queries, { isolationLevel, ...call });
+    return (partition: TopicPartition) => listed.get(partitionKey(partition))?.offset ?? 0;
+  };
+  if (isolationLevel === 'read_uncommitted') return ends(isolationLevel);
+  const [stable, all] = await Promise.all([ends(isolationLevel), ends('read_uncommitted')]);
+  if (partitions.every((each) => stable(each) >= all(each))) return stable;
+  // Those that end later are not waited for: with a busy producer there would always be one.
+  let awaited: readonly string[] | undefined;
+  const look = async () => {
+    const byBroker = await admin
+      .listTransactions({ states: ENDING, timeoutMs: SILENCE_MS, ...call })
+      .settled();
+    const ending = [...byBroker.values()].flatMap((listed) => (listed instanceof Error ? [] : listed));
+    awaited = ending.map((each) => each.transactionalId).filter((id) => awaited?.includes(id) ?? true);
+    return awaited.length === 0 ? undefined : `those of ${awaited.join(', ')} are missing`;
+  };
+  // An assertion ends this by its signal, at its own time.
+  const patience = call.signal === undefined ? {} : SERVERS_PATIENCE;
+  await waiting.until('transactions that have ended should have their markers', look, patience);
+  return ends(isolationLevel);
+}

@@ -1,0 +1,182 @@
+import { inspect, isDeepStrictEqual, types } from 'node:util';
+import { parseJson } from '../../base/json.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
+import { refuseUnknown } from '../common/checks.ts';
+
+/** Text, bytes, nothing, or anything else as JSON. */
+export type Content = string | Uint8Array | null | number | boolean | object;
+
+export interface NewRecord {
+  readonly key?: Content;
+  readonly value: Content;
+  readonly headers?: Readonly<Record<string, string | Uint8Array | null>>;
+  readonly partition?: number;
+  readonly timestamp?: number;
+}
+
+/** A record that was read, with its bytes as UTF-8. */
+export interface TestRecord {
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestamp: number;
+  readonly key: string | null;
+  readonly value: string | null;
+  /** Of a key that is there twice, the last. */
+  readonly headers: Readonly<Record<string, string | null>>;
+  /** With the bytes as they are. */
+  readonly raw: ConsumerRecord;
+}
+
+/** What is left out may be anything. Key, value and headers may be a `RegExp`, too. */
+export interface ExpectedRecord {
+  readonly key?: Content;
+  readonly value?: Content;
+  /** The record may have others besides. */
+  readonly headers?: Readonly<Record<string, Content>>;
+  readonly partition?: number;
+  readonly offset?: number;
+  readonly timestamp?: number;
+}
+
+const NEW_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp'];
+const SHOWN_RECORDS = 20;
+const SHOWN_CHARACTERS = 200;
+/** Of the search for an order. Only long lists of records that are all alike, and do not fit, come near it. */
+const MOST_DEAD_ENDS = 100_000;
+
+export function bytesOf(content: Content | undefined): Uint8Array | null {
+  if (content === undefined || content === null) return null;
+  if (ArrayBuffer.isView(content))
+    return new Uint8Array(content.buffer, content.byteOffset, content.byteLength);
+  if (types.isAnyArrayBuffer(content)) return new Uint8Array(content);
+  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, refuseUntold));
+}
+
+/** JSON would have `{}` for each of these, whatever is in it. */
+function refuseUntold(_key: string, value: unknown): unknown {
+  if (types.isPromise(value)) throw new TypeError('a promise is no content: await it');
+  if (types.isMap(value) || types.isSet(value))
+    throw new TypeError(`JSON cannot tell ${shown(value)}: give an object or a list`);
+  if (types.isRegExp(value))
+    throw new TypeError(`JSON cannot tell ${value}: a pattern stands for the whole of what is expected`);
+  return value;
+}
+
+/** What a test has failed to look up would fit anything. */
+export function checkExpected(what: string, expected: unknown): void {
+  if (expected === undefined) throw new TypeError(`${what} is undefined: give null to expect none`);
+  if (!(expected instanceof RegExp)) bytesOf(expected);
+}
+
+/** A text stands for a record with that value. */
+export function newRecordOf(given: NewRecord | string): NewRecord {
+  if (typeof given === 'string') return { value: given };
+  refuseUnknown('a record', given, NEW_FIELDS);
+  return given;
+}
+
+export function expectedRecordOf(given: ExpectedRecord | string): ExpectedRecord {
+  if (typeof given === 'string') return { value: given };
+  refuseUnknown('an expected record', given, [...NEW_FIELDS, 'offset']);
+  const { headers = {}, ...fields } = given;
+  for (const [name, expected] of Object.entries(fields)) checkExpected(`the expected ${name}`, expected);
+  refuseUntold('headers', headers);
+  for (const [name, expected] of Object.entries(headers))
+    checkExpected(`the expected header ${name}`, expected);
+  return given;
+}
+
+export function testRecordOf(raw: ConsumerRecord): TestRecord {
+  const text = (bytes: Buffer | null) => bytes?.toString() ?? null;
+  const { partition, offset, timestamp } = raw;
+  const headers = Object.fromEntries(raw.headers.map(({ key, value }) => [key, text(value)]));
+  const record = { partition, offset, timestamp, key: text(raw.key), value: text(raw.value), headers, raw };
+  // Out of the way of printing and comparing.
+  return Object.defineProperty(record, 'raw', { enumerable: false });
+}
+
+export function isContent(bytes: Buffer | null, expected: Content | undefined): boolean {
+  if (expected === undefined) return true;
+  if (bytes === null || expected === null) return bytes === expected;
+  if (expected instanceof RegExp) return bytes.toString().search(expected) >= 0;
+  const wanted = Buffer.from(bytesOf(expected) ?? []);
+  if (wanted.equals(bytes)) return true;
+  if (typeof expected === 'string' || ArrayBuffer.isView(expected)) return false;
+  try {
+    return isDeepStrictEqual(parseJson(bytes.toString()), parseJson(wanted.toString()));
+  } catch (error) {
+    if (error instanceof SyntaxError) return false;
+    throw error;
+  }
+}
+
+export function isLike({ raw }: TestRecord, expected: ExpectedRecord): boolean {
+  const hasHeader = ([key, value]: [string, Content]) =>
+    raw.headers.some((header) => header.key === key && isContent(header.value, value));
+  return (
+    (['partition', 'offset', 'timestamp'] as const).every(
+      (field) => (expected[field] ?? raw[field]) === raw[field],
+    ) &&
+    isContent(raw.key, expected.key) &&
+    isContent(raw.value, expected.value) &&
+    Object.entries(expected.headers ?? {}).every(hasHeader)
+  );
+}
+
+/** Whether the partitions can be dealt out into exactly this list, each in its own order: Kafka knows no other. */
+export function areInOrder(records: readonly TestRecord[], expected: readonly ExpectedRecord[]): boolean {
+  if (records.length !== expected.length) return false;
+  const numbers = [...new Set(records.map(({ partition }) => partition))];
+  const piles = numbers.map((number) => records.filter(({ partition }) => partition === number));
+  const taken = piles.map(() => 0);
+  const deadEnds = new Set<string>();
+  const chosen: number[] = [];
+  const move = (pile: number, by: number): void => {
+    taken[pile] = (taken[pile] ?? 0) + by;
+  };
+  for (let from = 0; deadEnds.size < MOST_DEAD_ENDS; ) {
+    const next = expected[chosen.length];
+    if (next === undefined) return true;
+    const fits = (pile: TestRecord[], index: number): boolean => {
+      const top = pile[taken[index] ?? 0];
+      return index >= from && top !== undefined && isLike(top, next);
+    };
+    const pile = deadEnds.has(taken.join()) ? -1 : piles.findIndex(fits);
+    if (pile >= 0) {
+      chosen.push(pile);
+      move(pile, 1);
+      from = 0;
+      continue;
+    }
+    deadEnds.add(taken.join());
+    const last = chosen.pop();
+    if (last === undefined) return false;
+    move(last, -1);
+    from = last + 1;
+  }
+  return false;
+}
+
+export function shown(value: unknown): string {
+  return inspect(value, {
+    breakLength: Number.POSITIVE_INFINITY,
+    compact: true,
+    depth: 5,
+    maxStringLength: SHOWN_CHARACTERS,
+  });
+}
+
+/** `2 records:`, and a line for each of the first. */
+export function listed(records: readonly (TestRecord | ExpectedRecord)[]): string {
+  const lines = records.slice(0, SHOWN_RECORDS).map((record) => {
+    if (!('raw' in record)) return `\n  ${shown(record)}`;
+    const { partition, offset, key, value, headers } = record;
+    return `\n  ${shown({ partition, offset, key, value, ...(Object.keys(headers).length > 0 && { headers }) })}`;
+  });
+  const more = records.length > SHOWN_RECORDS ? `\n  and ${records.length - SHOWN_RECORDS} more` : '';
+  return `${counted(records.length, 'record')}${lines.length > 0 ? ':' : ''}${lines.join('')}${more}`;
+}
+
+export function counted(count: number, thing: string): string {
+  return `${count} ${thing}${count === 1 ? '' : 's'}`;
+}

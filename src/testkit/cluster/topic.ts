@@ -1,0 +1,212 @@
+import type { IsolationLevel } from '../../clients/kafka/consumer/state/consumer-options.ts';
+import type { RecordMetadata } from '../../clients/kafka/producer/state/prepared-record.ts';
+import type { ClusterImage, PartitionImage } from '../../kafka/metadata/cluster-image.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
+import { type Inspector, SERVERS_PATIENCE } from '../common/inspector.ts';
+import { newTopicOf, type TopicOptions } from '../common/layout.ts';
+import type { WaitOptions } from '../common/waiting.ts';
+import { checkChoice } from '../requests/choices.ts';
+import { readToEnd } from './reading.ts';
+import {
+  areInOrder,
+  bytesOf,
+  counted,
+  type ExpectedRecord,
+  expectedRecordOf,
+  isLike,
+  listed,
+  type NewRecord,
+  newRecordOf,
+  shown,
+  type TestRecord,
+  testRecordOf,
+} from './records.ts';
+
+export interface ReadOptions {
+  /** Default `read_committed`: records of open and aborted transactions are not there. */
+  readonly isolationLevel?: IsolationLevel;
+}
+
+type Expectation = readonly (ExpectedRecord | string)[] | number | ((records: TestRecord[]) => boolean);
+
+/** A promise and an empty list are truthy: with them an assertion would hold whatever the topic has. */
+function verdictOf(given: unknown): boolean {
+  if (typeof given === 'boolean') return given;
+  // The mistake is told below; how the promise ends is of no account.
+  if (given instanceof Promise) given.catch(() => undefined);
+  const what = given instanceof Promise ? 'a promise' : shown(given);
+  throw new TypeError(`the function of shouldHave gave ${what}: give true or false, and do not wait`);
+}
+
+/** A topic of a cluster, whether it exists or not. */
+export class TestTopic {
+  readonly name: string;
+  readonly #inspector: () => Inspector;
+
+  /** @internal */
+  constructor(inspector: () => Inspector, name: string) {
+    this.#inspector = inspector;
+    this.name = name;
+  }
+
+  get exists(): boolean {
+    return this.#inspector().image.topic(this.name) !== undefined;
+  }
+
+  /** With so many partitions, or with more said. Resolves when all brokers know it. */
+  async create(options: number | TopicOptions = {}): Promise<this> {
+    const inspector = this.#inspector();
+    await inspector.create([
+      newTopicOf(this.name, options, inspector.nodes.blueprint.layout.brokerIds.length),
+    ]);
+    return this;
+  }
+
+  async delete(): Promise<void> {
+    const inspector = this.#inspector();
+    await inspector.admin.deleteTopics([this.name]);
+    const amiss = (image: ClusterImage) => image.topic(this.name) && 'a broker still has it';
+    await inspector.agreed(`topic ${this.name} should be gone`, amiss, SERVERS_PATIENCE);
+  }
+
+  /** Writes records in their order; a text is a record with that value. It waits for the topic, and does not make it. */
+  async produce(records: NewRecord | string | readonly (NewRecord | string)[]): Promise<RecordMetadata[]> {
+    const all = [records].flat().map(newRecordOf);
+    const sent = all.map(({ key, value, ...rest }) => ({
+      topic: this.name,
+      key: bytesOf(key),
+      value: bytesOf(value),
+      ...rest,
+    }));
+    const { producer, waiting } = this.#inspector();
+    // A broker would make a topic of a mistyped name, and a test that expects nothing to come of the records would pass.
+    await waiting.until(`topic ${this.name} should be made before it is written to`, () =>
+      this.exists ? undefined : this.#absence(),
+    );
+    return producer.sendMany(sent);
+  }
+
+  /** All that it has now, by partition and offset. */
+  async read(options: ReadOptions = {}): Promise<TestRecord[]> {
+    refuseUnknown('read', options, ['isolationLevel']);
+    const records = await this.#read(this.#inspector(), options);
+    if (records === undefined) throw new Error(this.#absence());
+    return records;
+  }
+
+  /**
+   * Waits until it has exactly these records, those of one partition in this order; or exactly so many; or such as the function
+   * is content with. Resolves to them.
+   */
+  async shouldHave(expected: Expectation, options: ReadOptions & WaitOptions = {}): Promise<TestRecord[]> {
+    if (typeof expected === 'function')
+      return this.#until(
+        `records for which ${expected} holds`,
+        (records) => verdictOf(expected(records)),
+        options,
+      );
+    if (typeof expected === 'number') {
+      wholeNumber('the number of records', expected, 0, Number.MAX_SAFE_INTEGER);
+      return this.#until(counted(expected, 'record'), (records) => records.length === expected, options);
+    }
+    if (!Array.isArray(expected))
+      throw new TypeError('shouldHave takes a list of records, their number, or a function');
+    const list = expected.map(expectedRecordOf);
+    return this.#until(listed(list), (records) => areInOrder(records, list), options);
+  }
+
+  /** Waits until it has such a record, among any others. Resolves to the first. */
+  async shouldContain(
+    expected: ExpectedRecord | string,
+    options: ReadOptions & WaitOptions = {},
+  ): Promise<TestRecord> {
+    const wanted = expectedRecordOf(expected);
+    const fits = (record: TestRecord) => isLike(record, wanted);
+    const records = await this.#until(`a record like ${shown(wanted)}`, (all) => all.some(fits), options);
+    return records.find(fits) as TestRecord;
+  }
+
+  /** The id of the broker that leads a partition; undefined while none does. */
+  leaderOf(partition: number): number | undefined {
+    const { leader } = this.#partition(partition);
+    return leader < 0 ? undefined : leader;
+  }
+
+  /** Has another replica that is in sync lead, and be the preferred one. Resolves to its broker's id when all brokers know. */
+  async moveLeader(partition: number, to?: number): Promise<number> {
+    const { admin, nodes } = this.#inspector();
+    const { topic, leader, replicas, isr } = this.#partition(partition);
+    const able = replicas.filter((id) => isr.includes(id) && nodes.isRunning({ role: 'broker', id }));
+    const next = to ?? able.find((id) => id !== leader);
+    if (next === undefined || !able.includes(next)) {
+      throw new RangeError(
+        `${topic}-${partition} is led by ${leader} and cannot be moved to ${to ?? 'another broker'}: ` +
+          `in sync and running are ${able.join(', ') || 'none'}. Start brokers, or give the topic more replicas`,
+      );
+    }
+    const until = (holds: (now: PartitionImage) => boolean) => {
+      const amiss = (image: ClusterImage) => {
+        const now = image.partition(topic, partition);
+        return now !== undefined && holds(now) ? undefined : `it is ${shown(now)}`;
+      };
+      return this.#inspector().agreed(
+        `broker ${next} should lead ${topic}-${partition}`,
+        amiss,
+        SERVERS_PATIENCE,
+      );
+    };
+    if (replicas[0] !== next) {
+      const order = [next, ...replicas.filter((id) => id !== next)];
+      await admin.alterPartitionReassignments([{ topic, partition, replicas: order }]);
+    }
+    if (leader !== next) await admin.electLeaders('PREFERRED', { partitions: [{ topic, partition }] });
+    await until((now) => now.leader === next);
+    return next;
+  }
+
+  async #until(
+    what: string,
+    holds: (records: TestRecord[]) => boolean,
+    options: ReadOptions & WaitOptions,
+  ): Promise<TestRecord[]> {
+    refuseUnknown('an assertion', options, ['isolationLevel', 'within']);
+    const inspector = this.#inspector();
+    let records: TestRecord[] | undefined;
+    const look = async (signal: AbortSignal) => {
+      records = await this.#read(inspector, options, signal);
+      if (records === undefined) return this.#absence();
+      return holds(records) ? undefined : `it has ${listed(records)}`;
+    };
+    await inspector.waiting.until(`topic ${this.name} should have ${what}`, look, options);
+    return records ?? [];
+  }
+
+  async #read(
+    inspector: Inspector,
+    { isolationLevel = 'read_committed' }: ReadOptions,
+    signal?: AbortSignal,
+  ): Promise<TestRecord[] | undefined> {
+    checkChoice('isolationLevel', isolationLevel, ['read_committed', 'read_uncommitted']);
+    const found = inspector.image.topic(this.name);
+    if (found === undefined) return undefined;
+    const starts = [...found.partitions.keys()].map((partition) => ({ topic: this.name, partition }));
+    return (await readToEnd(inspector, starts, isolationLevel, signal)).map(testRecordOf);
+  }
+
+  #partition(partition: number): PartitionImage {
+    const topic = this.#inspector().image.topic(this.name);
+    if (topic === undefined) throw new Error(this.#absence());
+    const found = topic.partitions.get(partition);
+    if (found !== undefined) return found;
+    throw new RangeError(
+      `topic ${this.name} has partitions 0 to ${topic.partitions.size - 1}, not ${partition}`,
+    );
+  }
+
+  #absence(): string {
+    const names = [...this.#inspector().image.topics()]
+      .map(({ name }) => name)
+      .filter((name) => !name.startsWith('__'));
+    return `there is no topic ${this.name}; the cluster has ${names.length === 0 ? 'none' : shown(names.sort())}`;
+  }
+}

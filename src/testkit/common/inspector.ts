@@ -1,0 +1,101 @@
+import { Admin } from '../../clients/kafka/admin/admin.ts';
+import type { NewTopic } from '../../clients/kafka/admin/topics.ts';
+import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
+import { Producer } from '../../clients/kafka/producer/producer.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import type { Env } from '../../env/env.ts';
+import type { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
+import type { Nodes } from './nodes.ts';
+import type { Waiting, WaitOptions } from './waiting.ts';
+
+/** Of the clients by which the kit itself looks at a cluster and changes it. */
+export const KIT_CLIENT_ID = 'streamkeeper-testkit';
+
+/** For what takes milliseconds, on a machine that is as busy as can be. */
+export const SERVERS_PATIENCE = { within: 30_000 } as const;
+
+/** Nothing is far away here. */
+export const QUICK_RETRIES = {
+  retryBackoffMs: 2,
+  retryBackoffMaxMs: 100,
+  reconnectBackoffMs: 2,
+  reconnectBackoffMaxMs: 100,
+} as const;
+
+/** The kit's own way to a cluster, on which topics, groups and znodes are built. */
+export class Inspector {
+  readonly env: Env;
+  readonly nodes: Nodes;
+  readonly waiting: Waiting;
+  readonly clientOptions: ClusterOptions;
+  private readonly ownAdmin: Admin;
+  private ownProducer: Producer | undefined;
+
+  constructor(env: Env, nodes: Nodes, waiting: Waiting) {
+    this.env = env;
+    this.nodes = nodes;
+    this.waiting = waiting;
+    const { bootstrapServers } = nodes.blueprint;
+    this.clientOptions = { bootstrapServers, clientId: KIT_CLIENT_ID, ...QUICK_RETRIES };
+    this.ownAdmin = new Admin(env, this.clientOptions);
+  }
+
+  get admin(): Admin {
+    this.requireBroker();
+    return this.ownAdmin;
+  }
+
+  get producer(): Producer {
+    this.requireBroker();
+    this.ownProducer ??= new Producer(this.env, { lingerMs: 0, ...this.clientOptions });
+    return this.ownProducer;
+  }
+
+  /** With a session of its own, for a test may have ended the one before. */
+  async inZooKeeper<T>(work: (client: ZooKeeperClient) => Promise<T>): Promise<T> {
+    const { blueprint } = this.nodes;
+    const serving = blueprint.layout.zookeeperIds.find((id) => this.nodes.modeOf(id) !== undefined);
+    if (serving === undefined) throw new Error('no server of ZooKeeper serves: start enough of them first');
+    const connectString = blueprint.addressOf({ role: 'zookeeper', id: serving });
+    const client = await ZooKeeperClient.connect(this.env, { connectString });
+    try {
+      return await work(client);
+    } finally {
+      await client.close();
+    }
+  }
+
+  /** What a broker knows of the cluster. */
+  get image(): ClusterImage {
+    return this.requireBroker();
+  }
+
+  /** Resolves when no broker that runs sees anything amiss, so that a client is told the same by each. */
+  agreed(
+    expected: string,
+    amiss: (image: ClusterImage) => string | undefined,
+    options?: WaitOptions,
+  ): Promise<void> {
+    const look = () => this.nodes.images().map(amiss).find(Boolean);
+    return this.waiting.until(expected, look, options);
+  }
+
+  /** Resolves when all brokers know them. */
+  async create(topics: readonly NewTopic[]): Promise<void> {
+    await this.admin.createTopics(topics);
+    const unknown = (image: ClusterImage) =>
+      topics.find(({ name }) => image.topic(name) === undefined)?.name.concat(' is not');
+    await this.agreed('the topics should be known to all brokers', unknown, SERVERS_PATIENCE);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.ownAdmin.close(), this.ownProducer?.close({ timeoutMs: 0 })]);
+  }
+
+  /** Without one a client would try for a minute, and the runner end the test without saying why. */
+  private requireBroker(): ClusterImage {
+    const [image] = this.nodes.images();
+    if (image === undefined) throw new Error('no broker runs: start one first');
+    return image;
+  }
+}

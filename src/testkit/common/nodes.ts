@@ -1,0 +1,168 @@
+import { unlessAborted } from '../../base/unless-aborted.ts';
+import type { Env } from '../../env/env.ts';
+import type { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
+import type { Broker, BrokerOptions } from '../../kafka/server/broker.ts';
+import type { ServerMode } from '../../zookeeper/server/core/server-role.ts';
+import type { RunningZooKeeperServer } from '../../zookeeper/server/start.ts';
+import type { Blueprint } from './blueprint.ts';
+import type { MachineName, Machines } from './machines.ts';
+
+/** What stands between the servers and their machines; asked at every start. */
+export interface NodeHooks {
+  broker?(id: number, env: Env): { env: Env; options: BrokerOptions };
+  zookeeper?(id: number, env: Env): Env;
+}
+
+interface Life<S> {
+  readonly ended: AbortController;
+  readonly started: Promise<S>;
+  /** Once it has started. */
+  server?: S;
+}
+
+/**
+ * One server through its lives.
+ *
+ *     down --start--> starting --> running --stop--> down;   any --kill--> down
+ */
+class Node<S extends { close(): Promise<void> }> {
+  private readonly machines: Machines;
+  private readonly name: MachineName;
+  private readonly run: (env: Env, fail: (reason: unknown) => void) => Promise<S>;
+  private life: Life<S> | undefined;
+
+  constructor(machines: Machines, name: MachineName, run: Node<S>['run']) {
+    this.machines = machines;
+    this.name = name;
+    this.run = run;
+  }
+
+  get server(): S | undefined {
+    return this.life?.server;
+  }
+
+  /** Does nothing more where it runs already. */
+  async start(): Promise<void> {
+    this.life ??= this.begin();
+    await this.life.started;
+  }
+
+  async stop(): Promise<void> {
+    const { life } = this;
+    try {
+      if (life?.server !== undefined) await unlessAborted(life.server.close(), life.ended.signal);
+    } catch (error) {
+      // Killed meanwhile, it is down all the same.
+      if (this.life === life) throw error;
+    } finally {
+      if (this.life === life) this.kill();
+    }
+  }
+
+  kill(): void {
+    const { life, name } = this;
+    this.life = undefined;
+    this.machines.kill(name);
+    if (life !== undefined) life.ended.abort(new Error(`${name.role} ${name.id} was ended while it started`));
+  }
+
+  private begin(): Life<S> {
+    const ended = new AbortController();
+    const env = this.machines.boot(this.name);
+    const end = (): void => {
+      if (!ended.signal.aborted) this.kill();
+    };
+    const fail = (reason: unknown): void => {
+      env.log.error('the server has failed, and is down until it is started', { reason: String(reason) });
+      // Not from within the call that has failed.
+      env.timers.soon(end);
+    };
+    const started = unlessAborted(this.run(env, fail), ended.signal).then(
+      (server) => {
+        life.server = server;
+        return server;
+      },
+      (error: unknown) => {
+        end();
+        throw error;
+      },
+    );
+    const life: Life<S> = { ended, started };
+    return life;
+  }
+}
+
+/** The servers of a cluster upon their machines. */
+export class Nodes {
+  readonly blueprint: Blueprint;
+  private readonly brokers = new Map<number, Node<Broker>>();
+  private readonly keepers = new Map<number, Node<RunningZooKeeperServer>>();
+
+  constructor(blueprint: Blueprint, machines: Machines, hooks: NodeHooks = {}) {
+    this.blueprint = blueprint;
+    for (const id of blueprint.layout.zookeeperIds) {
+      const run = async (env: Env, fail: (reason: unknown) => void) => {
+        const server = await blueprint.runZooKeeper(id, hooks.zookeeper?.(id, env) ?? env);
+        void server.failure.then(fail);
+        return server;
+      };
+      this.keepers.set(id, new Node(machines, { role: 'zookeeper', id }, run));
+    }
+    for (const id of blueprint.layout.brokerIds) {
+      const run = (given: Env, onFatal: (reason: string) => void) => {
+        const { env, options } = hooks.broker?.(id, given) ?? { env: given };
+        return blueprint.runBroker(id, env, { onFatal, ...options });
+      };
+      this.brokers.set(id, new Node(machines, { role: 'broker', id }, run));
+    }
+  }
+
+  start(name: MachineName): Promise<void> {
+    return this.node(name).start();
+  }
+
+  /** In good order: a broker hands over what it leads. */
+  stop(name: MachineName): Promise<void> {
+    return this.node(name).stop();
+  }
+
+  kill(name: MachineName): void {
+    this.node(name).kill();
+  }
+
+  isRunning(name: MachineName): boolean {
+    return this.node(name).server !== undefined;
+  }
+
+  async startAll(role: MachineName['role']): Promise<void> {
+    const nodes = role === 'broker' ? this.brokers : this.keepers;
+    await Promise.all([...nodes.values()].map((node) => node.start()));
+  }
+
+  killAll(): void {
+    for (const node of [...this.brokers.values(), ...this.keepers.values()]) node.kill();
+  }
+
+  /** Undefined while it does not serve. */
+  modeOf(zookeeperId: number): ServerMode | undefined {
+    return this.keepers.get(zookeeperId)?.server?.mode;
+  }
+
+  /** Whether enough servers of ZooKeeper serve for anything to be written. */
+  get hasQuorum(): boolean {
+    const serving = [...this.keepers.keys()].filter((id) => this.modeOf(id) !== undefined);
+    return serving.length > this.keepers.size / 2;
+  }
+
+  /** What each broker that runs knows of the cluster. No fault stands in the way of this. */
+  images(): ClusterImage[] {
+    return [...this.brokers.values()].flatMap(({ server }) => server?.metadata.image ?? []);
+  }
+
+  private node({ role, id }: MachineName): Node<Broker> | Node<RunningZooKeeperServer> {
+    const nodes = role === 'broker' ? this.brokers : this.keepers;
+    const node = nodes.get(id);
+    if (node !== undefined) return node;
+    throw new RangeError(`there is no ${role} ${id}: the cluster has ${[...nodes.keys()].join(', ')}`);
+  }
+}

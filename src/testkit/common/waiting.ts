@@ -1,0 +1,68 @@
+import { AssertionError } from 'node:assert';
+import { type Duration, millisecondsOf } from '../../base/duration.ts';
+import { unlessAborted } from '../../base/unless-aborted.ts';
+import { isRetriable, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import type { Env } from '../../env/env.ts';
+
+export interface WaitOptions {
+  /** For how long to wait, in real time. Default: the cluster's `patience`, 4 s. */
+  readonly within?: Duration;
+}
+
+/** What is there instead of what is waited for; undefined when that holds. */
+type Look = (signal: AbortSignal) => Promise<string | undefined> | string | undefined;
+
+/** So many looks follow each other without a pause: most things take a few turns of the event loop. */
+const QUICK_LOOKS = 3;
+const LONGEST_PAUSE_MS = 25;
+/** For the one look that is taken however short the patience. */
+const LEAST_LOOK_MS = 1000;
+
+/** Waits for things to come true. */
+export class Waiting {
+  private readonly env: Pick<Env, 'clock' | 'timers'>;
+  private readonly patienceMs: number;
+
+  constructor(env: Pick<Env, 'clock' | 'timers'>, patienceMs: number) {
+    this.env = env;
+    this.patienceMs = patienceMs;
+  }
+
+  /** Rejects with an AssertionError that says what was `expected`, and what was seen last. */
+  async until(expected: string, look: Look, { within }: WaitOptions = {}): Promise<void> {
+    const { clock, timers } = this.env;
+    const withinMs = within === undefined ? this.patienceMs : millisecondsOf(within, 'within');
+    const endMs = clock.monotonicMs() + withinMs;
+    const late = new AbortController();
+    const timer = timers.after(Math.max(withinMs, LEAST_LOOK_MS), () => late.abort());
+    let seen: string | undefined = 'the cluster has not answered';
+    try {
+      for (let looks = 1; ; looks++) {
+        seen = await unlessAborted(Promise.resolve(look(late.signal)), late.signal).catch(passing);
+        if (seen === undefined) return;
+        if (clock.monotonicMs() >= endMs) break;
+        await this.pause(looks < QUICK_LOOKS ? 0 : Math.min(looks / QUICK_LOOKS, LONGEST_PAUSE_MS));
+      }
+    } catch (error) {
+      if (!late.signal.aborted) throw error;
+    } finally {
+      timer.cancel();
+    }
+    throw new AssertionError({
+      message: `${expected}${expected.includes('\n') ? '\n' : ', '}but after ${withinMs} ms ${seen}`,
+    });
+  }
+
+  pause(delayMs: number): Promise<void> {
+    const { timers } = this.env;
+    return new Promise((resolve) =>
+      delayMs === 0 ? timers.soon(resolve) : void timers.after(delayMs, resolve),
+    );
+  }
+}
+
+/** A leader that is away for a moment is one more thing to wait for. */
+function passing(error: unknown): string {
+  if (error instanceof KafkaError && isRetriable(error)) return `the cluster says: ${error.message}`;
+  throw error;
+}

@@ -1,0 +1,203 @@
+import * as lz4 from 'lz4-napi';
+import { DecompressionError, DecompressionLimitError } from './errors.ts';
+
+/**
+ * LZ4 in its standard frame format. Magic 0 carries a historic mistake: the header checksum there also covers
+ * the frame's magic number, so writers must make that wrong byte and readers must not check it (KIP-57).
+ */
+const FRAME_MAGIC = 0x184d2204;
+const BLOCK_CHECKSUM = 0x10;
+const CONTENT_SIZE = 0x08;
+const CONTENT_CHECKSUM = 0x04;
+const DICTIONARY_ID = 0x01;
+const RESERVED_FLAGS = 0x02;
+const RESERVED_IN_DESCRIPTOR = 0x8f;
+const UNCOMPRESSED_BLOCK = 0x8000_0000;
+const MAX_BLOCK_BYTES = [64 * 1024, 256 * 1024, 1024 * 1024, 4 * 1024 * 1024];
+/** One compressed byte stands for at most 255: a length byte of a long match. */
+const MAX_RATIO = 255;
+/** How far back a block may refer. */
+const WINDOW_BYTES = 64 * 1024;
+const INDEPENDENT_BLOCKS = 0x20;
+
+interface FrameHeader {
+  flags: number;
+  maxBlockBytes: number;
+  /** Where the header checksum stands. */
+  checksumAt: number;
+}
+
+export function compressLz4(bytes: Buffer, historicHeaderChecksum: boolean): Buffer {
+  const frame = lz4.compressFrameSync(bytes);
+  if (historicHeaderChecksum) {
+    const { checksumAt } = readHeader(frame);
+    frame[checksumAt] = headerChecksum(frame.subarray(0, checksumAt));
+  }
+  return frame;
+}
+
+/** Of a frame of independent blocks of up to 64 KiB, as Java's clients write it. Four zeros end the frame. */
+export function lz4FrameHeader(historicHeaderChecksum: boolean): Buffer {
+  const header = Buffer.from('04224d18604000', 'hex');
+  header[6] = headerChecksum(header.subarray(historicHeaderChecksum ? 0 : 4, 6));
+  return header;
+}
+
+/** One block of such a frame. */
+export function lz4Block(bytes: Buffer): Buffer {
+  // The library puts the unpacked length in front.
+  const packed = lz4.compressSync(bytes).subarray(4);
+  const isSmaller = packed.length < bytes.length;
+  const length = Buffer.allocUnsafe(4);
+  length.writeUInt32LE(isSmaller ? packed.length : UNCOMPRESSED_BLOCK + bytes.length);
+  return Buffer.concat([length, isSmaller ? packed : bytes]);
+}
+
+export function decompressLz4(bytes: Buffer, limitBytes: number, historicHeaderChecksum: boolean): Buffer {
+  const header = readHeader(bytes);
+  const right = headerChecksum(bytes.subarray(4, header.checksumAt));
+  const frame = bytes.subarray(0, checkBlocks(bytes, header, limitBytes));
+  if (bytes[header.checksumAt] === right) return unpack(frame, limitBytes);
+  if (!historicHeaderChecksum) throw new DecompressionError('LZ4 frame header has a wrong checksum');
+  const mended = Buffer.from(frame);
+  mended[header.checksumAt] = right;
+  return unpack(mended, limitBytes);
+}
+
+/**
+ * Unpacks a frame block by block. Checksums of the content are not looked at: those of Kafka's batches cover what is
+ * packed.
+ */
+export function* lz4Pieces(bytes: Buffer, historicHeaderChecksum: boolean): Generator<Buffer, void> {
+  const header = readHeader(bytes);
+  const right = headerChecksum(bytes.subarray(4, header.checksumAt));
+  if (bytes[header.checksumAt] !== right && !historicHeaderChecksum) {
+    throw new DecompressionError('LZ4 frame header has a wrong checksum');
+  }
+  const isLinked = (header.flags & INDEPENDENT_BLOCKS) === 0;
+  let window = Buffer.alloc(0);
+  for (const { start, end, compressed } of blocksIn(bytes, header)) {
+    // Java's consumers take an empty block for the end mark: what follows it would be accepted, and never read.
+    if (start === end) return;
+    const block = bytes.subarray(start, end);
+    // As much memory is taken for the block as it may unpack to.
+    const mostBytes = Math.min(header.maxBlockBytes, block.length * MAX_RATIO);
+    const piece = compressed ? unpackBlock(block, mostBytes, window) : block;
+    yield piece;
+    if (isLinked) window = Buffer.concat([window, piece]).subarray(-WINDOW_BYTES);
+  }
+}
+
+/** Whether packing has won nothing, as with what is encrypted or packed already, and there is no checksum to be looked at. */
+export function isStoredLz4(bytes: Buffer): boolean {
+  const header = readHeader(bytes);
+  if (
+    (header.flags & (BLOCK_CHECKSUM | CONTENT_CHECKSUM | CONTENT_SIZE | INDEPENDENT_BLOCKS)) !==
+    INDEPENDENT_BLOCKS
+  )
+    return false;
+  for (const { compressed } of blocksIn(bytes, header)) if (compressed) return false;
+  return true;
+}
+
+/** The blocks, packed. */
+export function lz4Blocks(bytes: Buffer): Iterable<unknown> {
+  return blocksIn(bytes, readHeader(bytes));
+}
+
+function unpackBlock(block: Buffer, maxBytes: number, window: Buffer): Buffer {
+  const withSize = Buffer.allocUnsafe(4 + block.length);
+  withSize.writeUInt32LE(maxBytes);
+  block.copy(withSize, 4);
+  try {
+    return lz4.uncompressSync(withSize, window.length === 0 ? undefined : window);
+  } catch (error) {
+    throw new DecompressionError('LZ4 block is damaged', { cause: error });
+  }
+}
+
+function unpack(frame: Buffer, limitBytes: number): Buffer {
+  let result: Buffer;
+  try {
+    result = lz4.decompressFrameSync(frame);
+  } catch (error) {
+    throw new DecompressionError('LZ4 frame is damaged', { cause: error });
+  }
+  if (result.length > limitBytes) throw new DecompressionLimitError(limitBytes);
+  return result;
+}
+
+function readHeader(bytes: Buffer): FrameHeader {
+  if (bytes.length < 7 || bytes.readUInt32LE(0) !== FRAME_MAGIC) {
+    throw new DecompressionError('no LZ4 frame');
+  }
+  const flags = bytes.readUInt8(4);
+  const descriptor = bytes.readUInt8(5);
+  const maxBlockBytes = MAX_BLOCK_BYTES[((descriptor >> 4) & 0x07) - 4];
+  const unknown = (flags & (DICTIONARY_ID | RESERVED_FLAGS)) | (descriptor & RESERVED_IN_DESCRIPTOR);
+  if (flags >> 6 !== 1 || unknown !== 0 || maxBlockBytes === undefined) {
+    throw new DecompressionError(`LZ4 frame with flags ${flags} and block descriptor ${descriptor}`);
+  }
+  const checksumAt = 6 + ((flags & CONTENT_SIZE) === 0 ? 0 : 8);
+  if (bytes.length <= checksumAt) throw new DecompressionError('LZ4 frame header is cut short');
+  return { flags, maxBlockBytes, checksumAt };
+}
+
+/**
+ * Returns where the frame ends. The sizes of its blocks give an upper bound of what can come out, so that a bomb is
+ * refused before it is unpacked.
+ */
+function checkBlocks(bytes: Buffer, header: FrameHeader, limitBytes: number): number {
+  let bound = 0;
+  let at = header.checksumAt + 1;
+  for (const { start, end, compressed, next } of blocksIn(bytes, header)) {
+    bound += compressed ? Math.min(header.maxBlockBytes, (end - start) * MAX_RATIO) : end - start;
+    if (bound > limitBytes) throw new DecompressionLimitError(limitBytes);
+    at = next;
+  }
+  const end = at + 4 + ((header.flags & CONTENT_CHECKSUM) === 0 ? 0 : 4);
+  if (end > bytes.length) throw new DecompressionError('LZ4 frame ends without its content checksum');
+  return end;
+}
+
+interface Block {
+  readonly start: number;
+  readonly end: number;
+  readonly compressed: boolean;
+  /** Index after its checksum. */
+  readonly next: number;
+}
+
+/** The blocks of a frame up to its end mark. */
+function* blocksIn(bytes: Buffer, header: FrameHeader): Generator<Block, void> {
+  const trailer = (header.flags & BLOCK_CHECKSUM) === 0 ? 0 : 4;
+  for (let at = header.checksumAt + 1; ; ) {
+    if (bytes.length - at < 4) throw new DecompressionError('LZ4 frame ends without its end mark');
+    const word = bytes.readUInt32LE(at);
+    if (word === 0) return;
+    const start = at + 4;
+    const size = word & ~UNCOMPRESSED_BLOCK;
+    if (size > header.maxBlockBytes || size + trailer > bytes.length - start) {
+      throw new DecompressionError(`LZ4 block of ${size} bytes at ${start}, ${bytes.length - start} left`);
+    }
+    at = start + size + trailer;
+    yield { start, end: start + size, compressed: word < UNCOMPRESSED_BLOCK, next: at };
+  }
+}
+
+/** The second byte of the XXH32 of a frame descriptor, which is always shorter than 16 bytes. */
+function headerChecksum(bytes: Buffer): number {
+  let hash = (0x1656_67b1 + bytes.length) | 0;
+  let at = 0;
+  for (; at + 4 <= bytes.length; at += 4) {
+    hash = (hash + Math.imul(bytes.readInt32LE(at), 0xc2b2_ae3d)) | 0;
+    hash = Math.imul((hash << 17) | (hash >>> 15), 0x27d4_eb2f);
+  }
+  for (; at < bytes.length; at++) {
+    hash = (hash + Math.imul(bytes.readUInt8(at), 0x1656_67b1)) | 0;
+    hash = Math.imul((hash << 11) | (hash >>> 21), 0x9e37_79b1);
+  }
+  hash = Math.imul(hash ^ (hash >>> 15), 0x85eb_ca77);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2_ae3d);
+  return ((hash ^ (hash >>> 16)) >>> 8) & 0xff;
+}

@@ -1,0 +1,87 @@
+import * as zlib from 'node:zlib';
+import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
+import { DecompressionError, DecompressionLimitError } from './errors.ts';
+import { measureFrame } from './zstd-frame.ts';
+import { useZstd } from './zstd-program.ts';
+
+/** What Node 22.15 and 23.8 brought to `node:zlib`; older ones use WebAssembly. */
+interface NativeZstd {
+  zstdCompressSync(bytes: Buffer, options?: { params: Record<number, number> }): Buffer;
+  zstdDecompressSync(bytes: Buffer, options: { maxOutputLength: number }): Buffer;
+}
+
+const native: Partial<NativeZstd> = zlib as unknown as Partial<NativeZstd>;
+
+/** The wasm library's name for "the output does not fit", inside its error's text. */
+const DESTINATION_TOO_SMALL = /code (-70|4294967226)$/;
+
+/** `ZSTD_c_compressionLevel` */
+const LEVEL_PARAMETER = 100;
+const DICTIONARY_MAGIC = Buffer.from('37a430ec', 'hex');
+
+export function compressZstd(bytes: Buffer, level?: number): Buffer {
+  if (native.zstdCompressSync !== undefined) {
+    return native.zstdCompressSync(
+      bytes,
+      level === undefined ? undefined : { params: { [LEVEL_PARAMETER]: level } },
+    );
+  }
+  const result = useZstd((library) => library.compress(bytes, level));
+  return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
+}
+
+/** A frame that may refer to `history` as to what came before it. By WebAssembly: not every `node:zlib` takes a dictionary. */
+export function compressZstdBehind(history: Buffer, bytes: Buffer, level: number): Buffer {
+  // What begins like a trained dictionary would be read as one.
+  const content = history.subarray(0, 4).equals(DICTIONARY_MAGIC) ? history.subarray(1) : history;
+  const result = useZstd((library) => {
+    const context = library.createCCtx();
+    try {
+      return library.compressUsingDict(context, bytes, content, level);
+    } finally {
+      library.freeCCtx(context);
+    }
+  });
+  return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
+}
+
+export function decompressZstd(bytes: Buffer, limitBytes: number): Buffer {
+  const parts: Buffer[] = [];
+  let total = 0;
+  for (let at = 0; at < bytes.length; ) {
+    const frame = measureFrame(bytes, at);
+    if (!frame.skippable) {
+      const left = limitBytes - total;
+      // An announced size is exact, or the frame is damaged: the bound of its blocks keeps it honest.
+      if (frame.contentBytes !== undefined && frame.contentBytes > Math.min(left, frame.boundBytes)) {
+        if (frame.contentBytes > left) throw new DecompressionLimitError(limitBytes);
+        throw new DecompressionError(`zstd frame announces ${frame.contentBytes} bytes`);
+      }
+      const part = unpack(bytes.subarray(at, frame.end), Math.min(left, frame.boundBytes), limitBytes);
+      total += part.length;
+      parts.push(part);
+    }
+    at = frame.end;
+  }
+  const only = parts[0];
+  return parts.length === 1 && only !== undefined ? only : Buffer.concat(parts, total);
+}
+
+function unpack(frame: Buffer, roomBytes: number, limitBytes: number): Buffer {
+  try {
+    if (native.zstdDecompressSync !== undefined) {
+      return native.zstdDecompressSync(frame, { maxOutputLength: Math.max(roomBytes, 1) });
+    }
+    const result = useZstd((library) => library.decompress(frame, { defaultHeapSize: roomBytes }));
+    return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
+  } catch (error) {
+    // The library could not be loaded, which says nothing about the frame.
+    if (isOutOfDescriptors(error)) throw error;
+    const tooLarge =
+      error instanceof Error &&
+      ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE' ||
+        DESTINATION_TOO_SMALL.test(error.message));
+    if (tooLarge) throw new DecompressionLimitError(limitBytes);
+    throw new DecompressionError('zstd frame is damaged', { cause: error });
+  }
+}

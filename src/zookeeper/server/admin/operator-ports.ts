@@ -1,0 +1,80 @@
+import type { Env } from '../../../env/env.ts';
+import type { ProcessFacts } from '../../../env/process-facts.ts';
+import { openMetricsEndpoint } from '../../../metrics/endpoint.ts';
+import type { ServerCore } from '../core/server-core.ts';
+import type { MemberView } from './admin-commands.ts';
+import { AdminServer } from './admin-server.ts';
+import { observedServer } from './prometheus.ts';
+
+/** The ports for those who look after a server: AdminServer and metrics. */
+export interface OperatorPorts {
+  /** Undefined when they do not run. */
+  readonly adminPort: number | undefined;
+  readonly metricsPort: number | undefined;
+  close(): Promise<void>;
+}
+
+export interface OperatorPortsOptions {
+  readonly env: Env;
+  readonly core: ServerCore;
+  readonly process: ProcessFacts | undefined;
+  readonly ensemble: MemberView | undefined;
+}
+
+interface Port {
+  close(): Promise<void>;
+  readonly port: number;
+}
+
+/**
+ * Opens the ports that the configuration asks for. One that cannot be had is a warning: clients are served all the
+ * same. Departs from 3.9, where a standalone server ends when the AdminServer cannot start.
+ */
+export async function openOperatorPorts(options: OperatorPortsOptions): Promise<OperatorPorts> {
+  const { env, core } = options;
+  const { config } = core;
+  const startAdmin = async () => {
+    const server = new AdminServer(options);
+    await server.start();
+    return server;
+  };
+  const startMetrics = () =>
+    openMetricsEndpoint(env, {
+      host: config.metricsHost,
+      port: config.metricsPort,
+      process: config.metricsExportProcess ? options.process : undefined,
+      ...observedServer(options),
+    });
+  const admin = config.adminEnabled
+    ? await tryStart(env, startAdmin, 'the AdminServer', 'admin.serverPort, or admin.enableServer=false')
+    : undefined;
+  const metrics =
+    config.metricsProvider === 'prometheus'
+      ? await tryStart(env, startMetrics, 'the metrics provider', 'metricsProvider.httpPort')
+      : undefined;
+  return {
+    adminPort: admin?.port,
+    metricsPort: metrics?.port,
+    async close() {
+      await admin?.close();
+      await metrics?.close();
+    },
+  };
+}
+
+async function tryStart(
+  env: Env,
+  start: () => Promise<Port>,
+  what: string,
+  remedy: string,
+): Promise<Port | undefined> {
+  try {
+    const port = await start();
+    env.log.info(`${what} listens`, { port: port.port });
+    return port;
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    env.log.warn(`${what} cannot listen: set another ${remedy}`, { reason });
+    return undefined;
+  }
+}

@@ -1,0 +1,150 @@
+import { BadValue } from '../../../base/bad-value.ts';
+
+/** Told of a value that is taken otherwise than it reads, by words to be put after `key=value`. */
+export type Warn = (why: string) => void;
+
+/** Parsers of single values: each gives the value, or throws {@link BadValue} that says what would be right. */
+
+export function text(value: string): string {
+  if (value === '') throw new BadValue('is empty: give a value or remove the line');
+  return value;
+}
+
+type Numbers = (min: number, max?: number) => (value: string) => number;
+
+function numbers(read: (value: string) => number): Numbers {
+  return (min, max = Number.MAX_SAFE_INTEGER) =>
+    (value) => {
+      const number = read(value);
+      if (!(number >= min && number <= max)) {
+        const range = max === Number.MAX_SAFE_INTEGER ? `${min} or more` : `${min} to ${max}`;
+        throw new BadValue(`is not a whole number in range: give ${range}`);
+      }
+      return number;
+    };
+}
+
+/** As `Integer.parseInt` reads them: decimal. */
+export const integer = numbers((value) => (/^[+-]?\d+$/.test(value) ? Number(value) : Number.NaN));
+
+/** As `Integer.getInteger` and `Long.getLong` read system properties: also 0x10, #10, and octal 010. */
+export const decodedInteger = numbers((value) => {
+  const [, sign, prefix = '', digits = ''] = /^([+-]?)(0x|#|0(?=\d))?([\da-f]+)$/i.exec(value) ?? [];
+  const base = prefix === '' ? 10 : prefix === '0' ? 8 : 16;
+  const isNumber = { 8: /^[0-7]+$/, 10: /^\d+$/, 16: /^[\da-f]+$/i }[base];
+  return isNumber.test(digits) ? Number.parseInt(digits, base) * (sign === '-' ? -1 : 1) : Number.NaN;
+});
+
+const MIN_INT = -(2 ** 31);
+const MAX_INT = 2 ** 31 - 1;
+
+/** A limit for which 0 and everything below it, -1 as a rule, mean that there is none. */
+export function limitOrNone(numbers: Numbers): (value: string) => number {
+  return (value) => Math.max(0, numbers(MIN_INT, MAX_INT)(value));
+}
+
+/** A number for which -1 means the default. */
+export function orDefault(numbers: Numbers): (value: string) => number | undefined {
+  return (value) => (value === '-1' ? undefined : numbers(1, MAX_INT)(value));
+}
+
+/** A number that Java takes for the least one when it is smaller. */
+export function raisedTo(least: number, numbers: Numbers): (value: string, warn: Warn) => number {
+  return (value, warn) => {
+    const number = numbers(MIN_INT, MAX_INT)(value);
+    if (number < least) warn(`is too little: ${least} counts`);
+    return Math.max(least, number);
+  };
+}
+
+/** A number of KiB, given on as bytes; 0 and less become 0. */
+export function kibibytes(value: string): number {
+  const most = Math.floor(Number.MAX_SAFE_INTEGER / 1024);
+  return Math.max(0, decodedInteger(-most, most)(value)) * 1024;
+}
+
+export function trueOrFalse(value: string): boolean {
+  const lower = value.toLowerCase();
+  if (lower !== 'true' && lower !== 'false') throw new BadValue('is neither: give true or false');
+  return lower === 'true';
+}
+
+/**
+ * For keys that Java compares with the one word that changes something, letter by letter. Every other word leaves the
+ * default, so that a file is as safe here as it is there.
+ */
+function onlyTheWord(word: 'yes' | 'no'): (value: string, warn: Warn) => boolean {
+  const other = word === 'yes' ? 'no' : 'yes';
+  return (value, warn) => {
+    if (value !== word && value !== other) {
+      warn(`counts as ${other}: only ${word} would be ${word}, in these very letters`);
+    }
+    return value === word;
+  };
+}
+
+/** False for the word `no` alone. */
+export function yesUnlessNo(value: string, warn: Warn): boolean {
+  return !onlyTheWord('no')(value, warn);
+}
+
+/** True for the word `yes` alone. */
+export const noUnlessYes = onlyTheWord('yes');
+
+export function oneOf<T extends string>(...choices: readonly T[]): (value: string) => T {
+  return (value) => {
+    const choice = choices.find((choice) => choice === value.toLowerCase());
+    if (choice === undefined) throw new BadValue(`is unknown: give ${choices.join(', ')}`);
+    return choice;
+  };
+}
+
+export function words(value: string): string[] {
+  return value
+    .split(',')
+    .map((word) => word.trim())
+    .filter((word) => word !== '');
+}
+
+/** `user:base64(hash)`, as `DigestAuthenticationProvider.generateDigest` gives it. */
+export function userDigest(value: string): string {
+  if (!/^[^:]+:[A-Za-z0-9+/]+=*$/.test(value)) {
+    throw new BadValue('is no digest: give user:base64(sha1(user:password))');
+  }
+  return value;
+}
+
+/** Java's name of a hash, given on in Node's spelling. */
+export function hashName(value: string): string {
+  const match = /^sha-?(1|224|256|384|512)$/i.exec(value) ?? /^sha(3-(?:224|256|384|512))$/i.exec(value);
+  if (match === null) throw new BadValue('is unknown: give SHA1, SHA-256, SHA-384, SHA-512 or SHA3-256');
+  return `sha${match[1]}`;
+}
+
+/** A share of something, from 0 to 1. */
+export function fraction(value: string): number {
+  const number = Number(value);
+  if (!/^\+?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(value) || number > 1) {
+    throw new BadValue('is no share: give 0 to 1, such as 0.02');
+  }
+  return number;
+}
+
+/** Where the AdminServer's commands are. */
+export function urlPath(value: string): string {
+  if (!/^\/[\w./-]*$/.test(value)) throw new BadValue('is no path: give something like /commands');
+  return value.replace(/\/+$/, '');
+}
+
+const PROVIDERS: ReadonlyMap<string, 'none' | 'prometheus'> = new Map([
+  ['org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider', 'prometheus'],
+  ['org.apache.zookeeper.metrics.impl.DefaultMetricsProvider', 'none'],
+  ['org.apache.zookeeper.metrics.impl.NullMetricsProvider', 'none'],
+]);
+
+/** Java's class of a metrics provider. */
+export function metricsProvider(value: string): 'none' | 'prometheus' {
+  const provider = PROVIDERS.get(value);
+  if (provider === undefined) throw new BadValue(`is unknown: give ${[...PROVIDERS.keys()].join(' or ')}`);
+  return provider;
+}

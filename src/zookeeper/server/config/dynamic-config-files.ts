@@ -1,0 +1,100 @@
+import { dirname } from 'node:path';
+import type { Disk } from '../../../env/disk.ts';
+import { removeAsync, syncDirectoryAsync } from '../../../env/off-thread.ts';
+import { withoutSecrets } from '../../../security/secret-settings.ts';
+import { parsePropertiesFile, propertyLine } from '../../../storage/properties.ts';
+import { replaceFileAsync } from '../../../storage/replace-file.ts';
+import type { QuorumVerifier } from '../../election/quorum-verifier.ts';
+
+/** What a key of zoo.cfg begins with that lives in the dynamic file once there is one. */
+const MOVED_KEYS = ['server.', 'group', 'weight', 'dynamicConfigFile', 'peerType'];
+
+/** The version in the name of a dynamic file, in hexadecimal behind its last dot; 0 without one. */
+export function versionInName(path: string): number {
+  const ending = path.slice(path.lastIndexOf('.') + 1);
+  const version = /^[0-9a-f]+$/i.test(ending) ? Number.parseInt(ending, 16) : 0;
+  return path.includes('.') && Number.isSafeInteger(version) ? version : 0;
+}
+
+/** Where a proposed configuration stands until it is decided: beside the zoo.cfg. */
+export function nextConfigPath(staticPath: string): string {
+  return `${staticPath}.dynamic.next`;
+}
+
+/**
+ * The files of an ensemble's configuration (QuorumPeerConfig of 3.9): `zoo.cfg.dynamic.<version>` holds the servers,
+ * zoo.cfg the rest and the name of that file, `zoo.cfg.dynamic.next` a configuration that is being proposed, and
+ * `zoo.cfg.bak` what the operator had written when all was in one file. One call after the other.
+ */
+export class DynamicConfigFiles {
+  private readonly disk: Disk;
+  /** The zoo.cfg. */
+  private readonly path: string;
+
+  constructor(disk: Disk, path: string) {
+    this.disk = disk;
+    this.path = path;
+  }
+
+  /** Keeps the operator's file, comments included, before the servers are moved out of it. */
+  async backUp(): Promise<void> {
+    await this.replace(`${this.path}.bak`, await this.read());
+  }
+
+  async writeNext(config: QuorumVerifier): Promise<void> {
+    await this.write(nextConfigPath(this.path), sortedLines(config));
+  }
+
+  async removeNext(): Promise<void> {
+    await removeAsync(this.disk, nextConfigPath(this.path));
+    await syncDirectoryAsync(this.disk, dirname(this.path));
+  }
+
+  /** Writes a committed configuration, then points the zoo.cfg to it. The version is in the name alone. */
+  async writeCommitted(
+    config: Pick<QuorumVerifier, 'version' | 'toText'>,
+    options: { readonly withoutClientPort: boolean },
+  ): Promise<void> {
+    const dynamicPath = `${this.path}.dynamic.${config.version.toString(16)}`;
+    await this.write(
+      dynamicPath,
+      sortedLines(config).filter((line) => !line.startsWith('version=')),
+    );
+    const moved = options.withoutClientPort ? [...MOVED_KEYS, 'clientPort'] : MOVED_KEYS;
+    const kept = parsePropertiesFile(await this.read(), this.path)
+      .filter(({ key }) => !moved.some((beginning) => key.startsWith(beginning)))
+      .map(({ key, value }) => propertyLine(key, value.trim()));
+    await this.write(this.path, [...kept, propertyLine('dynamicConfigFile', dynamicPath), '']);
+  }
+
+  private async read(): Promise<Buffer> {
+    const file = this.disk.open(this.path, 'read');
+    try {
+      const content = Buffer.alloc(file.size());
+      await file.readAsync(content, 0);
+      return content;
+    } finally {
+      file.close();
+    }
+  }
+
+  private write(path: string, lines: readonly string[]): Promise<void> {
+    return this.replace(path, Buffer.from(lines.join('\n'), 'latin1'));
+  }
+
+  /** A file with a password is its owner's alone. */
+  private replace(path: string, content: Buffer): Promise<void> {
+    const text = content.toString('latin1');
+    return replaceFileAsync(
+      this.disk,
+      path,
+      content,
+      undefined,
+      withoutSecrets(text) === text ? undefined : 0o600,
+    );
+  }
+}
+
+function sortedLines(config: Pick<QuorumVerifier, 'toText'>): string[] {
+  return config.toText().split('\n').sort();
+}

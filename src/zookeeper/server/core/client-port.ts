@@ -1,0 +1,182 @@
+import { isLoopback } from '../../../base/loopback.ts';
+import type { RefusalLog } from '../../../base/refusal-log.ts';
+import type { Env } from '../../../env/env.ts';
+import type { Connection, Listener } from '../../../env/net.ts';
+import type { ZooKeeperServerConfig } from '../config/config.ts';
+import { isMereClose } from '../security/guarded-listen.ts';
+import type { ClientTls } from '../security/load-security.ts';
+import { PortLobby } from '../security/port-lobby.ts';
+import type { ServerStats } from './server-stats.ts';
+
+/** A client that is through with its handshake, if there was one. */
+export interface Arrival {
+  readonly socket: Connection;
+  /** Of its certificate. */
+  readonly subject: string | undefined;
+  /** Whether it came by `secureClientPort`. */
+  readonly isOfSecurePort: boolean;
+}
+
+export interface ClientPortOptions {
+  readonly env: Env;
+  readonly config: ZooKeeperServerConfig;
+  readonly stats: ServerStats;
+  readonly refusals: RefusalLog;
+  readonly isSecure: boolean;
+  /** Undefined for a port without TLS. */
+  readonly tls: ClientTls | undefined;
+  /** It counts towards the limits until {@link ClientPort.left}. */
+  arrived(arrival: Arrival): void;
+}
+
+const MAX_HANDSHAKES = 1024;
+
+/**
+ * One port for clients, with its limits of connections (ServerCnxnFactory). Departs from NettyServerCnxnFactory of 3.9.5 in
+ * counting those whose handshake is under way.
+ */
+export class ClientPort {
+  private readonly options: ClientPortOptions;
+  private readonly lobby: PortLobby;
+  private readonly countsByAddress = new Map<string, number>();
+  private count = 0;
+  private listener: Listener | undefined;
+  /** The address that the listener is bound to; undefined for every interface. */
+  private host: string | undefined;
+  private isClosed = false;
+
+  constructor(options: ClientPortOptions) {
+    this.options = options;
+    this.lobby = new PortLobby(options.env, Math.max(MAX_HANDSHAKES, options.config.handshakeLimit ?? 0));
+  }
+
+  /** -1 where it is not bound, as Apache tells it. */
+  get port(): number {
+    return this.listener?.port ?? -1;
+  }
+
+  get handshakes(): number {
+    return this.lobby.size;
+  }
+
+  /** Rejects when the port cannot be had. */
+  async bind(host: string | undefined, port: number): Promise<Listener> {
+    const { env, config } = this.options;
+    const { clientPortListenBacklog: backlog } = config;
+    const listener = await env.net.listen(
+      { port, ...(host === undefined ? {} : { host }), ...(backlog < 0 ? {} : { backlog }) },
+      (connection) => this.accept(connection),
+    );
+    this.listener = listener;
+    this.host = host;
+    if (this.isClosed) await listener.close();
+    return listener;
+  }
+
+  /** Listens at another address from now on; connections that are there live on. */
+  async moveTo(address: { readonly host: string; readonly port: number }): Promise<void> {
+    const old = this.listener;
+    const isEverywhere = address.host === '0.0.0.0' || address.host === '::';
+    const host = isEverywhere ? undefined : address.host;
+    const isThere = old?.port === address.port && this.host === host;
+    if (old === undefined || isThere || this.isClosed) return;
+    try {
+      // One port on all interfaces and on one of them exclude each other.
+      if (old.port === address.port) await old.close();
+      await this.bind(host, address.port);
+      await old.close();
+    } catch (error) {
+      this.options.env.log.error(
+        'cannot listen where the new configuration says: free the port, or reconfigure',
+        {
+          ...address,
+          error: String(error),
+        },
+      );
+    }
+  }
+
+  close(): Promise<void> | undefined {
+    this.isClosed = true;
+    this.lobby.clear();
+    return this.listener?.close();
+  }
+
+  /** A connection from this address is gone. */
+  left(address: string): void {
+    this.count--;
+    const count = this.countsByAddress.get(address) ?? 0;
+    if (count > 1) this.countsByAddress.set(address, count - 1);
+    else this.countsByAddress.delete(address);
+  }
+
+  private accept(socket: Connection): void {
+    const address = socket.remoteHost;
+    if (this.isClosed || !this.hasRoomFor(address)) {
+      socket.destroy();
+      return;
+    }
+    this.count++;
+    this.countsByAddress.set(address, (this.countsByAddress.get(address) ?? 0) + 1);
+    const { tls, isSecure, arrived } = this.options;
+    if (tls === undefined) {
+      this.options.stats.plainConnections[isLoopback(address) ? 'local' : 'remote']++;
+      arrived({ socket, subject: undefined, isOfSecurePort: isSecure });
+    } else {
+      void this.shakeHands(socket, tls).then(arrived, (error) => this.failed(socket, error));
+    }
+  }
+
+  private hasRoomFor(client: string): boolean {
+    const { config, stats, refusals } = this.options;
+    const { maxClientCnxns, maxCnxns, handshakeLimit = 0 } = config;
+    if (maxCnxns > 0 && this.count >= maxCnxns) {
+      stats.connectionsRejected++;
+      refusals.warn('too many connections: raise maxCnxns if they are meant', { client, maxCnxns });
+    } else if (maxClientCnxns > 0 && (this.countsByAddress.get(client) ?? 0) >= maxClientCnxns) {
+      stats.connectionsRejected++;
+      refusals.warn('too many connections from one address: raise maxClientCnxns if they are meant', {
+        client,
+        maxClientCnxns,
+      });
+    } else if (handshakeLimit > 0 && this.lobby.size >= handshakeLimit) {
+      stats.handshakesExceeded++;
+      refusals.warn(
+        'too many handshakes at a time: raise netty.server.outstandingHandshake.limit if they are meant',
+        {
+          client,
+          handshakeLimit,
+        },
+      );
+    } else {
+      return true;
+    }
+    return false;
+  }
+
+  private async shakeHands(plain: Connection, tls: ClientTls): Promise<Arrival> {
+    const { config, isSecure } = this.options;
+    const socket = await this.lobby.hold(plain, (held, turn) =>
+      tls.port.accept(held, { allowsPlain: !isSecure, timeoutMs: config.sessionlessTimeoutMs, turn }),
+    );
+    const certificate = socket.tls?.certificates[0];
+    try {
+      return { socket, subject: certificate && tls.subjectOf(certificate), isOfSecurePort: isSecure };
+    } catch (error) {
+      socket.destroy();
+      throw error;
+    }
+  }
+
+  private failed({ remoteHost, remotePort }: Connection, error: unknown): void {
+    const { stats, refusals } = this.options;
+    this.left(remoteHost);
+    stats.handshakesFailed++;
+    stats.authFailures++;
+    if (this.isClosed || isMereClose(error)) return;
+    refusals.warn('closing a connection: its handshake of TLS failed', {
+      client: `${remoteHost}:${remotePort}`,
+      reason: error instanceof Error ? error.message : String(error),
+    });
+  }
+}

@@ -1,0 +1,517 @@
+import { RefusalLog } from '../../../base/refusal-log.ts';
+import type { Env } from '../../../env/env.ts';
+import type { LogFields } from '../../../env/log.ts';
+import type { Listener } from '../../../env/net.ts';
+import type { ProcessFacts } from '../../../env/process-facts.ts';
+import type { Timer } from '../../../env/timers.ts';
+import { isSameSecret } from '../../../security/is-same-secret.ts';
+import type { Id } from '../../../wire/zookeeper/data.ts';
+import { Perms } from '../../../wire/zookeeper/op-codes.ts';
+import type { ConnectRequest } from '../../../wire/zookeeper/protocol.ts';
+import type { TxnEntry } from '../../../wire/zookeeper/txn-entry.ts';
+import { AccessControl } from '../../pipeline/access-control.ts';
+import { Committer } from '../../pipeline/committer.ts';
+import type { QuotaExcess } from '../../pipeline/quota-check.ts';
+import type { Request, RequestClient } from '../../pipeline/request.ts';
+import { sessionPassword } from '../../session/session-password.ts';
+import type { DataTree } from '../../tree/data-tree.ts';
+import { topNamespace } from '../../tree/path.ts';
+import { type WatchEvent, Watches } from '../../watch/watches.ts';
+import type { ZooKeeperServerConfig } from '../config/config.ts';
+import { ConnectionThrottle } from '../config/connection-throttle.ts';
+import { enforcedSchemes } from '../config/security-config.ts';
+import { ClientLogin, type LoginRules } from '../security/client-login.ts';
+import type { ServerSecurity } from '../security/load-security.ts';
+import { ClientConnection, type ConnectionHost, type FourLetterAnswer } from './client-connection.ts';
+import { type Arrival, ClientPort } from './client-port.ts';
+import { LargeRequests } from './large-requests.ts';
+import { QuotaLog } from './quota-log.ts';
+import type { ServerRole } from './server-role.ts';
+import { ServerStats } from './server-stats.ts';
+import type { ServerStorage } from './server-storage.ts';
+
+/** Answers operators, who send a word over the client port instead of a first frame. */
+export interface OperatorWords {
+  /** Undefined when `code` is no word. */
+  answer(code: number, isOfSecurePort: boolean): FourLetterAnswer | undefined;
+}
+
+/** A connection that collects what is sent in a turn. */
+export interface Flushable {
+  flush(): void;
+}
+
+export interface ServerCoreOptions {
+  env: Env;
+  config: ZooKeeperServerConfig;
+  tree: DataTree;
+  /** Open sessions with their timeouts in milliseconds; kept up to date for snapshots. */
+  sessionTimeouts: Map<bigint, number>;
+  storage: ServerStorage;
+  security: ServerSecurity;
+  /** The first zxid of the epoch whose history this server has; absent for a server that is alone. */
+  firstZxidOfEpoch?: () => number;
+  /** Resolves when the last committed configuration is on disk; absent for a server that is alone. */
+  configWritten?: () => Promise<void>;
+}
+
+/** DataTree.DIGEST_LOG_INTERVAL and DIGEST_LOG_LIMIT */
+const DIGEST_LOG_INTERVAL = 128;
+const DIGEST_LOG_SIZE = 1024;
+/** ZooTrace: requests of clients, and what is on by default beside them (packets, sessions, warnings). */
+const TRACE_CLIENT_REQUESTS = 2n;
+const DEFAULT_TRACE_MASK = 306n;
+
+/**
+ * What all servers have in common: the client port and its connections, reads, replies, watches, four-letter
+ * words. How writes are ordered and who keeps the sessions is the matter of its role:
+ *
+ *     not serving --serve(role)--> serving --retire--> not serving
+ *
+ * Without a role, only four-letter words are answered. Everything happens in turns: a turn begins with a
+ * network event, a timer or a finished sync, and ends by sending what it has queued, one write a connection.
+ */
+export class ServerCore implements ConnectionHost {
+  readonly env: Env;
+  readonly stats: ServerStats;
+  readonly connections = new Set<ClientConnection>();
+  readonly watches = new Watches<RequestClient>();
+  readonly tree: DataTree;
+  readonly config: ZooKeeperServerConfig;
+  readonly storage: ServerStorage;
+  readonly sessionTimeouts: Map<bigint, number>;
+  readonly access: AccessControl;
+  readonly security: ServerSecurity;
+  readonly plainPort: ClientPort;
+  readonly securePort: ClientPort;
+  readonly loginRules: LoginRules;
+  /** The identity of this server among the owners of sessions. */
+  readonly owner: unknown = this;
+  readonly startedAtMs: number;
+  /** The tree digest after every 128th transaction, for comparing servers by the command `hash`. */
+  readonly digestLog: { zxid: number; digest: bigint }[] = [];
+  private readonly firstZxidOfEpoch: () => number;
+  readonly configWritten: () => Promise<void>;
+  private committer: Committer;
+  private currentRole: ServerRole | undefined;
+  private takesClients = true;
+  readonly throttle: ConnectionThrottle;
+  readonly largeRequests: LargeRequests;
+  /** What `stmk` sets (ZooTrace): kinds of events that go to the log at its lowest level. */
+  traceMask = DEFAULT_TRACE_MASK;
+  /** What the system tells of the process, where somebody asked it. */
+  process: ProcessFacts | undefined;
+  private operatorWords: OperatorWords | undefined;
+  private readonly quotaLog: QuotaLog;
+  private readonly refusals: RefusalLog;
+  private readonly connectionsBySession = new Map<bigint, ClientConnection>();
+  private readonly withOutput = new Set<Flushable>();
+  private readonly behindTurn: (() => void)[] = [];
+  private sessionlessTimer: Timer | undefined;
+  private isInTurn = false;
+  private inProcess = 0;
+  private isStopped = false;
+
+  constructor(options: ServerCoreOptions) {
+    const { env, config, tree, sessionTimeouts, storage, security } = options;
+    this.env = env;
+    this.stats = new ServerStats(env.clock);
+    this.config = config;
+    this.tree = tree;
+    this.sessionTimeouts = sessionTimeouts;
+    this.storage = storage;
+    this.firstZxidOfEpoch = options.firstZxidOfEpoch ?? (() => 0);
+    this.configWritten = options.configWritten ?? (() => Promise.resolve());
+    this.startedAtMs = env.clock.monotonicMs();
+    this.access = new AccessControl(config);
+    this.committer = this.newCommitter();
+    tree.listen(this.watches);
+    this.watches.onFired = (type, watchers) => this.stats.watchesFired(type, watchers);
+    this.throttle = new ConnectionThrottle(config, env.clock, env.random);
+    this.largeRequests = new LargeRequests(config);
+    this.quotaLog = new QuotaLog(env);
+    this.refusals = new RefusalLog(env);
+    this.security = security;
+    this.loginRules = { access: this.access, config, sasl: security.sasl, enforced: enforcedSchemes(config) };
+    this.plainPort = this.newPort(false);
+    this.securePort = this.newPort(true);
+  }
+
+  private newPort(isSecure: boolean): ClientPort {
+    const { env, config, stats, refusals } = this;
+    const tls = isSecure || config.clientPortUnification === true ? this.security.clientTls : undefined;
+    return new ClientPort({
+      env,
+      config,
+      stats,
+      refusals,
+      isSecure,
+      tls,
+      arrived: (arrival) => this.accept(arrival),
+    });
+  }
+
+  private newCommitter(): Committer {
+    return new Committer({
+      tree: this.tree,
+      watches: this.watches,
+      access: this.access,
+      metrics: this.stats.pipeline,
+      monotonicMs: () => this.monotonicMs(),
+      applied: (zxid) => this.currentRole?.applied(zxid),
+      sessionChanged: (id, timeoutMs) => this.sessionChanged(id, timeoutMs),
+      finished: (request) => this.finished(request),
+    });
+  }
+
+  /** Listens for clients and operators; gives `clientPort` where there is one. Rejects when a port cannot be had. */
+  async listen(operatorWords: OperatorWords): Promise<Listener> {
+    const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = this.config;
+    this.operatorWords = operatorWords;
+    try {
+      const secure =
+        secureClientPort === undefined
+          ? undefined
+          : await this.securePort.bind(secureClientPortAddress, secureClientPort);
+      const listener =
+        secure !== undefined && clientPort < 0
+          ? secure
+          : await this.plainPort.bind(clientPortAddress, clientPort);
+      this.sessionlessTimer = this.env.timers.every(this.config.tickTimeMs, () => this.expireSessionless());
+      return listener;
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+  }
+
+  /** Whether it is one of an ensemble. */
+  get isMember(): boolean {
+    return this.config.ensemble !== undefined;
+  }
+
+  /** Undefined while the server does not serve. */
+  get role(): ServerRole | undefined {
+    return this.takesClients ? this.currentRole : undefined;
+  }
+
+  /** With `takesClients` false, a leader that only coordinates (zookeeper.leaderServes). */
+  serve(role: ServerRole, takesClients = true): void {
+    this.currentRole = role;
+    this.takesClients = takesClients;
+  }
+
+  /** Ends all connections: their clients go to a server that serves. What they waited for stays open. */
+  retire(): void {
+    this.currentRole = undefined;
+    for (const connection of [...this.connections]) connection.finish();
+    this.committer = this.newCommitter();
+    this.inProcess = 0;
+    this.largeRequests.clear();
+  }
+
+  /** Stops serving: sessions live on in the data. */
+  async close(): Promise<void> {
+    this.isStopped = true;
+    this.sessionlessTimer?.cancel();
+    this.retire();
+    await Promise.all([this.plainPort.close(), this.securePort.close()]);
+  }
+
+  // Turns
+
+  turn(action: () => void): void {
+    if (this.isInTurn) {
+      action();
+      return;
+    }
+    this.isInTurn = true;
+    try {
+      action();
+    } finally {
+      this.isInTurn = false;
+      // Flushing can end connections, which can queue nothing new.
+      for (const connection of this.withOutput) connection.flush();
+      this.withOutput.clear();
+      for (let next = this.behindTurn.shift(); next !== undefined; next = this.behindTurn.shift()) next();
+    }
+  }
+
+  /** Calls `action` when the turn has sent what it has queued: followers begin to log a proposal before their leader does. */
+  afterTurn(action: () => void): void {
+    if (this.isInTurn) this.behindTurn.push(action);
+    else this.soon(action);
+  }
+
+  hasOutput(connection: Flushable): void {
+    this.withOutput.add(connection);
+    if (!this.isInTurn) this.turn(() => {});
+  }
+
+  soon(action: () => void): void {
+    this.env.timers.soon(action);
+  }
+
+  after(delayMs: number, action: () => void): void {
+    this.env.timers.after(delayMs, action, { inBackground: true });
+  }
+
+  monotonicMs(): number {
+    return this.env.clock.monotonicMs();
+  }
+
+  wallMs(): number {
+    return this.env.clock.nowMs();
+  }
+
+  refused(connection: ClientConnection, text: string, fields: LogFields = {}): void {
+    const { remoteHost, remotePort, sessionId } = connection;
+    const session = sessionId === 0n ? {} : { sessionId: `0x${sessionId.toString(16)}` };
+    this.refusals.warn(text, { client: `${remoteHost}:${remotePort}`, ...session, ...fields });
+  }
+
+  // Connections
+
+  get maxBufferBytes(): number {
+    return this.config.maxBufferBytes;
+  }
+
+  private accept({ socket, subject, isOfSecurePort }: Arrival): void {
+    if (this.isStopped) {
+      socket.destroy();
+      return;
+    }
+    const client = { remoteHost: socket.remoteHost, subject, key: () => this.tree.get('/key')?.data };
+    const connection = new ClientConnection(
+      this,
+      socket,
+      new ClientLogin(this.loginRules, client),
+      isOfSecurePort,
+    );
+    this.connections.add(connection);
+    connection.start();
+  }
+
+  /** Those of `secureClientPort`, or of `clientPort`. */
+  connectionsOf(isOfSecurePort: boolean): ClientConnection[] {
+    return [...this.connections].filter((connection) => connection.isOfSecurePort === isOfSecurePort);
+  }
+
+  closed(connection: ClientConnection): void {
+    this.connections.delete(connection);
+    this.withOutput.delete(connection);
+    this.watches.removeWatcher(connection);
+    if (this.connectionsBySession.get(connection.sessionId) === connection) {
+      this.connectionsBySession.delete(connection.sessionId);
+    }
+    (connection.isOfSecurePort ? this.securePort : this.plainPort).left(connection.remoteHost);
+  }
+
+  /** Clients are told when their session may not write. */
+  get isReadOnly(): boolean {
+    return this.currentRole?.mode === 'read-only';
+  }
+
+  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterAnswer | undefined {
+    return this.operatorWords?.answer(word, isOfSecurePort);
+  }
+
+  mayRead(event: WatchEvent, identities: readonly Id[]): boolean {
+    return event.acl === undefined || this.access.permits(event.acl, Perms.READ, identities);
+  }
+
+  /** Connections that never got to a session go when their time is up. */
+  private expireSessionless(): void {
+    const nowMs = this.monotonicMs();
+    for (const connection of [...this.connections]) {
+      if (!connection.isSessionless || nowMs - connection.acceptedAtMs < this.config.sessionlessTimeoutMs)
+        continue;
+      this.stats.sessionlessExpired++;
+      this.refused(connection, 'closing a connection: it has not asked for a session in time', {
+        'nio.sessionlessCnxnTimeout': this.config.sessionlessTimeoutMs,
+      });
+      connection.destroy();
+    }
+  }
+
+  // Sessions
+
+  connect(connection: ClientConnection, request: ConnectRequest): void {
+    const { role } = this;
+    if (role === undefined) {
+      this.stats.closedWithoutService++;
+      this.refused(connection, 'refusing a client: this server has neither a leader nor followers yet');
+      connection.destroy();
+      return;
+    }
+    if (this.isReadOnly && !request.readOnly) {
+      this.refused(connection, 'refusing a client that wants to write, for there is no leader');
+      connection.destroy();
+      return;
+    }
+    this.stats.connectionRequests++;
+    if (!this.throttle.admit(request.sessionId === 0n ? 'global' : 'renew')) {
+      this.stats.connectionsRejected++;
+      const { connectionThrottleTokens } = this.config;
+      this.refused(connection, 'refusing a client: too many come at a time', {
+        connection_throttle_tokens: connectionThrottleTokens,
+      });
+      connection.destroy();
+      return;
+    }
+    this.stats.connectionTokenDeficit.add(this.throttle.deficit);
+    // A leader answers with the first zxid of its epoch until somebody writes. No transaction has it, so that in 3.9 all
+    // other servers refuse whoever has read there.
+    const lastZxid = Math.max(this.tree.lastProcessedZxid, this.firstZxidOfEpoch());
+    if (request.lastZxidSeen > lastZxid) {
+      this.refused(connection, 'refusing a client that has seen more than this server', {
+        seenZxid: `0x${request.lastZxidSeen.toString(16)}`,
+        lastZxid: `0x${lastZxid.toString(16)}`,
+      });
+      connection.destroy();
+      return;
+    }
+    const { minSessionTimeoutMs, maxSessionTimeoutMs } = this.config;
+    const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs);
+    if (request.sessionId === 0n) {
+      const sessionId = role.newSession(timeoutMs);
+      this.connectionsBySession.set(sessionId, connection);
+      if (role.opensSessionsAlone) connection.establish(sessionId, timeoutMs);
+      else connection.createSession(sessionId, timeoutMs);
+    } else {
+      this.reattach(role, connection, request, timeoutMs);
+    }
+  }
+
+  passwordOf(sessionId: bigint): Buffer {
+    return sessionPassword(sessionId, this.config.sessionSecret);
+  }
+
+  /**
+   * The client comes back, perhaps before this server has noticed that its old connection is gone. Departs from
+   * 3.9 in looking at the password before it closes the old connection.
+   */
+  private reattach(
+    role: ServerRole,
+    connection: ClientConnection,
+    request: ConnectRequest,
+    timeoutMs: number,
+  ): void {
+    const { sessionId, passwd } = request;
+    if (passwd === null || !isSameSecret(passwd, this.passwordOf(sessionId))) {
+      connection.refuse();
+      return;
+    }
+    role.reattach(sessionId, timeoutMs, (lives) => {
+      if (connection.isClosed) return;
+      if (!lives) {
+        connection.refuse();
+        return;
+      }
+      this.stats.sessionsRevalidated++;
+      this.connectionsBySession.get(sessionId)?.destroy();
+      this.connectionsBySession.set(sessionId, connection);
+      connection.establish(sessionId, timeoutMs);
+    });
+  }
+
+  /** A session has ended that is known here alone. */
+  dropSession(sessionId: bigint): void {
+    this.connectionsBySession.get(sessionId)?.closeAfterReplies();
+  }
+
+  private sessionChanged(sessionId: bigint, timeoutMs: number | undefined): void {
+    if (timeoutMs !== undefined) {
+      this.sessionTimeouts.set(sessionId, timeoutMs);
+      this.currentRole?.sessionBegan(sessionId, timeoutMs);
+      return;
+    }
+    this.sessionTimeouts.delete(sessionId);
+    this.currentRole?.sessionEnded(sessionId);
+    this.connectionsBySession.get(sessionId)?.closeAfterReplies();
+  }
+
+  // Requests
+
+  isOverloaded(): boolean {
+    const { globalOutstandingLimit, requestThrottleMaxRequests } = this.config;
+    const isThrottled = requestThrottleMaxRequests > 0 && this.inProcess >= requestThrottleMaxRequests;
+    if (isThrottled) this.stats.throttleWaits++;
+    return isThrottled || this.inProcess > globalOutstandingLimit;
+  }
+
+  get outstandingRequests(): number {
+    return this.inProcess;
+  }
+
+  submit(request: Request): void {
+    const { client } = request;
+    this.largeRequests.began(request.body.length);
+    if ((this.traceMask & TRACE_CLIENT_REQUESTS) !== 0n && this.env.log.isEnabled('trace')) {
+      const { sessionId, cxid, type } = request;
+      this.env.log.trace('request', {
+        sessionId: `0x${BigInt.asUintN(64, sessionId).toString(16)}`,
+        cxid,
+        type,
+      });
+    }
+    const sessionTimeoutMs = client instanceof ClientConnection ? client.sessionTimeoutMs : 0;
+    this.currentRole?.submit(request, sessionTimeoutMs);
+  }
+
+  /** A request whose commit (or, for a sync, the leader's word) will come. */
+  awaitCommit(request: Request): void {
+    this.inProcess++;
+    this.committer.awaitCommit(request);
+  }
+
+  /** A read, or a refused request: answered behind the session's writes. */
+  execute(request: Request): void {
+    this.inProcess++;
+    this.committer.execute(request);
+  }
+
+  /** A sync that waited may be answered. */
+  synced(request: Request): void {
+    this.committer.synced(request);
+  }
+
+  /** Applies a committed transaction; answers whoever waited for it. */
+  commit(entry: TxnEntry): void {
+    this.committer.commit(entry);
+    this.stats.commits++;
+    if (this.currentRole !== undefined) this.seePropagation(entry.header.time);
+    this.logDigest(entry.header.zxid);
+  }
+
+  private seePropagation(madeAtMs: number): void {
+    const ageMs = this.wallMs() - madeAtMs;
+    if (ageMs >= 0) this.stats.pipeline.propagationMs.add(ageMs);
+  }
+
+  private logDigest(zxid: number): void {
+    if (zxid % DIGEST_LOG_INTERVAL !== 0 || !this.tree.hasDigest) return;
+    this.digestLog.push({ zxid, digest: this.tree.digest });
+    if (this.digestLog.length > DIGEST_LOG_SIZE) this.digestLog.shift();
+  }
+
+  quotaExceeded(excess: QuotaExcess): void {
+    this.quotaLog.tell(excess);
+    if (!excess.isHard) return;
+    const namespace = topNamespace(excess.path) ?? '';
+    this.stats.quotaExceeded.set(namespace, (this.stats.quotaExceeded.get(namespace) ?? 0) + 1);
+  }
+
+  /** Whether a client's request of so many bytes may be read now. */
+  admitsRequest(bytes: number): boolean {
+    if (this.largeRequests.admits(bytes)) return true;
+    this.stats.largeRequestsRejected++;
+    return false;
+  }
+
+  private finished(request: Request): void {
+    this.inProcess--;
+    this.largeRequests.finished(request.body.length);
+    if (request.client instanceof ClientConnection) request.client.requestFinished();
+  }
+}

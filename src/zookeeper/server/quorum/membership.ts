@@ -1,0 +1,174 @@
+import { Sequence } from '../../../base/sequence.ts';
+import type { Env } from '../../../env/env.ts';
+import { type QuorumVerifier, sameConfig } from '../../election/quorum-verifier.ts';
+import { DynamicConfigFiles } from '../config/dynamic-config-files.ts';
+import type { EnsembleConfig } from '../config/ensemble-config.ts';
+import { type KnownConfigs, RememberedConfig } from './remembered-config.ts';
+
+export interface MembershipOptions {
+  env: Pick<Env, 'disk' | 'log'>;
+  ensemble: EnsembleConfig;
+  dataDir: string;
+  reconfigEnabled: boolean;
+  /** Throws when the data directory is another server's by now. */
+  checkHeld?: () => void;
+}
+
+/**
+ * The configurations that a server knows, the last committed and the last proposed one, and their files
+ * (QuorumPeer.setQuorumVerifier and setLastSeenQuorumVerifier of 3.9). As there, a configuration file that cannot be
+ * written is logged and no more: the server remembers beside its data what it has agreed to.
+ */
+export class Membership {
+  readonly reconfigEnabled: boolean;
+  private readonly log: Env['log'];
+  private readonly serverId: number;
+  private readonly files: DynamicConfigFiles | undefined;
+  private readonly memory: RememberedConfig;
+  private known: KnownConfigs;
+  /** What was remembered when an operator had given the same servers other addresses. */
+  private beforeMove: KnownConfigs | undefined;
+  /** Apart, for the files may be on another disk, and nothing waits for them. */
+  private readonly memoryWrites = new Sequence();
+  private readonly fileWrites = new Sequence();
+  private rememberedProposal: Promise<void> = Promise.resolve();
+  private rememberedDecision: Promise<void> = Promise.resolve();
+
+  /** Throws PersistenceError. */
+  constructor(options: MembershipOptions) {
+    const { env, ensemble, dataDir, reconfigEnabled, checkHeld = () => {} } = options;
+    const { quorum, nextQuorum, configFile, serverId } = ensemble;
+    this.log = env.log;
+    this.reconfigEnabled = reconfigEnabled;
+    this.serverId = serverId;
+    this.files = configFile === undefined ? undefined : new DynamicConfigFiles(env.disk, configFile.path);
+    this.memory = new RememberedConfig(env.disk, dataDir, checkHeld);
+    this.known = { given: quorum, committed: quorum, proposed: quorum };
+    if (!reconfigEnabled) return;
+    if (configFile?.hasServers === true) this.keep((files) => files.backUp());
+    const remembered = this.memory.read();
+    if (remembered !== undefined) {
+      if (isSuperseded(quorum, remembered)) this.goOnWith(remembered, quorum);
+      else if (hasSameVotes(quorum, remembered.committed)) this.beforeMove = remembered;
+    }
+    // One that was decided long ago comes back when its removal has not reached the disk.
+    if (nextQuorum !== undefined && nextQuorum.version > this.known.proposed.version) {
+      this.known = { ...this.known, proposed: nextQuorum };
+    }
+  }
+
+  private goOnWith(remembered: KnownConfigs, quorum: QuorumVerifier): void {
+    const { committed, proposed } = remembered;
+    if (committed.version === quorum.version) {
+      // What the file says of addresses counts still.
+      this.known = { ...remembered, committed: quorum, proposed: proposed === committed ? quorum : proposed };
+      return;
+    }
+    this.known = remembered;
+    this.log.warn(
+      'the configuration file names the servers of a former time: going on with those that were agreed on since',
+      { version: committed.version.toString(16), members: [...committed.members.keys()].join(',') },
+    );
+    this.writeCommitted(committed);
+  }
+
+  get committed(): QuorumVerifier {
+    return this.known.committed;
+  }
+
+  /** The committed one when nothing is being proposed. */
+  get lastSeen(): QuorumVerifier {
+    return this.known.proposed;
+  }
+
+  /**
+   * What a leader names as the last proposed one; an earlier one takes back what was lost. Whoever acknowledges it must
+   * not forget it, and waits for {@link remembered}.
+   */
+  propose(config: QuorumVerifier): void {
+    if (!this.reconfigEnabled) return;
+    const { committed } = this.known;
+    const isOpen = config.version > committed.version;
+    const proposed = isOpen ? config : committed;
+    if (proposed.version === this.known.proposed.version) return;
+    this.known = { ...this.known, proposed };
+    const { toRemember } = this;
+    this.rememberedProposal = this.memoryWrites.run(() => this.memory.write(toRemember));
+    this.keep((files) => (isOpen ? files.writeNext(proposed) : files.removeNext()));
+  }
+
+  /** The configuration before, when the servers or their addresses differ from it; undefined when nothing changes. */
+  commit(config: QuorumVerifier): QuorumVerifier | undefined {
+    const before = this.known.committed;
+    if (!this.reconfigEnabled || before.version >= config.version) return undefined;
+    const isOpen = this.known.proposed.version > config.version;
+    this.known = { ...this.known, committed: config, proposed: isOpen ? this.known.proposed : config };
+    const { toRemember } = this;
+    this.rememberedDecision = this.memoryWrites
+      .run(() => this.memory.write(toRemember))
+      .catch((error: unknown) => this.logFailure(error));
+    this.writeCommitted(config);
+    if (!isOpen) this.keep((files) => files.removeNext());
+    return sameConfig(before, config) ? undefined : before;
+  }
+
+  /**
+   * Servers that have not been restarted yet tell the old addresses, where nobody may be soon: the new ones stay something new
+   * until a later configuration is agreed on.
+   */
+  private get toRemember(): KnownConfigs {
+    const { known, beforeMove } = this;
+    const isLater = beforeMove === undefined || known.proposed.version > beforeMove.proposed.version;
+    return isLater ? known : { ...known, given: beforeMove.given };
+  }
+
+  private writeCommitted(config: QuorumVerifier): void {
+    const own = config.members.get(this.serverId);
+    this.keep((files) => files.writeCommitted(config, { withoutClientPort: own?.client !== undefined }));
+  }
+
+  /** Resolves when this server cannot forget what has been proposed; rejects with the disk's error. */
+  get remembered(): Promise<void> {
+    return this.rememberedProposal;
+  }
+
+  /** Resolves when the committed configuration is written down, or cannot be. */
+  get decided(): Promise<void> {
+    return this.rememberedDecision;
+  }
+
+  /** Resolves when nothing is being written. */
+  async settled(): Promise<void> {
+    await Promise.all([this.memoryWrites.settled(), this.fileWrites.settled()]);
+  }
+
+  private keep(action: (files: DynamicConfigFiles) => Promise<void>): void {
+    const { files } = this;
+    if (files === undefined) return;
+    this.fileWrites.run(() => action(files)).catch((error: unknown) => this.logFailure(error));
+  }
+
+  private logFailure(error: unknown): void {
+    this.log.error('cannot write the configuration of the ensemble', { error: String(error) });
+  }
+}
+
+/**
+ * Whether what a server remembers goes beyond the configuration that it is given. Files that reconfigurations have written
+ * have a version; what an operator writes has none, and counts when it says something new.
+ */
+function isSuperseded(given: QuorumVerifier, remembered: KnownConfigs): boolean {
+  if (given.version > 0) return given.version <= remembered.committed.version;
+  return given.toText() === remembered.given.toText();
+}
+
+/** Whether the same servers vote, wherever they are: a quorum of the one is a quorum of the other. */
+function hasSameVotes(a: QuorumVerifier, b: QuorumVerifier): boolean {
+  const [left, right] = [a, b].map((config) =>
+    config
+      .withVersion(0)
+      .toText()
+      .replace(/^(server\.\d+=).*?:(participant|observer)\b.*$/gm, '$1$2'),
+  );
+  return left === right;
+}

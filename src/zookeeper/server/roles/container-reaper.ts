@@ -1,0 +1,89 @@
+import type { Timer, Timers } from '../../../env/timers.ts';
+import type { StatPersisted } from '../../../wire/zookeeper/data.ts';
+import type { DataTree } from '../../tree/data-tree.ts';
+import { ttlOfOwner } from '../../tree/ephemeral-type.ts';
+
+export interface ContainerReaperOptions {
+  tree: DataTree;
+  timers: Timers;
+  wallMs(): number;
+  intervalMs: number;
+  /** Removals are spread so that they are no more than this. */
+  maxPerMinute: number;
+  /** Containers that never had a child go after this long; 0 keeps them. */
+  maxNeverUsedMs: number;
+  /** A node as it will be once everything proposed so far has been applied. */
+  upcoming(path: string): ReapableNode | undefined;
+  /** Proposes the removal of a node, in the same turn. */
+  remove(path: string): void;
+}
+
+interface ReapableNode {
+  readonly stat: StatPersisted;
+  readonly childCount: number;
+}
+
+const MINUTE_MS = 60_000;
+
+/**
+ * Removes containers that have become empty and TTL nodes that have not been changed for their time
+ * (ContainerManager of ZooKeeper 3.9). Runs on the server that orders writes. Departs from 3.9.5, which looks once and then
+ * removes all that it has found, for minutes perhaps: a node may have been renewed or made anew by then.
+ */
+export class ContainerReaper {
+  private readonly options: ContainerReaperOptions;
+  private timer: Timer | undefined;
+  private leaps: Timer | undefined;
+
+  constructor(options: ContainerReaperOptions) {
+    this.options = options;
+  }
+
+  start(): void {
+    this.leaps ??= this.options.timers.onLeap?.('checks', () => {
+      for (const path of this.candidates()) this.removeIfDue(path);
+    });
+    this.timer = this.options.timers.after(this.options.intervalMs, () => this.removeNext(this.candidates()));
+  }
+
+  stop(): void {
+    this.timer?.cancel();
+    this.leaps?.cancel();
+  }
+
+  /** One removal at a time; then the next check, an interval later. */
+  private removeNext(paths: readonly string[], index = 0): void {
+    const path = paths[index];
+    if (path === undefined) {
+      this.start();
+      return;
+    }
+    this.removeIfDue(path);
+    const pauseMs = Math.ceil(MINUTE_MS / this.options.maxPerMinute);
+    this.timer = this.options.timers.after(pauseMs, () => this.removeNext(paths, index + 1));
+  }
+
+  private removeIfDue(path: string): void {
+    const node = this.options.upcoming(path);
+    if (node !== undefined && this.isDue(node)) this.options.remove(path);
+  }
+
+  private candidates(): string[] {
+    const { tree } = this.options;
+    return [...tree.containers(), ...tree.ttlNodes()].filter((path) => {
+      const node = tree.get(path);
+      return node !== undefined && this.isDue(node);
+    });
+  }
+
+  private isDue({ stat, childCount }: ReapableNode): boolean {
+    if (childCount > 0) return false;
+    const { tree, maxNeverUsedMs, wallMs } = this.options;
+    const unchangedMs = wallMs() - stat.mtime;
+    const kind = tree.kindOf(stat);
+    if (kind === 'container')
+      return stat.cversion > 0 || (maxNeverUsedMs > 0 && unchangedMs > maxNeverUsedMs);
+    const ttlMs = kind === 'ttl' ? ttlOfOwner(stat.ephemeralOwner) : 0;
+    return ttlMs > 0 && unchangedMs > ttlMs;
+  }
+}
