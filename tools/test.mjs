@@ -15,7 +15,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
  * The groups, with how many files share a process: loading the sources and optimising them anew takes longer than most
  * files do. Long processes stand early, so that short ones are left to fill the cores in the end.
  */
-const FILES_TOGETHER = { unit: 64, sim: 28, golden: 18, scenario: 32, fuzz: 3, integration: 6 };
+const FILES_TOGETHER = { unit: 64, swarm: 4, scenario: 30, golden: 18, fuzz: 3, integration: 6 };
 const PROCESS_TIMEOUT_MS = 10 * 60_000;
 /** By these a test file shows that it cannot share a process. */
 const OWN_PROCESS_SIGNS = [

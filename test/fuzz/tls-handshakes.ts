@@ -6,8 +6,8 @@ import type { Connection, ConnectionHandler } from '../../src/env/net.ts';
 import { nodeTls } from '../../src/env/node/node-tls.ts';
 import { type TlsAcceptOptions, type TlsContext, TlsError, type TlsIdentity } from '../../src/env/tls.ts';
 import { subjectOf } from '../../src/security/tls/certificate-names.ts';
-import { certificates, identity } from '../support/tls-fixtures.ts';
-import { Heard } from '../support/tls-worlds.ts';
+import { certificates, identity } from '../support/security/tls-fixtures.ts';
+import { Heard } from '../support/security/tls-worlds.ts';
 import { type FuzzTarget, mutate, type SeededNumbers } from './fuzz-target.ts';
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { OpCode } from '../../src/wire/zookeeper/op-codes.ts';
-import { frame } from '../support/raw-zk-client.ts';
 import { ANN, SecuredZooKeeper } from '../support/security/secured-zookeeper.ts';
-import { Heard } from '../support/tls-worlds.ts';
+import { Heard } from '../support/security/tls-worlds.ts';
+import { frame } from '../support/zookeeper/raw-zk-client.ts';
 import { type FuzzTarget, mutate, type SeededNumbers } from './fuzz-target.ts';
 
 const [CLIENT_PORT, ADMIN_PORT] = [2181, 8080];

@@ -5,8 +5,8 @@ import {
   type PublicDashboard,
   publicDashboards,
   type VariableQuery,
-} from '../../test/support/public-dashboards.ts';
-import { legendLabels, needOf } from '../../test/support/query-needs.ts';
+} from '../../test/support/metrics/public-dashboards.ts';
+import { legendLabels, needOf } from '../../test/support/metrics/query-needs.ts';
 
 const usage = `usage: node dist/tools/golden/dashboard-needs.js FILE
 Writes what each query of a dashboard of Grafana needs into test/golden/${PUBLIC_DASHBOARDS}.

@@ -1,8 +1,8 @@
 /** `npm run golden -- DIR`: checks this implementation against a directory of golden data. */
 import { statSync } from 'node:fs';
-import { checkFile, type GoldenResult } from '../../test/golden-checks/check.ts';
-import { goldenChecks } from '../../test/golden-checks/index.ts';
-import { GOLDEN_ROOT, GoldenDirectory } from '../../test/golden-checks/tree.ts';
+import { goldenChecks } from '../../test/golden/checks/index.ts';
+import { checkFile, type GoldenResult } from '../../test/support/golden-checks/check.ts';
+import { GOLDEN_ROOT, GoldenDirectory } from '../../test/support/golden-checks/tree.ts';
 
 /** Failures shown per file; the rest is only counted. */
 const SHOWN_FAILURES = 10;

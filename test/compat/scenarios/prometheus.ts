@@ -10,16 +10,16 @@ import { KafkaCluster } from '../../../tools/peers/kafka-cluster.ts';
 import { Daemon, run } from '../../../tools/peers/process.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { until } from '../../../tools/until.ts';
+import { MeasuredLoad, SHARE_SETTINGS } from '../../support/measured-load.ts';
 import {
   alertQueries,
   CONFIG,
   dashboardQueries,
   ownDashboards,
   type Query,
-} from '../../support/dashboards.ts';
-import { MeasuredLoad, SHARE_SETTINGS } from '../../support/measured-load.ts';
-import { documentedRules, publicDashboards, publicQueries } from '../../support/public-dashboards.ts';
-import { needOf, promqlOf, selectorsOf } from '../../support/query-needs.ts';
+} from '../../support/metrics/dashboards.ts';
+import { documentedRules, publicDashboards, publicQueries } from '../../support/metrics/public-dashboards.ts';
+import { needOf, promqlOf, selectorsOf } from '../../support/metrics/query-needs.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
 const SAMPLE = join(CONFIG, 'prometheus/prometheus.yml');

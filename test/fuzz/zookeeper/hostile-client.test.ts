@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { goldenLines } from '../../support/golden.ts';
-import { create, withServer } from '../../support/zk-simulation.ts';
+import { create, withServer } from '../../support/zookeeper/zk-simulation.ts';
 
 /** What clients of Apache's server sent, as material to spoil. */
 const FRAMES = ['ops', 'watches', 'session-life']

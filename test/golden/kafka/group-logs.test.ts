@@ -6,7 +6,7 @@ import { listPartitions } from '../../../src/kafka/coordinator/group/state/parti
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
 import { readBatch } from '../../../src/wire/kafka/records/records.ts';
-import { GroupHarness } from '../../support/group-harness.ts';
+import { GroupHarness } from '../../support/kafka/group-harness.ts';
 import { conversations } from '../../support/kafka/conversations/index.ts';
 
 const folder = new URL('../../../../test/golden/kafka/', import.meta.url);

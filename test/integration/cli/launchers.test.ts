@@ -11,8 +11,8 @@ import { loadServerConfig } from '../../../src/zookeeper/server/config/config-fi
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher, runScript } from '../../support/command.ts';
-import { RawZkClient } from '../../support/raw-zk-client.ts';
 import { whoAmI } from '../../support/security/zk-logins.ts';
+import { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
 
 const zkServer = launcher('zkServer.sh');
 const kafkaStart = launcher('kafka-server-start.sh');

@@ -4,7 +4,7 @@ import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/server/start.ts';
 import { launcher, runScript } from '../../support/command.ts';
-import { comparableOutput, inputOf, shellCases } from '../../support/shell-cases.ts';
+import { comparableOutput, inputOf, shellCases } from '../../support/zookeeper/shell-cases.ts';
 
 describe('zkCli.sh', { timeout: 120_000 }, () => {
   const zkCli = launcher('zkCli.sh');

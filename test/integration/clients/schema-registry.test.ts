@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { createSchemaRegistry } from '../../../src/clients/schema-registry/index.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { MockSchemaRegistry } from '../../support/mock-schema-registry.ts';
-import { certificates, identity } from '../../support/tls-fixtures.ts';
+import { certificates, identity } from '../../support/security/tls-fixtures.ts';
 
 test('a registry behind a path and a password is reached over a real socket', async (t) => {
   const authorization = `Basic ${Buffer.from('ann:p/ä').toString('base64')}`;

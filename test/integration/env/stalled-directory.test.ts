@@ -7,8 +7,8 @@ import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import { writeAsync } from '../../../src/env/off-thread.ts';
 import { replaceFileAsync } from '../../../src/storage/replace-file.ts';
 import { Workspace } from '../../../tools/workspace.ts';
-import { testBatch } from '../../support/log-batches.ts';
-import { loadedManager, logEnv } from '../../support/log-env.ts';
+import { testBatch } from '../../support/kafka/log-batches.ts';
+import { loadedManager, logEnv } from '../../support/kafka/log-env.ts';
 
 describe('a directory whose disk has stalled', () => {
   let workspace: Workspace;

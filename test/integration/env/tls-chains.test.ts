@@ -10,7 +10,7 @@ import { element, integer, octets, oid, sequence, TAG } from '../../../src/secur
 import { completeConfig } from '../../../src/zookeeper/server/config/config.ts';
 import { loadSecurity } from '../../../src/zookeeper/server/security/load-security.ts';
 import { Pki } from '../../support/security/pki.ts';
-import { certificates, identity as fixture } from '../../support/tls-fixtures.ts';
+import { certificates, identity as fixture } from '../../support/security/tls-fixtures.ts';
 import {
   Heard,
   REAL_WORLDS,
@@ -18,7 +18,7 @@ import {
   simulated,
   type TlsWorld,
   withFragments,
-} from '../../support/tls-worlds.ts';
+} from '../../support/security/tls-worlds.ts';
 
 const TRUE = Buffer.of(TAG.boolean, 1, 0xff);
 const SIGNATURES = {

@@ -8,7 +8,7 @@ import {
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { type TlsAcceptOptions, tlsContext } from '../../../src/env/tls.ts';
 import { makeAuthority, makeCertificate } from '../../../src/security/tls/make-certificates.ts';
-import { Heard } from '../../support/tls-worlds.ts';
+import { Heard } from '../../support/security/tls-worlds.ts';
 
 const env = createNodeEnv({ logLevel: 'silent' });
 const authority = (name: string) => makeAuthority(env, { subject: `CN=${name}` });

@@ -3,8 +3,14 @@ import { X509Certificate } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { Connection } from '../../../src/env/net.ts';
 import { TlsError, type TlsErrorKind, type TlsSettings, tlsContext } from '../../../src/env/tls.ts';
-import { certificates, identity } from '../../support/tls-fixtures.ts';
-import { Heard, REAL_WORLDS, type Sides, simulated, type TlsWorld } from '../../support/tls-worlds.ts';
+import { certificates, identity } from '../../support/security/tls-fixtures.ts';
+import {
+  Heard,
+  REAL_WORLDS,
+  type Sides,
+  simulated,
+  type TlsWorld,
+} from '../../support/security/tls-worlds.ts';
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;
 const EC_128 = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';

@@ -6,8 +6,8 @@ import { after, before, describe, it } from 'node:test';
 import { protocolErrorFacts } from '../../../src/clients/kafkajs/common/error-types.ts';
 import * as ours from '../../../src/clients/kafkajs/index.ts';
 import { type Servers, start } from '../../../src/embedded/index.ts';
-import { KAFKAJS_SCENARIOS } from '../../support/kafka/kafkajs-scenarios.ts';
-import type { Library } from '../../support/kafka/kafkajs-stage.ts';
+import { KAFKAJS_SCENARIOS } from '../../support/kafkajs/kafkajs-scenarios.ts';
+import type { Library } from '../../support/kafkajs/kafkajs-stage.ts';
 
 /** By CommonJS, where nothing of it is missing. */
 const theirs = createRequire(import.meta.url)('kafkajs') as Library;

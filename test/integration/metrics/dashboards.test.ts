@@ -6,16 +6,21 @@ import { start } from '../../../src/embedded/start.ts';
 import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
 import { renderMetrics } from '../../../src/metrics/exposition.ts';
-import { alertQueries, dashboardQueries, ownDashboards, type Query } from '../../support/dashboards.ts';
 import { MeasuredLoad, SHARE_SETTINGS } from '../../support/measured-load.ts';
+import {
+  alertQueries,
+  dashboardQueries,
+  ownDashboards,
+  type Query,
+} from '../../support/metrics/dashboards.ts';
 import {
   documentedRules,
   publicDashboards,
   publicQueries,
   type Relabelling,
-} from '../../support/public-dashboards.ts';
-import { answerTo, needOf, type Series } from '../../support/query-needs.ts';
-import { ZkEnsemble } from '../../support/zk-ensemble.ts';
+} from '../../support/metrics/public-dashboards.ts';
+import { answerTo, needOf, type Series } from '../../support/metrics/query-needs.ts';
+import { ZkEnsemble } from '../../support/zookeeper/zk-ensemble.ts';
 
 /** A job of config/prometheus/prometheus.yml, an address, and what is served there. */
 interface Target {

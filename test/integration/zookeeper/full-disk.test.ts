@@ -9,7 +9,7 @@ import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher } from '../../support/command.ts';
-import { RawZkClient } from '../../support/raw-zk-client.ts';
+import { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
 
 /** Of 512 or 1024 bytes, as the shell has it: no file of a limited server grows beyond. */
 const LIMIT_BLOCKS = 256;

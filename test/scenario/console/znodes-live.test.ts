@@ -5,7 +5,7 @@ import { pause } from '../../../src/base/pause.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { znodeHandlers } from '../../../src/console/server/areas/znodes.ts';
 import { Clusters } from '../../../src/console/server/common/clusters.ts';
-import { ZkSimulation } from '../../support/zk-simulation.ts';
+import { ZkSimulation } from '../../support/zookeeper/zk-simulation.ts';
 
 const connectString = 'server:2181';
 

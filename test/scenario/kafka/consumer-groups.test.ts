@@ -12,8 +12,15 @@ import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
 } from '../../../src/wire/kafka/stored/consumer-protocol.ts';
-import { EpochMember, settle } from '../../support/epoch-members.ts';
-import { flush, GROUP, GroupHarness, quietLog, Surroundings, watch } from '../../support/group-harness.ts';
+import { EpochMember, settle } from '../../support/kafka/epoch-members.ts';
+import {
+  flush,
+  GROUP,
+  GroupHarness,
+  quietLog,
+  Surroundings,
+  watch,
+} from '../../support/kafka/group-harness.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const ALL = ['orders-0', 'orders-1', 'orders-2', 'orders-3'];

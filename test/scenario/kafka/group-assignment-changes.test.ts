@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Refusal } from '../../../src/kafka/coordinator/group/modern/requests.ts';
-import { EpochMember, settle } from '../../support/epoch-members.ts';
-import { GroupHarness } from '../../support/group-harness.ts';
+import { EpochMember, settle } from '../../support/kafka/epoch-members.ts';
+import { GroupHarness } from '../../support/kafka/group-harness.ts';
 
 async function started() {
   const h = await GroupHarness.started();

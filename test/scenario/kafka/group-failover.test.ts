@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
-import { flush, GROUP, GroupHarness, watch } from '../../support/group-harness.ts';
+import { flush, GROUP, GroupHarness, watch } from '../../support/kafka/group-harness.ts';
 
 describe('a coordinator takes over from another', () => {
   it('loads the groups, members, parts and offsets that the other had', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
-import { flush, GROUP, GroupHarness, watch } from '../../support/group-harness.ts';
+import { flush, GROUP, GroupHarness, watch } from '../../support/kafka/group-harness.ts';
 
 describe('members of a group', () => {
   it('three members join, one leads and assigns, all get their part', async () => {

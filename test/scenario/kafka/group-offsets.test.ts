@@ -5,7 +5,7 @@ import { GroupStore } from '../../../src/kafka/coordinator/group/state/group-sto
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { buildEndTransactionMarker } from '../../../src/wire/kafka/records/control.ts';
-import { flush, GROUP, GroupHarness } from '../../support/group-harness.ts';
+import { flush, GROUP, GroupHarness } from '../../support/kafka/group-harness.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const CHECK_MS = 600_000;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JoinRequest } from '../../../src/kafka/coordinator/group/state/results.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
-import { flush, GROUP, GroupHarness } from '../../support/group-harness.ts';
+import { flush, GROUP, GroupHarness } from '../../support/kafka/group-harness.ts';
 
 /** A stable group of two static members, `one` and `two`; the first leads. */
 async function staticGroup(over: Partial<JoinRequest> = {}) {

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { Disk } from '../../../src/env/disk.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
-import { ZkEnsemble } from '../../support/zk-ensemble.ts';
-import { create, ZkSimulation } from '../../support/zk-simulation.ts';
+import { ZkEnsemble } from '../../support/zookeeper/zk-ensemble.ts';
+import { create, ZkSimulation } from '../../support/zookeeper/zk-simulation.ts';
 
 function filesOf(disk: Disk): string[] {
   const directory = '/data/version-2';

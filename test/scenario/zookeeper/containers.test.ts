@@ -2,9 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
-import type { RawZkClient } from '../../support/raw-zk-client.ts';
-import { mustCall, write } from '../../support/zk-ensemble.ts';
-import { create, OPEN_ACL, setData, withServer, type ZkSimulation } from '../../support/zk-simulation.ts';
+import type { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
+import { mustCall, write } from '../../support/zookeeper/zk-ensemble.ts';
+import {
+  create,
+  OPEN_ACL,
+  setData,
+  withServer,
+  type ZkSimulation,
+} from '../../support/zookeeper/zk-simulation.ts';
 
 const CONTAINER = 4;
 const WITH_TTL = 5;

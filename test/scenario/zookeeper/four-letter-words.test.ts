@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { withServer } from '../../support/zk-simulation.ts';
+import { withServer } from '../../support/zookeeper/zk-simulation.ts';
 
 /** That answers have Apache's format is checked with all other golden data. */
 describe('four-letter words', () => {

@@ -4,8 +4,14 @@ import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import { EventType, OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import type { Create2Response, ExistsResponse } from '../../../src/wire/zookeeper/protocol.ts';
 import type { ZooKeeperServerOptions } from '../../../src/zookeeper/index.ts';
-import type { RawZkClient } from '../../support/raw-zk-client.ts';
-import { create, OPEN_ACL, setData, withServer, type ZkSimulation } from '../../support/zk-simulation.ts';
+import type { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
+import {
+  create,
+  OPEN_ACL,
+  setData,
+  withServer,
+  type ZkSimulation,
+} from '../../support/zookeeper/zk-simulation.ts';
 
 const CONTAINER = 4;
 const WITH_TTL = 5;

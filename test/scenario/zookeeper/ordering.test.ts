@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { ByteReader } from '../../../src/base/byte-reader.ts';
 import { EventType, OpCode, SpecialXid } from '../../../src/wire/zookeeper/op-codes.ts';
 import { type GetDataResponse, ReplyHeader, WatcherEvent } from '../../../src/wire/zookeeper/protocol.ts';
-import { decodeReply, type RawZkClient } from '../../support/raw-zk-client.ts';
-import { create, setData, withServer } from '../../support/zk-simulation.ts';
+import { decodeReply, type RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
+import { create, setData, withServer } from '../../support/zookeeper/zk-simulation.ts';
 
 function dataOf(record: unknown): string {
   return (record as GetDataResponse).data?.toString() ?? '';

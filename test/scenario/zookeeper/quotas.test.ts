@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import type { GetDataResponse } from '../../../src/wire/zookeeper/protocol.ts';
-import type { RawZkClient } from '../../support/raw-zk-client.ts';
-import { create, setData, withServer, type ZkSimulation } from '../../support/zk-simulation.ts';
+import type { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
+import { create, setData, withServer, type ZkSimulation } from '../../support/zookeeper/zk-simulation.ts';
 
 const NO_HARD_LIMITS = '=;byteHardLimit=-1;countHardLimit=-1';
 

@@ -11,10 +11,10 @@ import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/
 import { digestId } from '../../../src/zookeeper/pipeline/auth-schemes.ts';
 import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 import { sessionPassword } from '../../../src/zookeeper/session/session-password.ts';
-import { RawZkClient } from '../../support/raw-zk-client.ts';
 import { Pki, STORE_PASSWORD } from '../../support/security/pki.ts';
 import { jaasSection, logIn, openByTls, providerOf, whoAmI } from '../../support/security/zk-logins.ts';
-import { create, ZkSimulation } from '../../support/zk-simulation.ts';
+import { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
+import { create, ZkSimulation } from '../../support/zookeeper/zk-simulation.ts';
 
 type Settings = Readonly<Record<string, string>>;
 

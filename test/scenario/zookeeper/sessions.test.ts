@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import { EventType, OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
-import { create, withServer } from '../../support/zk-simulation.ts';
+import { create, withServer } from '../../support/zookeeper/zk-simulation.ts';
 
 const EPHEMERAL = 1;
 const TICK_MS = 1000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Shell } from '../../../src/cli/zk-shell/shell.ts';
-import { withServer, type ZkSimulation } from '../../support/zk-simulation.ts';
+import { withServer, type ZkSimulation } from '../../support/zookeeper/zk-simulation.ts';
 
 interface Told {
   readonly out: string[];

@@ -6,9 +6,9 @@ import type { FetchParams, PartitionFetched } from '../../../src/kafka/replica/f
 import { isRefused } from '../../../src/kafka/replica/partition/partition.ts';
 import { ReplicaManager } from '../../../src/kafka/replica/replica-manager.ts';
 import { BreakableDisk } from '../breakable-disk.ts';
-import { testBatch } from '../log-batches.ts';
-import { type LogEnv, loadedManager, logEnv } from '../log-env.ts';
 import { inTurns } from '../virtual-time.ts';
+import { testBatch } from './log-batches.ts';
+import { type LogEnv, loadedManager, logEnv } from './log-env.ts';
 import { replicaManagerOptions, TOPIC_SETTINGS } from './replicas.ts';
 
 export const ME = 1;

@@ -33,11 +33,11 @@ import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';
 import type { Draft, Infer, Message } from '../../../src/wire/kafka/schema/index.ts';
 import { BreakableDisk } from '../breakable-disk.ts';
-import { loadedManager, logConfig } from '../log-env.ts';
 import { memoryEnv } from '../memory-env.ts';
 import { settle } from '../settle.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { callHandler } from './call-handler.ts';
+import { loadedManager, logConfig } from './log-env.ts';
 import { replicaManagerOptions, TOPIC_SETTINGS } from './replicas.ts';
 
 export const PARTITION = { topic: 't', partition: 0 };

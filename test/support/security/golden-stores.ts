@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { GOLDEN_ROOT } from '../../golden-checks/tree.ts';
+import { GOLDEN_ROOT } from '../golden-checks/tree.ts';
 
 interface JavaAnswers {
   keys: { file: string; password: string; keyPassword: string; manager: string; chain: string[] }[];

@@ -5,7 +5,7 @@ import { digestLogin, ZOOKEEPER_CLIENT_PORT } from '../../../src/security/sasl/d
 import { errorInfo } from '../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import type { SetSASLResponse, WhoAmIResponse } from '../../../src/wire/zookeeper/protocol.ts';
-import { RawZkClient } from '../raw-zk-client.ts';
+import { RawZkClient } from '../zookeeper/raw-zk-client.ts';
 
 export const providerOf = (name: string): string =>
   `org.apache.zookeeper.server.auth.${name}AuthenticationProvider`;

@@ -14,7 +14,7 @@ import {
   SetWatches,
   WatcherEvent,
 } from '../../../src/wire/zookeeper/protocol.ts';
-import { frame } from '../../support/raw-zk-client.ts';
+import { frame } from '../../support/zookeeper/raw-zk-client.ts';
 import type { History } from '../invariant.ts';
 import type { Operation, ZkObservation } from './observation.ts';
 import { encodeRequest, readReply } from './requests.ts';

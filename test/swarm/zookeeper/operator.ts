@@ -7,7 +7,7 @@ import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { parseQuorumConfig } from '../../../src/zookeeper/election/quorum-config.ts';
 import type { QuorumVerifier } from '../../../src/zookeeper/election/quorum-verifier.ts';
 import type { RunningZooKeeperServer } from '../../../src/zookeeper/index.ts';
-import { RawZkClient } from '../../support/raw-zk-client.ts';
+import { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
 import { CLIENT_PORT, roleAtFirst, serverIds, serverLine, type Topology } from './topology.ts';
 
 export interface OperatorParts {

@@ -3,7 +3,7 @@ import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
 import { ErrorCode } from '../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
-import { RawZkClient } from '../../support/raw-zk-client.ts';
+import { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
 import { InvariantViolation } from '../invariant.ts';
 import { CLIENT_PORT } from './topology.ts';
 

@@ -19,7 +19,7 @@ import {
   SetDataResponse,
   SyncRequest,
 } from '../../../src/wire/zookeeper/protocol.ts';
-import { OPEN_ACL } from '../../support/zk-simulation.ts';
+import { OPEN_ACL } from '../../support/zookeeper/zk-simulation.ts';
 import type { Operation, OperationReply } from './observation.ts';
 
 const TYPES = {

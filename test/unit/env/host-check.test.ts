@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { faultOfHost, serverNameOf } from '../../../src/env/handshake/host-check.ts';
-import { tlsFile } from '../../support/tls-fixtures.ts';
+import { tlsFile } from '../../support/security/tls-fixtures.ts';
 
 /** A certificate, hosts that it names, and hosts that it does not. */
 const CASES: [string, string[], string[]][] = [

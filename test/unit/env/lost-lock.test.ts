@@ -5,9 +5,9 @@ import type { Env } from '../../../src/env/env.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { STORE_DEFAULTS, Store } from '../../../src/zookeeper/persistence/store.ts';
 import { DataTree } from '../../../src/zookeeper/tree/data-tree.ts';
-import { testBatch } from '../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv, refused } from '../../support/log-env.ts';
-import { DIRECTORY, StoredServer } from '../../support/stored-server.ts';
+import { testBatch } from '../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv, refused } from '../../support/kafka/log-env.ts';
+import { DIRECTORY, StoredServer } from '../../support/zookeeper/stored-server.ts';
 
 /** A disk of which another server takes every directory that is locked. */
 function takenOver(disk: Disk): { disk: Disk; takeOver: () => void } {

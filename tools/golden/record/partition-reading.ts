@@ -11,7 +11,7 @@ import {
   type Reader,
   readAll,
   untilDamage,
-} from '../../../test/golden-checks/kafka-log-reading.ts';
+} from '../../../test/golden/checks/kafka-log-reading.ts';
 import { Fetch } from '../../../test/support/kafka/pairs.ts';
 import type { Talk } from '../../../test/support/kafka/talk.ts';
 

@@ -11,9 +11,9 @@ import {
   RequestHeader,
   WatcherEvent,
 } from '../../../src/wire/zookeeper/protocol.ts';
-import { toJson } from '../../../test/support/jute-json.ts';
-import { decodeReply, type RawReply, RawZkClient } from '../../../test/support/raw-zk-client.ts';
-import { operation } from '../../../test/support/zookeeper-operations.ts';
+import { toJson } from '../../../test/support/zookeeper/jute-json.ts';
+import { decodeReply, type RawReply, RawZkClient } from '../../../test/support/zookeeper/raw-zk-client.ts';
+import { operation } from '../../../test/support/zookeeper/zookeeper-operations.ts';
 
 /** What a client and Apache's server said to each other, in the lines of `zookeeper/sessions/*.jsonl.gz`. */
 export class SessionCapture {

@@ -1,7 +1,7 @@
 import type { Net } from '../../../src/env/net.ts';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
-import { RawZkClient } from '../../../test/support/raw-zk-client.ts';
+import { RawZkClient } from '../../../test/support/zookeeper/raw-zk-client.ts';
 import { word } from './sessions.ts';
 
 const ANYONE = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
-import { batchesOf, compactedConfig, dataOf, keyedBatch } from '../../../support/compaction.ts';
+import { batchesOf, compactedConfig, dataOf, keyedBatch } from '../../../support/kafka/compaction.ts';
+import { endMarker } from '../../../support/kafka/log-batches.ts';
 import { ReplicaCluster } from '../../../support/kafka/replica-cluster.ts';
-import { endMarker } from '../../../support/log-batches.ts';
 import { settle } from '../../../support/settle.ts';
 
 /** Broker 3 has a value and an open transaction, and is offline when the value is deleted and the transaction aborted. */

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import type { LeaderAndIsrPartition } from '../../../../src/kafka/metadata/controller-commands.ts';
 import { zeroUuid } from '../../../../src/kafka/metadata/model.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { ReplicaCluster, type ReplicaNode } from '../../../support/kafka/replica-cluster.ts';
-import { testBatch } from '../../../support/log-batches.ts';
 import { inTurns } from '../../../support/virtual-time.ts';
 
 const AGAIN = { topic: 'again', partition: 0 };

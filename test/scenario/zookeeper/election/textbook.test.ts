@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { configOf, ElectionNet, type PeerState } from '../../../support/election-net.ts';
+import { configOf, ElectionNet, type PeerState } from '../../../support/zookeeper/election-net.ts';
 
 const MINUTE_MS = 60_000;
 

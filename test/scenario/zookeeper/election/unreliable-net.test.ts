@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { isAhead } from '../../../../src/zookeeper/election/vote.ts';
-import { configOf, type ElectingServer, ElectionNet } from '../../../support/election-net.ts';
+import { configOf, type ElectingServer, ElectionNet } from '../../../support/zookeeper/election-net.ts';
 
 const CHAOS_MS = 20_000;
 const SETTLE_MS = 10 * 60_000;

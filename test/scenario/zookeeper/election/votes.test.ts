@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Notification } from '../../../../src/zookeeper/election/vote.ts';
-import { configOf, type ElectingServer, ElectionNet } from '../../../support/election-net.ts';
+import { configOf, type ElectingServer, ElectionNet } from '../../../support/zookeeper/election-net.ts';
 
 /** Server 1 of an ensemble of three (or as configured), looking, with the others played by the test. */
 function alone(config = configOf([1, 2, 3])): { net: ElectionNet; server: ElectingServer } {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { goldenJson } from '../../../support/golden.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 
 /** What the AdminServers of an ensemble of Apache's 3.9.5 answered: two participants, then an observer. */
 const captured = goldenJson<Record<string, string>>('zookeeper/admin/ensemble-3.9.5.json');

@@ -13,8 +13,8 @@ import { startZooKeeperServer } from '../../../../src/zookeeper/index.ts';
 import { makeZxid } from '../../../../src/zookeeper/pipeline/zxid.ts';
 import { ackEpochPacket, helloPacket, plainPacket } from '../../../../src/zookeeper/zab/packets.ts';
 import { goldenLines } from '../../../support/golden.ts';
-import { RawZkClient } from '../../../support/raw-zk-client.ts';
-import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zk-ensemble.ts';
+import { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
+import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zookeeper/zk-ensemble.ts';
 
 const QUORUM_PORT = 2888;
 const ELECTION_PORT = 3888;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../../src/wire/zookeeper/errors.ts';
 import { EventType, OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zk-ensemble.ts';
-import { create } from '../../../support/zk-simulation.ts';
+import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create } from '../../../support/zookeeper/zk-simulation.ts';
 
 async function withEnsemble(
   options: ZkEnsembleOptions,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { create } from '../../../support/zk-simulation.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create } from '../../../support/zookeeper/zk-simulation.ts';
 
 const BYTES = 'x'.repeat(500_000);
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import type { ZabGuards } from '../../../../src/zookeeper/zab/safety-checks.ts';
-import { mustCall, type Session, write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { setData } from '../../../support/zk-simulation.ts';
+import { mustCall, type Session, write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { setData } from '../../../support/zookeeper/zk-simulation.ts';
 
 /**
  * Trees that change while they are written out, to disk or to a learner. Each story is told with the rule that guards

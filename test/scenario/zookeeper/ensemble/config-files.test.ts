@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import type { RawZkClient } from '../../../support/raw-zk-client.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
+import type { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 
 const OPTIONS = { hasFiles: true, server: { reconfigEnabled: true, skipAcl: true } } as const;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { replaceFile } from '../../../../src/storage/replace-file.ts';
-import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zk-ensemble.ts';
+import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zookeeper/zk-ensemble.ts';
 
 async function withEnsemble(
   options: ZkEnsembleOptions,

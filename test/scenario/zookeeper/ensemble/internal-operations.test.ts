@@ -13,7 +13,7 @@ import {
   plainPacket,
   requestPacket,
 } from '../../../../src/zookeeper/zab/packets.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 
 async function withEnsemble(story: (zk: ZkEnsemble) => Promise<void>): Promise<void> {
   const zk = new ZkEnsemble({ participants: 3 });

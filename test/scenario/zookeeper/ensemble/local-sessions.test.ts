@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { makeZxid } from '../../../../src/zookeeper/pipeline/zxid.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { create } from '../../../support/zk-simulation.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create } from '../../../support/zookeeper/zk-simulation.ts';
 
 async function withLocalSessions(
   localSessions: 'enabled' | 'upgrading',

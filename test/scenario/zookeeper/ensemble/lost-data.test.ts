@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import type { ZabGuards } from '../../../../src/zookeeper/zab/safety-checks.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { create } from '../../../support/zk-simulation.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create } from '../../../support/zookeeper/zk-simulation.ts';
 
 /**
  * Where Apache's server has lost acknowledged writes, or its followers. Each story is told twice: without the rule that

@@ -4,7 +4,7 @@ import type { Connection } from '../../../../src/env/net.ts';
 import { PacketType, QuorumPacket } from '../../../../src/wire/zookeeper/quorum.ts';
 import { makeZxid } from '../../../../src/zookeeper/pipeline/zxid.ts';
 import { ackEpochPacket, helloPacket, plainPacket } from '../../../../src/zookeeper/zab/packets.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 
 const QUORUM_PORT = 2888;
 

@@ -5,8 +5,8 @@ import { EventType, OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import type { GetDataResponse } from '../../../../src/wire/zookeeper/protocol.ts';
 import { parseQuorumConfig } from '../../../../src/zookeeper/election/quorum-config.ts';
 import type { QuorumVerifier } from '../../../../src/zookeeper/election/quorum-verifier.ts';
-import { RawZkClient } from '../../../support/raw-zk-client.ts';
-import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zk-ensemble.ts';
+import { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
+import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zookeeper/zk-ensemble.ts';
 
 async function withEnsemble(
   options: ZkEnsembleOptions,

@@ -5,11 +5,11 @@ import '../../../../src/security/tls/read-stores.ts';
 import { ErrorCode } from '../../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import type { ZooKeeperServerOptions } from '../../../../src/zookeeper/index.ts';
-import { RawZkClient } from '../../../support/raw-zk-client.ts';
 import { Pki } from '../../../support/security/pki.ts';
 import { logIn } from '../../../support/security/zk-logins.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { create, setData } from '../../../support/zk-simulation.ts';
+import { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create, setData } from '../../../support/zookeeper/zk-simulation.ts';
 
 type Options = Partial<ZooKeeperServerOptions>;
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '../../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { create } from '../../../support/zk-simulation.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create } from '../../../support/zookeeper/zk-simulation.ts';
 
 describe('A session with more ephemerals than a transaction may name', () => {
   it('ends at once and everywhere, and all servers can read their logs', async () => {

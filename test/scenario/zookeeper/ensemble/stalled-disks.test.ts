@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import { type Session, write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
+import { type Session, write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 
 /** Quick enough that nobody waited for a disk. */
 const PROMPT_MS = 50;

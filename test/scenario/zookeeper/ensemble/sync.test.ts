@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import type { GetDataResponse } from '../../../../src/wire/zookeeper/protocol.ts';
-import { mustCall, write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { setData } from '../../../support/zk-simulation.ts';
+import { mustCall, write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { setData } from '../../../support/zookeeper/zk-simulation.ts';
 
 const SEEDS = 10;
 

@@ -4,8 +4,8 @@ import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { listLogs, listSnapshots } from '../../../../src/zookeeper/persistence/file-names.ts';
 import { STORE_DEFAULTS, Store } from '../../../../src/zookeeper/persistence/store.ts';
 import { DataTree } from '../../../../src/zookeeper/tree/data-tree.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { create, setData } from '../../../support/zk-simulation.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create, setData } from '../../../support/zookeeper/zk-simulation.ts';
 
 const DATA = '/data/version-2';
 

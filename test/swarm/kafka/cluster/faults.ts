@@ -1,7 +1,7 @@
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { isDeath, type SupervisedServer } from '../../../../src/env/sim/supervised-server.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import { RawZkClient } from '../../../support/raw-zk-client.ts';
+import { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
 import type { Fault } from '../../faults.ts';
 import { type RunningBroker, ZK_PORT } from './servers.ts';
 

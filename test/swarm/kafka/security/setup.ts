@@ -10,8 +10,8 @@ import { JAAS_FILE_PROPERTY } from '../../../../src/security/sasl/jaas/jaas-file
 import type { ScramMechanism } from '../../../../src/security/sasl/scram-credential.ts';
 import { PASSWORDS, saslSettings, storedUser } from '../../../support/security/listener-users.ts';
 import { Pki } from '../../../support/security/pki.ts';
+import { certificates, identity } from '../../../support/security/tls-fixtures.ts';
 import { jaasSection } from '../../../support/security/zk-logins.ts';
-import { certificates, identity } from '../../../support/tls-fixtures.ts';
 import { pick } from '../../clients/draw.ts';
 import { BROKER_PORT, type BrokerChanges, ZK_PORT } from '../cluster/servers.ts';
 import { ENTRIES } from '../movers/ledger.ts';

@@ -9,8 +9,8 @@ import {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from '../../../../src/wire/kafka/messages/24-add-partitions-to-txn.ts';
-import { MemoryPartitionLog, quietLog } from '../../../support/group-harness.ts';
 import { callHandler } from '../../../support/kafka/call-handler.ts';
+import { MemoryPartitionLog, quietLog } from '../../../support/kafka/group-harness.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
 describe('AddPartitionsToTxn', () => {

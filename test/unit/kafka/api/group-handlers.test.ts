@@ -5,7 +5,7 @@ import { TransactionGate } from '../../../../src/kafka/api/common/transaction-ga
 import { groupHandlers } from '../../../../src/kafka/api/group-handlers.ts';
 import { ClusterImage, type PartitionImage } from '../../../../src/kafka/metadata/cluster-image.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
-import { GROUP, GroupHarness, quietLog } from '../../../support/group-harness.ts';
+import { GROUP, GroupHarness, quietLog } from '../../../support/kafka/group-harness.ts';
 
 const FIND_COORDINATOR = 10;
 

@@ -4,7 +4,7 @@ import { type ProduceDependencies, produceHandler } from '../../../../src/kafka/
 import type { RequestContext } from '../../../../src/kafka/api/common/handler.ts';
 import type { PartitionAppend } from '../../../../src/kafka/replica/delayed-produce.ts';
 import { BatchField } from '../../../../src/wire/kafka/records/batch.ts';
-import { testBatch } from '../../../support/log-batches.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { settle } from '../../../support/settle.ts';
 
 it('records of a transaction are appended in the order of their connection, whichever is verified first', async () => {

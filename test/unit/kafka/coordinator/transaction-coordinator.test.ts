@@ -17,7 +17,7 @@ import { ErrorCode, errorOf } from '../../../../src/wire/kafka/errors.ts';
 import { batchAt } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
-import { flush, MemoryPartitionLog, quietLog } from '../../../support/group-harness.ts';
+import { flush, MemoryPartitionLog, quietLog } from '../../../support/kafka/group-harness.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
 const EXPIRATION_MS = 86_400_000;

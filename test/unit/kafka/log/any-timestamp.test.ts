@@ -6,9 +6,9 @@ import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
-import { appendKeyed, batchesOf, compactedConfig } from '../../../support/compaction.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';
+import { appendKeyed, batchesOf, compactedConfig } from '../../../support/kafka/compaction.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const TOPIC = { topic: 't', partition: 0 };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BreakableDisk } from '../../../support/breakable-disk.ts';
-import { endMarker, testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv, refused } from '../../../support/log-env.ts';
+import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv, refused } from '../../../support/kafka/log-env.ts';
 
 async function openLog() {
   const env = logEnv();

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_CLEANER_CONFIG } from '../../../../src/kafka/log/cleaner/cleaner-config.ts';
 import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
-import { batchesOf, dataOf, keyedBatch } from '../../../support/compaction.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';
+import { batchesOf, dataOf, keyedBatch } from '../../../support/kafka/compaction.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const TOPIC = { topic: 't', partition: 0 };

@@ -8,7 +8,7 @@ import {
   type AbortedTransactionEntry,
   TransactionIndex,
 } from '../../../../src/kafka/log/segment/transaction-index.ts';
-import { logEnv } from '../../../support/log-env.ts';
+import { logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const BASE = 1000;

@@ -7,8 +7,8 @@ import type { LogReadResult, ReadOptions } from '../../../../src/kafka/log/commo
 import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
 import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
-import { endMarker, testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';
+import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const DELETE_DELAY_MS = 1000;

@@ -9,8 +9,8 @@ import {
   writeMetaProperties,
 } from '../../../../src/kafka/log/meta-properties.ts';
 import { BreakableDisk } from '../../../support/breakable-disk.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv, logManagerOptions } from '../../../support/log-env.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv, logManagerOptions } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const NEW = { isNew: true, topicId: undefined };

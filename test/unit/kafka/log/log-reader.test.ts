@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
 import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logEnv } from '../../../support/log-env.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
 
 const options = { startOffset: 3, maxBytes: 2000, isolation: 'log-end', minOneMessage: true } as const;
 

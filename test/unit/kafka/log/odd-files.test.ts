@@ -6,9 +6,9 @@ import { LogError } from '../../../../src/kafka/log/common/log-error.ts';
 import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
-import { batchesOf } from '../../../support/compaction.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';
+import { batchesOf } from '../../../support/kafka/compaction.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 
 const TOPIC = { topic: 't', partition: 0 };
 const OTHER = { topic: 'other', partition: 0 };

@@ -8,8 +8,8 @@ import {
 } from '../../../../src/kafka/log/producer/producer-snapshot.ts';
 import { ProducerStateEntry } from '../../../../src/kafka/log/producer/producer-state-entry.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
-import { endMarker, type TestBatch, testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv, refused } from '../../../support/log-env.ts';
+import { endMarker, type TestBatch, testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv, refused } from '../../../support/kafka/log-env.ts';
 
 const PRODUCER = 9n;
 /** Batches of a producer that are remembered. */

@@ -4,8 +4,8 @@ import { syncDirectoryAsync } from '../../../../src/env/off-thread.ts';
 import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig } from '../../../support/log-env.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
 
 const PATH = '/log';
 const text = (host: SimHost) => host.env.disk.readFile(PATH).toString('latin1');

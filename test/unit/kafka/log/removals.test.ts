@@ -4,7 +4,7 @@ import type { Disk } from '../../../../src/env/disk.ts';
 import { Removals } from '../../../../src/kafka/log/common/delayed-file-deleter.ts';
 import { Patience } from '../../../../src/kafka/log/common/descriptor-retry.ts';
 import { LogDirFailures } from '../../../../src/kafka/log/common/log-dir-failures.ts';
-import { type LogEnv, logEnv } from '../../../support/log-env.ts';
+import { type LogEnv, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 /** An environment whose disk removes a file only when it is let. */

@@ -4,9 +4,9 @@ import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { TransactionIndex } from '../../../../src/kafka/log/segment/transaction-index.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { buildEndTransactionMarker } from '../../../../src/wire/kafka/records/control.ts';
-import { compactedConfig, dataOf } from '../../../support/compaction.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';
+import { compactedConfig, dataOf } from '../../../support/kafka/compaction.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const TOPIC = { topic: 't', partition: 0 };

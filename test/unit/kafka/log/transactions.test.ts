@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
-import { endMarker, testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv, refused } from '../../../support/log-env.ts';
+import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv, refused } from '../../../support/kafka/log-env.ts';
 
 const EXPIRATION_MS = 1000;
 

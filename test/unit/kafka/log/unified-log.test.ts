@@ -7,8 +7,8 @@ import { UnexpectedAppendOffsetError } from '../../../../src/kafka/log/local/log
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv, refused } from '../../../support/log-env.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv, refused } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const TOPIC = { topic: 't', partition: 0 };

@@ -7,10 +7,10 @@ import type { Magic } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { readAll } from '../../../../src/wire/kafka/records/records.ts';
 import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 import { A, logOf, ME, state } from '../../../support/kafka/replica-bed.ts';
 import { replicaManagerOptions, TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 import { inTurns } from '../../../support/virtual-time.ts';
 

@@ -8,7 +8,7 @@ import {
   type PartitionFetch,
 } from '../../../../src/kafka/replica/fetch.ts';
 import type { Purgatory } from '../../../../src/kafka/replica/purgatory.ts';
-import { logEnv } from '../../../support/log-env.ts';
+import { logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 type Read = (options: { startOffset: number }) => unknown;

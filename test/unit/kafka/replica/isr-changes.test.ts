@@ -11,7 +11,7 @@ import {
   type IsrChangeOutcome,
 } from '../../../../src/kafka/replica/partition/isr-changes.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
-import { logEnv } from '../../../support/log-env.ts';
+import { logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const TOPIC_ID = 'Bjv0gMjFRrS1EkfKZmOutg';

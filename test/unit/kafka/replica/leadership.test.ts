@@ -5,8 +5,8 @@ import type { PartitionContext } from '../../../../src/kafka/replica/partition/p
 import { ReplicaCounts } from '../../../../src/kafka/replica/partition/replica-counts.ts';
 import { REPLICATION_GUARDS } from '../../../../src/kafka/replica/partition/safety-checks.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
 import { A, ME, state, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
-import { loadedManager, logEnv } from '../../../support/log-env.ts';
 
 it('a leader asks again and again for an ISR that cannot be sent, and logs that once', async () => {
   const env = logEnv();

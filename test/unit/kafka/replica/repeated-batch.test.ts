@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { Pace } from '../../../../src/base/time-slicer.ts';
 import { findRepeated } from '../../../../src/kafka/replica/repeated-batch.ts';
 import { batchAt } from '../../../../src/wire/kafka/records/batch.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logEnv } from '../../../support/log-env.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
 
 /** Looks for one of so many batches, which differs from the others by its size. */
 async function search(batches: number, valueBytes: number, wanted: number, laterBytes = valueBytes) {

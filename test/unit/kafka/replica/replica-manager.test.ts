@@ -7,6 +7,8 @@ import type { PartitionFetched } from '../../../../src/kafka/replica/fetch.ts';
 import { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
 import {
   A,
   append,
@@ -23,8 +25,6 @@ import {
   TOPIC_ID,
 } from '../../../support/kafka/replica-bed.ts';
 import { replicaManagerOptions } from '../../../support/kafka/replicas.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logEnv } from '../../../support/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 import { inTurns } from '../../../support/virtual-time.ts';
 

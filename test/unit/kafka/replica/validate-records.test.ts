@@ -18,9 +18,9 @@ import {
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { readAll } from '../../../../src/wire/kafka/records/records.ts';
 import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 import { TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';
 
 const NOW_MS = 5000;
 

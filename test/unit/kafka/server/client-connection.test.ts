@@ -11,7 +11,7 @@ import { frame } from '../../../../src/wire/kafka/frame.ts';
 import { RequestHeader } from '../../../../src/wire/kafka/headers.ts';
 import { ProduceRequest } from '../../../../src/wire/kafka/messages/00-produce.ts';
 import { FakeConnection } from '../../../support/kafka/fake-connection.ts';
-import { logEnv } from '../../../support/log-env.ts';
+import { logEnv } from '../../../support/kafka/log-env.ts';
 
 function request(apiKey: number, name: string): Buffer {
   const head = Buffer.alloc(2);

@@ -8,7 +8,7 @@ import { ClientConnection } from '../../../../src/kafka/network/client-connectio
 import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
 import { AnswerBudget } from '../../../../src/kafka/network/response-memory-pool.ts';
 import { FakeConnection } from '../../../support/kafka/fake-connection.ts';
-import { type LogEnv, logEnv } from '../../../support/log-env.ts';
+import { type LogEnv, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 /** Pieces of 100 bytes, or 13 where memory is short; an answer has up to 200 in memory. */

@@ -4,7 +4,7 @@ import { BrokerConnection } from '../../../../src/clients/kafka/network/broker-c
 import { BrokerLinks } from '../../../../src/kafka/inter-broker/broker-links.ts';
 import { MetadataCache } from '../../../../src/kafka/metadata/metadata-cache.ts';
 import { MarkerSender } from '../../../../src/kafka/server/coordinators/transactions/marker-sender.ts';
-import { flush, watch } from '../../../support/group-harness.ts';
+import { flush, watch } from '../../../support/kafka/group-harness.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 

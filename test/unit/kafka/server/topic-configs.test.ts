@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
 import { TopicConfigs } from '../../../../src/kafka/dynamic-config/topic-configs.ts';
-import { quietLog } from '../../../support/group-harness.ts';
+import { quietLog } from '../../../support/kafka/group-harness.ts';
 
 function topicConfigs(): TopicConfigs {
   const given = [

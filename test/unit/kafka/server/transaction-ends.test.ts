@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
 import { TransactionEnds } from '../../../../src/kafka/server/coordinators/transactions/transaction-ends.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
 import { replicaManagerOptions } from '../../../support/kafka/replicas.ts';
-import { loadedManager, logEnv } from '../../../support/log-env.ts';
 import { inTurns } from '../../../support/virtual-time.ts';
 
 const OFFSETS = { topic: '__consumer_offsets', partition: 0 };

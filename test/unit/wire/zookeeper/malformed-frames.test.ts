@@ -7,7 +7,7 @@ import { readMultiRequest } from '../../../../src/wire/zookeeper/multi.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { RequestHeader } from '../../../../src/wire/zookeeper/protocol.ts';
 import { goldenLines } from '../../../support/golden.ts';
-import { operation } from '../../../support/zookeeper-operations.ts';
+import { operation } from '../../../support/zookeeper/zookeeper-operations.ts';
 
 interface Line {
   label: string;

@@ -9,7 +9,7 @@ import {
   sameMembership,
 } from '../../../../src/zookeeper/election/quorum-verifier.ts';
 import { SyncedLearnerTracker } from '../../../../src/zookeeper/election/synced-learner-tracker.ts';
-import { configOf } from '../../../support/election-net.ts';
+import { configOf } from '../../../support/zookeeper/election-net.ts';
 
 const parse = (...lines: string[]): QuorumVerifier => parseQuorumConfig(lines.join('\n'), 'config');
 const peer = (id: number, rest = ''): string => `server.${id}=h${id}:2888:3888${rest}`;

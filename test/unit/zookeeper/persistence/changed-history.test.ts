@@ -8,7 +8,7 @@ import { planSync } from '../../../../src/zookeeper/zab/synchronisation.ts';
 import { BreakableDisk } from '../../../support/breakable-disk.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 import { settle } from '../../../support/settle.ts';
-import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/stored-server.ts';
+import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/zookeeper/stored-server.ts';
 
 /** Chunks of one node each, so that what is written meanwhile is in the snapshot. */
 const pace = { chunkBytes: 1, pauseMs: 0 };

@@ -7,7 +7,7 @@ import { encodeTxnEntry } from '../../../../src/wire/zookeeper/txn-entry.ts';
 import type { Recovered } from '../../../../src/zookeeper/persistence/recovery.ts';
 import { logHeader, writeRecord } from '../../../../src/zookeeper/persistence/txn-log-file.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
-import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/stored-server.ts';
+import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/zookeeper/stored-server.ts';
 
 describe('recovery', () => {
   it('of an empty directory begins a database whose first snapshot is on disk', async () => {

@@ -4,7 +4,7 @@ import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { LOG_HEADER_BYTES } from '../../../../src/zookeeper/persistence/txn-log-file.ts';
 import { DataTree } from '../../../../src/zookeeper/tree/data-tree.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
-import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/stored-server.ts';
+import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/zookeeper/stored-server.ts';
 
 const MEBIBYTE = 1024 * 1024;
 

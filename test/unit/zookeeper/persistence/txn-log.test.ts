@@ -7,7 +7,7 @@ import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import type { TxnEntry } from '../../../../src/wire/zookeeper/txn-entry.ts';
 import { PersistenceError } from '../../../../src/zookeeper/persistence/persistence-error.ts';
 import { paddedSize, TxnLog, type TxnLogOptions } from '../../../../src/zookeeper/persistence/txn-log.ts';
-import { scannedTxns } from '../../../support/scanned-txns.ts';
+import { scannedTxns } from '../../../support/zookeeper/scanned-txns.ts';
 
 const DIRECTORY = '/log';
 

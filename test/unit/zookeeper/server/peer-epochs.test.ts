@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PeerEpochs } from '../../../../src/zookeeper/server/quorum/peer-epochs.ts';
-import { serverWith } from '../../../support/stored-server.ts';
+import { serverWith } from '../../../support/zookeeper/stored-server.ts';
 
 describe('the epoch that a server has accepted', () => {
   it('never goes back, though an earlier one is promised while a later one is being written', async () => {

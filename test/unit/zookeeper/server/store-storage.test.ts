@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { completeConfig } from '../../../../src/zookeeper/server/config/config.ts';
 import { StoreStorage } from '../../../../src/zookeeper/server/core/store-storage.ts';
-import { serverWith } from '../../../support/stored-server.ts';
+import { serverWith } from '../../../support/zookeeper/stored-server.ts';
 
 describe('a snapshot that an operator asks for', () => {
   it('is waited for, though it had to wait itself, before the tree is replaced', async () => {

@@ -18,7 +18,7 @@ import { ZxidSource } from '../../../../src/zookeeper/pipeline/zxid.ts';
 import { SessionTracker } from '../../../../src/zookeeper/session/session-tracker.ts';
 import { applyTxn } from '../../../../src/zookeeper/tree/apply-txn.ts';
 import { DataTree } from '../../../../src/zookeeper/tree/data-tree.ts';
-import { treeLines } from '../../../support/zk-ensemble.ts';
+import { treeLines } from '../../../support/zookeeper/zk-ensemble.ts';
 
 const PATHS = [
   '/p',

@@ -16,8 +16,8 @@ import {
   revalidatePacket,
 } from '../../../../src/zookeeper/zab/packets.ts';
 import { ZabMetrics } from '../../../../src/zookeeper/zab/zab-metrics.ts';
-import { configOf } from '../../../support/election-net.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
+import { configOf } from '../../../support/zookeeper/election-net.ts';
 
 const TICK_MS = 1000;
 

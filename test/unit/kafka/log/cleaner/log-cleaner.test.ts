@@ -12,9 +12,9 @@ import {
   compactedConfig,
   dataOf,
   type KeyValue,
-} from '../../../../support/compaction.ts';
-import { endMarker } from '../../../../support/log-batches.ts';
-import { loadedManager, logEnv } from '../../../../support/log-env.ts';
+} from '../../../../support/kafka/compaction.ts';
+import { endMarker } from '../../../../support/kafka/log-batches.ts';
+import { loadedManager, logEnv } from '../../../../support/kafka/log-env.ts';
 import { settle } from '../../../../support/settle.ts';
 
 const TOPIC = { topic: 'table', partition: 0 };

@@ -1,0 +1,16 @@
+import { readFileSync } from 'node:fs';
+import type { TlsIdentity } from '../../../src/env/tls.ts';
+
+/** A file of `test/golden/tls/pem`, where `make.sh` says what each is. */
+export function tlsFile(name: string): Buffer {
+  return readFileSync(new URL(`../../../../test/golden/tls/pem/${name}`, import.meta.url));
+}
+
+export function certificates(...names: string[]): string[] {
+  return names.map((name) => tlsFile(`${name}.pem`).toString());
+}
+
+/** The key and certificate of that name, followed by the certificates of `signers`. */
+export function identity(name: string, ...signers: string[]): TlsIdentity {
+  return { key: tlsFile(`${name}.key`).toString(), chain: certificates(name, ...signers) };
+}

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { clientSystem } from '../clients/clients-run.ts';
+import type { ClientProgram } from '../clients/program.ts';
+import { clientPrograms } from '../clients/programs/index.ts';
+import { runSeed } from '../run-seed.ts';
+import { shrink } from '../shrink.ts';
+
+const SEEDS = [1, 2, 3];
+
+function run(program: ClientProgram, seed: number, calls?: readonly number[]) {
+  const system = clientSystem(program);
+  return runSeed(system, { seed, steps: system.steps ?? 0, calls });
+}
+
+describe('drawn client programs', () => {
+  for (const program of clientPrograms) {
+    it(`${program.name} keeps its rules, and a seed repeats exactly`, async () => {
+      const reports = [];
+      for (const seed of SEEDS) reports.push(await run(program, seed));
+      for (const { seed, failure } of reports)
+        assert.equal(failure, undefined, `seed ${seed}: ${failure?.text}`);
+      assert.ok(reports.some(({ counts }) => (counts.answers ?? 0) > 0));
+      const shortest = reports.reduce((a, b) => (a.events <= b.events ? a : b));
+      assert.equal((await run(program, shortest.seed)).digest, shortest.digest);
+    });
+  }
+
+  it('are shrunk to the calls that a failure needs', async () => {
+    const faulty: ClientProgram = {
+      name: 'faulty',
+      apis: ['Metadata'],
+      needsRecords: false,
+      build: (world) => {
+        const process = world.process('app');
+        let isPaused = false;
+        const calls = {
+          pause: () => {
+            isPaused = true;
+          },
+          poll: () => isPaused && world.violate('no poll after a pause', 'there was one'),
+        };
+        return {
+          description: '',
+          drawCall: (random) => {
+            const text = random.chance(0.2) ? 'pause' : 'poll';
+            return { process, text, run: calls[text] };
+          },
+          settle: async () => {},
+          counts: () => ({ answers: 0 }),
+        };
+      },
+    };
+    const failed = await run(faulty, 1);
+    const { script, failure } = await shrink(failed, (calls) => run(faulty, 1, calls));
+
+    assert.ok((failed.script?.calls.length ?? 0) > 10);
+    assert.equal(failure?.invariant, 'no poll after a pause');
+    assert.deepEqual(
+      script?.notes.slice(0, 2).map((note) => note.split(' ').at(-1)),
+      ['pause', 'poll'],
+    );
+    assert.equal(script?.calls.length, 2);
+  });
+});

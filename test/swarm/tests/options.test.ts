@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { commandFor, readOptions } from '../options.ts';
+
+describe('the command line of the simulation', () => {
+  it('takes rules out of the systems that know them, by several names or several options', () => {
+    const options = readOptions(['--without', 'noHoles,truncatesByEpoch', '--without', 'historyBeforeAck']);
+
+    assert.deepEqual(options?.without, ['noHoles', 'truncatesByEpoch', 'historyBeforeAck']);
+    assert.deepEqual(
+      options.chosen.map(({ name }) => name),
+      ['kafka-cluster', 'zookeeper-standalone', 'zookeeper-ensemble', 'zookeeper-reconfig'],
+    );
+  });
+
+  it('selects the server systems by one name', () => {
+    const names = readOptions(['--system', 'servers'])?.chosen.map(({ name }) => name) ?? [];
+
+    for (const name of ['kafka', 'kafka-cluster', 'zookeeper-ensemble'])
+      assert.ok(names.includes(name), name);
+    for (const name of ['recipes', 'kafka-handlers', 'clients-run']) assert.ok(!names.includes(name), name);
+  });
+
+  it('refuses rules that there are not, and names those that there are', () => {
+    assert.throws(
+      () => readOptions(['--without', 'luck']),
+      /no such rule, but historyBeforeEpoch, .*truncatesByEpoch/,
+    );
+    assert.throws(
+      () => readOptions(['--system', 'kafka', '--without', 'noHoles']),
+      /knows nothing of noHoles/,
+    );
+  });
+
+  it('tries only the rules that the systems know', () => {
+    const guards = readOptions(['--guards', '--system', 'kafka'])?.guards ?? [];
+
+    assert.ok(guards.includes('truncatesByEpoch'));
+    assert.ok(!guards.includes('noHoles'));
+  });
+
+  it('repeats a run with what was taken out', () => {
+    const task = { system: 'kafka-cluster', seed: 3, steps: 1500, without: ['truncatesByEpoch'] };
+
+    assert.match(
+      commandFor(task),
+      / --system kafka-cluster --seed 3 --steps 1500 --without truncatesByEpoch$/,
+    );
+  });
+});

@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { kafkaCluster } from '../kafka/cluster/cluster-run.ts';
+import { handlers } from '../kafka/handlers/handlers-run.ts';
+import { movers } from '../kafka/movers/movers-run.ts';
+import { security } from '../kafka/security/security-run.ts';
+import { singleBroker } from '../kafka/single-broker.ts';
+import { runSeed } from '../run-seed.ts';
+import type { SimulatedSystem } from '../system.ts';
+import { makeSystems } from '../systems.ts';
+import { standaloneZooKeeper, zooKeeperEnsemble } from '../zookeeper/zookeeper-run.ts';
+
+const SEEDS = 40;
+const STEPS = 2500;
+
+/** The rule that the first failing seed broke. */
+async function firstBroken(system: SimulatedSystem): Promise<string | undefined> {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const { failure } = await runSeed(system, { seed, steps: STEPS });
+    if (failure !== undefined) return failure.invariant;
+  }
+  return undefined;
+}
+
+/** Which seed meets the case differs with every change to what servers send and when: look for one. */
+const RULE_SEEDS = 100;
+const RULE_STEPS = 1500;
+
+/** The first seed from one on under which ensembles without the rule are found out. */
+async function firstToTell(without: string, from: number): Promise<number | undefined> {
+  for (let seed = from; seed < from + RULE_SEEDS; seed++) {
+    const { failure } = await runSeed(zooKeeperEnsemble({ [without]: false }), { seed, steps: RULE_STEPS });
+    if (failure !== undefined) return seed;
+  }
+  return undefined;
+}
+
+describe('the simulation of ensembles', () => {
+  // Where the search begins is where it ended last: nothing but time depends on it.
+  for (const [without, from] of [
+    ['noHoles', 12],
+    ['proposalsOutliveNewLeader', 61],
+    ['snapshotsTellTheirEnd', 633],
+  ] as const) {
+    it(`finds out when the rule ${without} is missing, and only then`, async () => {
+      const seed = await firstToTell(without, from);
+      assert.ok(seed !== undefined, `none of ${RULE_SEEDS} seeds found out`);
+      const kept = await runSeed(zooKeeperEnsemble(), { seed, steps: RULE_STEPS });
+      assert.equal(kept.failure, undefined, kept.failure?.text);
+    });
+  }
+});
+
+/** Several replicas cover up what one loses: it takes more seeds until a leader is elected that lacks a record. */
+const CLUSTER_SEEDS = 80;
+
+async function firstBrokenCluster(): Promise<string | undefined> {
+  const changes = { settings: { 'log.flush.interval.messages': '9223372036854775807' } };
+  const system = kafkaCluster(changes, { durability: 'machines fall, each record flushed' });
+  for (let seed = 28; seed < 28 + CLUSTER_SEEDS; seed++) {
+    const { failure } = await runSeed(system, { seed, steps: STEPS });
+    if (failure !== undefined) return failure.invariant;
+  }
+  return undefined;
+}
+
+describe('the simulation of servers that are set up to lose data', () => {
+  it('finds the records that a cluster loses when replicas are said to flush each one but do not', async () => {
+    const losses = [
+      'leader completeness',
+      'log matching below the high watermark',
+      'acknowledged is committed',
+      'producer state is kept',
+      'committed offsets are in range',
+      'an offset that was set stays',
+      'former members commit nothing',
+    ];
+    const broken = await firstBrokenCluster();
+    assert.ok(losses.includes(broken ?? ''), `broken: ${broken}`);
+  });
+
+  it('finds the writes that ZooKeeper loses without forceSync', async () => {
+    assert.equal(await firstBroken(standaloneZooKeeper({ forceSync: false })), 'no acknowledged write lost');
+  });
+
+  it('finds the records that a broker loses when it is said to flush each one but does not', async () => {
+    const broken = await firstBroken(singleBroker({ 'log.flush.interval.messages': '9223372036854775807' }));
+
+    const losses = [
+      'no acknowledged record lost',
+      'a record never changes',
+      'producer state is kept',
+      'committed offsets never go back',
+      'committed offsets are in range',
+      'an offset that was set stays',
+      'former members commit nothing',
+      'monotone high watermark',
+    ];
+    assert.ok(losses.includes(broken ?? ''), `broken: ${broken}`);
+  });
+});
+
+describe('the simulation of programs that move records in transactions', () => {
+  it('finds out a reader that is shown what was aborted', async () => {
+    const broken = await firstBroken(movers({ readerSees: 'read_uncommitted' }));
+    const rules = ['what is aborted is never seen', 'every entry is moved once and in order'];
+    assert.ok(rules.includes(broken ?? ''), `broken: ${broken}`);
+  });
+});
+
+describe('the simulation of security', () => {
+  for (const [setting, value, rule] of [
+    ['connections.max.reauth.ms', '0', 'sessions expire'],
+    ['super.users', 'User:broker;User:CN=broker,O=Test;User:bob', 'no access without a grant'],
+  ] as const) {
+    it(`reports "${rule}" for brokers with ${setting}=${value}`, async () => {
+      assert.equal(await firstBroken(security({ settings: { [setting]: value } })), rule);
+    });
+  }
+});
+
+describe('the simulation of handlers', () => {
+  it('finds out members that keep no order, and handlers that return before they are done', async () => {
+    for (const mistake of ['no order', 'returns early'] as const) {
+      assert.match(
+        (await firstBroken(handlers(mistake))) ?? '',
+        /its key|for a key|committed before/,
+        mistake,
+      );
+    }
+  });
+});
+
+describe('the simulation of groups, transactions and share groups', () => {
+  // Guards whose want shows early in many seeds; `npm run sim -- --guards` tries all.
+  for (const [guard, rule, from] of [
+    ['waitsForRelease', 'one owner per partition and epoch', 3],
+    ['marksAborts', 'atomic visibility', 3],
+    ['locksAcquiredRecords', 'no record is acquired by two', 8],
+  ] as const) {
+    it(`finds out by "${rule}" when ${guard} is missing`, async () => {
+      const [system] = makeSystems([guard]);
+      assert.ok(system !== undefined);
+      for (let seed = from; seed < from + SEEDS; seed++) {
+        const { failure } = await runSeed(system, { seed, steps: STEPS });
+        if (failure?.invariant === rule) return;
+      }
+      assert.fail('no seed found out');
+    });
+  }
+});
+
+describe('the simulation of a batch that many later ones overtake', () => {
+  it('finds out leaders that do not look for it in their log', async () => {
+    const system = kafkaCluster({ guards: { findsRepeatedBatches: false } });
+    // These draw that trouble, which does not come about in every run.
+    for (const seed of [5, 25, 53, 188]) {
+      const { failure } = await runSeed(system, { seed, steps: RULE_STEPS });
+      if (failure === undefined) continue;
+      assert.equal(failure.invariant, 'producer state is kept');
+      const kept = await runSeed(kafkaCluster(), { seed, steps: RULE_STEPS });
+      assert.equal(kept.failure, undefined, kept.failure?.text);
+      return;
+    }
+    assert.fail('no seed found out');
+  });
+});
