@@ -27,7 +27,7 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --only     the measures whose names contain one of these texts; whole tables: clients, handlers, servers, or of those
              servers:single, servers:processes, servers:ensembles, servers:clusters, servers:restart, servers:tls,
              servers:shares, servers:metrics
-  --write    puts each table that is measured whole into docs/BENCHMARKS.md, and the plots beside it; not with --quick`;
+  --write    puts each table that is measured whole into docs/reference/benchmarks.md, and the plots beside it; not with --quick`;
 
 const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
 
@@ -191,7 +191,7 @@ async function main(): Promise<number> {
     );
     return 2;
   }
-  const file = join(toolbox.root, 'docs/BENCHMARKS.md');
+  const file = join(toolbox.root, 'docs/reference/benchmarks.md');
   const workspace = new Workspace();
   try {
     for (const section of sections) {

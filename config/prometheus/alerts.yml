@@ -1,4 +1,4 @@
-# Alerts for Prometheus (docs/metrics.md). Thresholds and waiting times are a beginning: make them yours.
+# Alerts for Prometheus (docs/operations/monitoring.md). Thresholds and waiting times are a beginning: make them yours.
 groups:
   - name: streamkeeper-servers
     rules:

@@ -1,4 +1,4 @@
-# prometheus --config.file=config/prometheus/prometheus.yml (docs/metrics.md)
+# prometheus --config.file=config/prometheus/prometheus.yml (docs/operations/monitoring.md)
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -38,14 +38,14 @@ export interface StartOptions {
   storage?: 'memory' | { directory: string };
   /** Interface to bind and to advertise. Default 127.0.0.1. */
   host?: string;
-  /** TLS, logins and ACLs on both servers, with an authority, certificates and users made for them: see docs/security.md. */
+  /** TLS, logins and ACLs on both servers, with an authority, certificates and users made for them: see docs/operations/security.md. */
   security?: boolean | SecurityOptions | JoinOptions;
   /**
-   * Serves `/metrics`, `/health` and `/ready` of both servers: see docs/metrics.md. On 127.0.0.1 and, without a port, on 9404
+   * Serves `/metrics`, `/health` and `/ready` of both servers: see docs/operations/monitoring.md. On 127.0.0.1 and, without a port, on 9404
    * or, if that is taken, a free one. Default false.
    */
   metrics?: boolean | MetricsOptions;
-  /** Serves the console for browsers: see docs/console.md. Default false. */
+  /** Serves the console for browsers: see docs/operations/web-console.md. Default false. */
   console?: boolean | ConsoleStartOptions;
   /** What is logged to standard error. Default `warn`. */
   logLevel?: 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'silent';

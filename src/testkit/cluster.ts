@@ -88,7 +88,7 @@ export class Snapshot {
   }
 }
 
-/** Starts ZooKeeper and brokers in this process, in memory, on ports of 127.0.0.1. See docs/testing.md. */
+/** Starts ZooKeeper and brokers in this process, in memory, on ports of 127.0.0.1. See docs/testing/test-kit.md. */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   return new TestCluster(options).open();
 }
@@ -141,7 +141,7 @@ export class TestCluster implements AsyncDisposable {
     return this.#started().zookeeperConnect;
   }
 
-  /** Errors, delays and worse for chosen requests. See docs/testkit-faults.md. */
+  /** Errors, delays and worse for chosen requests. See docs/testing/fault-injection.md. */
   get faults(): Faults {
     return this.#interference.faults;
   }
@@ -241,7 +241,7 @@ export class TestCluster implements AsyncDisposable {
     return this.#machines.time.clock.nowMs();
   }
 
-  /** Lets time pass at once: what would have expired has, and what lives stays alive. See docs/testkit-time.md. */
+  /** Lets time pass at once: what would have expired has, and what lives stays alive. See docs/testing/virtual-time.md. */
   advance(duration: Duration): Promise<void> {
     return this.#inTurn(() => this.#machines.time.advance(duration));
   }

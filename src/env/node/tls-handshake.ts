@@ -133,7 +133,7 @@ export function unusable(cause: unknown): TlsError {
   return new TlsError('settings', problem, { cause });
 }
 
-/** `reason` is OpenSSL's. Both cases are listed in docs/COMPATIBILITY.md. */
+/** `reason` is OpenSSL's. Both cases are listed in docs/reference/compatibility.md. */
 function remedyForWeakness(reason: string): string | undefined {
   if (/(md|digest algorithm) too weak/.test(reason)) {
     return 'a certificate in the chain is signed with SHA-1 or MD5; reissue it with SHA-256';

@@ -61,7 +61,7 @@ export type SessionOwner = MemberChoice | { readonly broker: number } | { readon
 const MAX_INT32 = 0x7fff_ffff;
 const SHARE_OPTIONS = ['share', 'seed'];
 
-/** Makes a cluster misbehave: docs/testkit-faults.md. */
+/** Makes a cluster misbehave: docs/testing/fault-injection.md. */
 export class Faults {
   readonly #host: FaultHost;
   readonly #book: FaultBook;

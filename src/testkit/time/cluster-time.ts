@@ -33,7 +33,7 @@ export interface TimedMachine extends Pick<Env, 'clock' | 'timers' | 'net'> {
   end(): void;
 }
 
-/** The time of one cluster: its clock, the timers and links of its machines, and `advance`. See docs/testkit-time.md. */
+/** The time of one cluster: its clock, the timers and links of its machines, and `advance`. See docs/testing/virtual-time.md. */
 export class ClusterTime {
   private readonly real: Pick<Env, 'clock' | 'timers' | 'net'>;
   private readonly timeline: Timeline;

@@ -46,7 +46,7 @@ export interface ReplayOptions {
 const MAX_FILE_BYTES = 1024 ** 3;
 const OWNER_ONLY = 0o600;
 
-/** The requests to a cluster's brokers, for assertions and replay: docs/testkit-faults.md. */
+/** The requests to a cluster's brokers, for assertions and replay: docs/testing/fault-injection.md. */
 export class Traffic {
   readonly #host: TrafficHost;
   readonly #log: TrafficLog;

@@ -38,13 +38,13 @@ const RUNNERS: readonly Runner[] = [
   },
 ];
 
-/** The example of docs/testing.md for a test runner which is not ours to install. */
+/** The example of docs/testing/test-kit.md for a test runner which is not ours to install. */
 const runnerScenario = (runner: Runner): Scenario => ({
   name: `documentation with ${runner.name} ${runner.version}`,
-  shows: 'the example of docs/testing.md, in a project with the package installed',
+  shows: 'the example of docs/testing/test-kit.md, in a project with the package installed',
   plan: { minutes: 1 },
   async run({ toolbox }) {
-    const blocks = readPages().get('docs/testing.md') ?? [];
+    const blocks = readPages().get('docs/testing/test-kit.md') ?? [];
     const [example, ...others] = blocks.filter(
       (block) => find(block, 'needs')?.server === `npm ${runner.name}`,
     );

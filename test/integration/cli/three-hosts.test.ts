@@ -20,7 +20,7 @@ function documented(name: string): string {
   const section = page.split('## Three hosts, step by step')[1] ?? '';
   const files = [...section.matchAll(/```properties\n# (\S+)\n(.*?)```/gs)];
   const found = files.find(([, title]) => title === name)?.[2];
-  assert(found !== undefined, `docs/OPERATIONS.md shows no ${name}`);
+  assert(found !== undefined, `docs/operations/running.md shows no ${name}`);
   return found;
 }
 
@@ -34,7 +34,7 @@ interface Host {
   readonly kafkaPort: number;
 }
 
-/** The walk-through of docs/OPERATIONS.md with its own files, its three hosts being directories and ports of this machine. */
+/** The walk-through of docs/operations/running.md with its own files, its three hosts being directories and ports of this machine. */
 describe('three hosts of ZooKeeper and Kafka', { timeout: 240_000 }, () => {
   const scratch = new Workspace('three-hosts');
   const hosts: Host[] = [];

@@ -8,13 +8,13 @@ import { find } from '../../support/docs/page.ts';
 const NOT_RUN = [
   'README.md: installs and builds the repository',
   'README.md: runs all tests',
-  'docs/OPERATIONS.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
-  'docs/OPERATIONS.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
-  'docs/OPERATIONS.md: writes to /tmp/zookeeper and /tmp/kafka-logs, as the samples say',
-  'docs/kafka-listeners.md: needs a ZooKeeper',
-  'docs/kafka-listeners.md: needs a broker with that listener',
-  'docs/quick-start.md: makes the package and installs it on the machine',
-  'docs/quick-start.md: the package is there already',
+  'docs/operations/running.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/running.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/running.md: writes to /tmp/zookeeper and /tmp/kafka-logs, as the samples say',
+  'docs/operations/listeners.md: needs a ZooKeeper',
+  'docs/operations/listeners.md: needs a broker with that listener',
+  'docs/getting-started/quick-start.md: makes the package and installs it on the machine',
+  'docs/getting-started/quick-start.md: the package is there already',
 ];
 
 it('the documentation says what is not run, and of nothing else', () => {

@@ -26,7 +26,7 @@ const KNOWN_COMMANDS = [
 ];
 
 it('the tutorial of a cluster has the commands that people know', () => {
-  const blocks = userPages.get('docs/tutorial-cluster.md') ?? [];
+  const blocks = userPages.get('docs/getting-started/tutorial-cluster.md') ?? [];
   const commands = blocks.filter(({ language }) => language === 'sh').map(({ text }) => text);
   for (const command of KNOWN_COMMANDS) assert.match(commands.join('\n'), command);
 });

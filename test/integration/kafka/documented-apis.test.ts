@@ -35,7 +35,7 @@ async function advertised(): Promise<Map<number, string>> {
   }
 }
 
-it('docs/COMPATIBILITY.md says of every API what 3.9.1 advertises in ZooKeeper mode, and what we do', async () => {
+it('docs/reference/compatibility.md says of every API what 3.9.1 advertises in ZooKeeper mode, and what we do', async () => {
   const exchanges = goldenJson<Record<string, { response: { apiKeys: Range[] } }>>(
     'kafka/api-versions-3.9-zk.json',
   );

@@ -7,21 +7,25 @@ import { readPages, runPage } from './run-page.ts';
 import { compileSnippets, installPackage } from './snippets.ts';
 
 /** Pages for those who work on the project. */
-const NOT_FOR_USERS = ['docs/ARCHITECTURE.md', 'docs/HACKING.md', 'docs/kafka-wire.md'];
+const NOT_FOR_USERS = [
+  'docs/internals/architecture.md',
+  'docs/internals/contributing.md',
+  'docs/internals/kafka-wire.md',
+];
 
 /** Pages that start the servers which their programs talk to; for the others there is one of each. */
 const WITH_SERVERS_OF_THEIR_OWN = [
   'README.md',
-  'docs/howto/docker-compose.md',
-  'docs/kafka-delegation-tokens.md',
-  'docs/quick-start.md',
-  'docs/security.md',
-  'docs/testkit-simulate.md',
-  'docs/testkit-time.md',
-  'docs/tutorial-cluster.md',
-  'docs/tutorial-members.md',
-  'docs/tutorial-zookeeper.md',
-  'docs/zookeeper-security.md',
+  'docs/getting-started/docker-compose.md',
+  'docs/operations/delegation-tokens.md',
+  'docs/getting-started/quick-start.md',
+  'docs/operations/security.md',
+  'docs/testing/simulation.md',
+  'docs/testing/virtual-time.md',
+  'docs/getting-started/tutorial-cluster.md',
+  'docs/getting-started/tutorial-members.md',
+  'docs/getting-started/tutorial-zookeeper.md',
+  'docs/operations/zookeeper-security.md',
 ];
 
 /** A page of the test kit has its clusters on free ports, unless it names the usual ones too. */

@@ -1,6 +1,6 @@
 /** Fenced blocks of a page of the documentation, with what the comment in front of each tells the tests about it. */
 
-/** What `<!-- ... -->` in front of a block may say; docs/HACKING.md explains each. */
+/** What `<!-- ... -->` in front of a block may say; docs/internals/contributing.md explains each. */
 export type Directive =
   /** The block is shown and not run. */
   | { readonly kind: 'not run'; readonly reason: string }

@@ -15,13 +15,18 @@ export function hasPrograms(blocks: readonly Block[]): boolean {
   return blocks.some(({ language }) => ['sh', 'ts', 'console'].includes(language));
 }
 
+/** The README and every page below `docs`, relative to the repository. */
+export function pagePaths(): string[] {
+  const names = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' });
+  const docs = names
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => `docs/${name.replaceAll('\\', '/')}`);
+  return ['README.md', ...docs.sort()];
+}
+
 /** The pages below `docs` and the README, by their names, as far as they show something that could be run. */
 export function readPages(): Map<string, Block[]> {
-  const docs = ['docs', 'docs/howto'].flatMap((folder) =>
-    readdirSync(join(ROOT, folder)).map((name) => `${folder}/${name}`),
-  );
-  const paths = ['README.md', ...docs.filter((path) => path.endsWith('.md')).sort()];
-  const pages = paths.map((path): [string, Block[]] => [
+  const pages = pagePaths().map((path): [string, Block[]] => [
     path,
     readBlocks(path, readFileSync(join(ROOT, path), 'utf8')),
   ]);

@@ -103,7 +103,7 @@ export interface Job {
   readonly metric_relabel_configs?: readonly Relabelling[];
 }
 
-/** What docs/metrics.md tells the users of these dashboards to add to a job. */
+/** What docs/operations/monitoring.md tells the users of these dashboards to add to a job. */
 export function documentedRules(name: string): Job | undefined {
   const page = readFileSync(new URL('../../../../docs/metrics.md', import.meta.url), 'utf8');
   const [, block = ''] = /^```yaml\n(.*?)^```/ms.exec(page) ?? [];

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { pagePaths } from '../../support/docs/run-page.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const LINK = /\]\(([^)\s]+)\)/g;
@@ -29,8 +30,7 @@ function anchors(path: string): Set<string> {
 }
 
 describe('links of the documentation', () => {
-  const docs = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
-  for (const page of ['README.md', ...docs.map((name) => `docs/${name}`)]) {
+  for (const page of pagePaths()) {
     it(`${page} links to what is there`, () => {
       for (const [, link = ''] of prose(page).matchAll(LINK)) {
         if (/^[a-z]+:/.test(link)) continue;

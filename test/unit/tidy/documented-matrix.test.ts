@@ -5,8 +5,8 @@ import { MATRIX } from '../../../tools/tidy/import-matrix.ts';
 
 const root = new URL('../../../../', import.meta.url);
 
-it('docs/ARCHITECTURE.md has the import matrix that is checked', () => {
-  const page = readFileSync(new URL('docs/ARCHITECTURE.md', root), 'utf8');
+it('docs/internals/architecture.md has the import matrix that is checked', () => {
+  const page = readFileSync(new URL('docs/internals/architecture.md', root), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith('Who may import whom'));
   const rows = [...(section ?? '').matchAll(/^\| `.*$/gm)].map(([row]) => row);
   const expected = Object.entries(MATRIX).map(([folder, allowed]) => {

@@ -42,7 +42,7 @@ export type AdminOptions = ClusterOptions;
 
 /**
  * Looks after a cluster: topics, configurations, groups and what else its brokers let be administered. As
- * `org.apache.kafka.clients.admin.Admin`; docs/kafka-admin.md has the table of methods and APIs.
+ * `org.apache.kafka.clients.admin.Admin`; docs/clients/admin.md has the table of methods and APIs.
  *
  * A method about several things gives {@link ItemResults}: awaited, the values of all or the first error; by
  * `settled()`, the outcome of each. Errors are {@link KafkaError}s: {@link BrokerError}s are what brokers answered,

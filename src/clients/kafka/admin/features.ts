@@ -20,7 +20,7 @@ export interface VersionRange {
 
 /** What a broker serves. */
 export interface BrokerApis {
-  /** By API key: docs/kafka-wire.md has their names. */
+  /** By API key: docs/internals/kafka-wire.md has their names. */
   readonly versions: ReadonlyMap<number, VersionRange>;
   readonly features: FeatureMetadata;
 }

@@ -10,7 +10,7 @@ export interface PortTlsConfig extends Omit<TlsSettings, 'nodeOptions'> {
 /** Passwords by the names of their users. */
 export type Passwords = Readonly<Record<string, string>>;
 
-/** Who is let in, and how: see docs/zookeeper-security.md. Whatever is absent is off. */
+/** Who is let in, and how: see docs/operations/zookeeper-security.md. Whatever is absent is off. */
 export interface SecurityConfig extends Omit<SchemeOptions, 'superDigest' | 'digestAlgorithm'> {
   /** A port for TLS alone; 0 takes a free one. With it there is no `clientPort` unless one is given. */
   readonly secureClientPort?: number | undefined;

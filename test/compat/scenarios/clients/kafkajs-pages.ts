@@ -8,7 +8,7 @@ import { runPage } from '../../../support/docs/run-page.ts';
 import { compileSnippets, installPackage } from '../../../support/docs/snippets.ts';
 import type { Context, Scenario } from '../../scenario.ts';
 
-const SWITCH = 'docs/kafkajs-switch.md';
+const SWITCH = 'docs/clients/migrating-from-kafkajs.md';
 const ADDONS = 'docs/howto/native-addons.md';
 const NODES = ['20.19.0', '22.21.1'];
 const BUNS = ['1.3.5', '1.5.0'];
@@ -97,7 +97,7 @@ export const kafkajsPageScenarios: readonly Scenario[] = [
         jest: '30.5.2',
         vitest: '5.1.2',
       });
-      const pages = [SWITCH, 'docs/kafkajs-nestjs.md', 'docs/kafkajs-express.md'];
+      const pages = [SWITCH, 'docs/clients/nestjs.md', 'docs/clients/express.md'];
       await runPages(context, pages, { runtime: node, installed: [tools, dir] });
       return `${pages.length} pages`;
     },

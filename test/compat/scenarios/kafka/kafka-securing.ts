@@ -184,7 +184,7 @@ class Securing {
   }
 }
 
-/** The rounds of docs/security.md, and then on to SCRAM. */
+/** The rounds of docs/operations/security.md, and then on to SCRAM. */
 async function secure(context: Context, cluster: KafkaCluster, securing: Securing): Promise<void> {
   await securing.moveClients('plain', 'PLAINTEXT');
   await securing.round('a listener of TLS', {}, ['PLAINTEXT', 'SSL']);

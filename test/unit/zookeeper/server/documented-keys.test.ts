@@ -18,7 +18,7 @@ function listed(heading: string): string[] {
   return [...section.matchAll(/^- `([^`]+)`/gm)].map(([, key]) => key ?? '');
 }
 
-describe('docs/zookeeper-config.md', () => {
+describe('docs/reference/zookeeper-settings.md', () => {
   for (const [heading, keys] of [
     ['Keys with effect', SETTINGS.map(({ name }) => name)],
     ['Keys of ensembles', [...ENSEMBLE_KEYS.keys()]],

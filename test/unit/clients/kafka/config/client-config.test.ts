@@ -271,7 +271,7 @@ describe('settings of clients under the names of Apache', () => {
   });
 });
 
-test('docs/kafka-client-config.md lists the keys without effect', () => {
+test('docs/reference/client-settings.md lists the keys without effect', () => {
   const page = readFileSync(
     new URL('../../../../../../docs/kafka-client-config.md', import.meta.url),
     'utf8',

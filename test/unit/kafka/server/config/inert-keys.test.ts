@@ -12,8 +12,8 @@ const root = new URL('../../../../../../', import.meta.url);
 /** `src/security` puts these names together. */
 const NAMED_IN_PARTS = /^ssl\.(key|trust)store\.(type|password)$|^sasl\..*\.retry\.backoff\./;
 
-test('docs/kafka-config.md lists the keys without effect', () => {
-  const page = readFileSync(new URL('docs/kafka-config.md', root), 'utf8');
+test('docs/reference/broker-settings.md lists the keys without effect', () => {
+  const page = readFileSync(new URL('docs/reference/broker-settings.md', root), 'utf8');
   const listed = [...page.matchAll(/^- `([a-zA-Z0-9.]+)`$/gm)].map(([, key]) => key);
   const inert = Object.entries<ConfigDef>(brokerDefs).filter(([, definition]) => definition.inert);
   assert.deepEqual(listed, inert.map(([key]) => key).sort());
