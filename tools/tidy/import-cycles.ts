@@ -1,8 +1,12 @@
+import { posix } from 'node:path';
+import { getOrPut } from '../../src/base/get-or-put.ts';
 import type { Finding } from './finding.ts';
 import { resolveImport, type SourceFile } from './source-file.ts';
 
 interface Edge {
   readonly target: string;
+  /** The importing file. */
+  readonly path: string;
   readonly line: number;
 }
 
@@ -43,33 +47,43 @@ function shortestCycle(from: string, edges: ReadonlyMap<string, readonly Edge[]>
   return [];
 }
 
-/** Groups of files that import each other: none of them can be read, moved or tested without the others. */
-export function checkImportCycles(files: readonly SourceFile[]): Finding[] {
+/** The import graph whose nodes are files, or the folders that `nodeOf` maps them to. */
+function graphOf(files: readonly SourceFile[], nodeOf: (path: string) => string): Map<string, Edge[]> {
   const known = new Set(files.map(({ path }) => path));
-  const edges = new Map(
-    files.map((file) => [
-      file.path,
-      file.imports.flatMap(({ specifier, line }): Edge[] => {
-        const target = resolveImport(file, specifier);
-        return target !== undefined && known.has(target) ? [{ target, line }] : [];
-      }),
-    ]),
-  );
-  return groupsOf(edges).flatMap((group) => {
-    const [first] = group;
-    if (first === undefined) return [];
+  const edges = new Map<string, Edge[]>();
+  for (const file of files) {
+    const from = getOrPut(edges, nodeOf(file.path), () => []);
+    for (const { specifier, line } of file.imports) {
+      const target = resolveImport(file, specifier);
+      if (target === undefined || !known.has(target) || nodeOf(target) === nodeOf(file.path)) continue;
+      from.push({ target: nodeOf(target), path: file.path, line });
+    }
+  }
+  return edges;
+}
+
+function findCycles(edges: ReadonlyMap<string, readonly Edge[]>, kind: 'file' | 'folder'): Finding[] {
+  return groupsOf(edges).map((group) => {
     const cycle = group
-      .map((path) => shortestCycle(path, edges))
+      .map((node) => shortestCycle(node, edges))
       .reduce((shortest, each) => (each.length < shortest.length ? each : shortest));
-    const [path = first, next] = cycle;
-    const line = edges.get(path)?.find(({ target }) => target === next)?.line ?? 1;
-    return [
-      {
-        path,
-        line,
-        problem: `an import cycle of ${group.length} files: ${cycle.join(' > ')}`,
-        remedy: 'Move what both need into a file that imports neither',
-      },
-    ];
+    const [first = '', next] = cycle;
+    const { path = first, line = 1 } = edges.get(first)?.find(({ target }) => target === next) ?? {};
+    const problem = `an import cycle of ${group.length} ${kind}s: ${cycle.join(' > ')}`;
+    return { path, line, problem, remedy: `Move what both need into a ${kind} that imports neither` };
   });
+}
+
+/** Files that import each other cannot be read, moved or tested separately. */
+export function checkImportCycles(files: readonly SourceFile[]): Finding[] {
+  return findCycles(
+    graphOf(files, (path) => path),
+    'file',
+  );
+}
+
+/** The same for the folders of `src`. A folder and its subfolder count as two. */
+export function checkFolderCycles(files: readonly SourceFile[]): Finding[] {
+  const sources = files.filter(({ path }) => path.startsWith('src/'));
+  return findCycles(graphOf(sources, posix.dirname), 'folder');
 }

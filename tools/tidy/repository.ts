@@ -3,7 +3,7 @@ import { join, posix } from 'node:path';
 import { checkDeadExports } from './dead-exports.ts';
 import { checkDiskWaits } from './disk-waits.ts';
 import type { Finding } from './finding.ts';
-import { checkImportCycles } from './import-cycles.ts';
+import { checkFolderCycles, checkImportCycles } from './import-cycles.ts';
 import { checkImports } from './import-matrix.ts';
 import { checkOutsideWorld, checkSleeps } from './outside-world.ts';
 import {
@@ -42,6 +42,7 @@ export function checkRepository(root: string): Finding[] {
   return [
     ...checkImports(files),
     ...checkImportCycles(files),
+    ...checkFolderCycles(files),
     ...checkOutsideWorld(files),
     ...checkDiskWaits(files),
     ...checkSleeps(files),

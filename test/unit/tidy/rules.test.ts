@@ -4,7 +4,7 @@ import { blankOut } from '../../../tools/tidy/blank.ts';
 import { checkDeadExports } from '../../../tools/tidy/dead-exports.ts';
 import { checkDiskWaits } from '../../../tools/tidy/disk-waits.ts';
 import { formatFinding } from '../../../tools/tidy/finding.ts';
-import { checkImportCycles } from '../../../tools/tidy/import-cycles.ts';
+import { checkFolderCycles, checkImportCycles } from '../../../tools/tidy/import-cycles.ts';
 import { checkImports, mayImport } from '../../../tools/tidy/import-matrix.ts';
 import { checkOutsideWorld, checkSleeps } from '../../../tools/tidy/outside-world.ts';
 import {
@@ -138,6 +138,19 @@ describe('import cycles', () => {
       'src/shared.ts': lines("import fs from 'node:fs';"),
     });
     assert.deepEqual(found, []);
+  });
+
+  it('are found between a folder and its subfolder, although no file is in a cycle', () => {
+    const texts = {
+      'src/log/manager.ts': lines("import './cleaner/clean.ts';"),
+      'src/log/cleaner/clean.ts': lines("import '../segment.ts';"),
+      'src/log/segment.ts': '',
+    };
+    assert.deepEqual(cyclesIn(texts), []);
+    assert.deepEqual(
+      checkFolderCycles(sources(texts)).map(({ path, problem }) => `${path}: ${problem}`),
+      ['src/log/manager.ts: an import cycle of 2 folders: src/log > src/log/cleaner > src/log'],
+    );
   });
 
   it('count where one way is only for types, or taken late', () => {
