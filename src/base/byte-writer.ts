@@ -42,7 +42,7 @@ export class ByteWriter {
     return this.doneBytes + this.offset - this.start;
   }
 
-  private room(length: number): number {
+  private reserve(length: number): number {
     const at = this.offset;
     if (at + length > this.buffer.length) this.grow(length);
     const from = this.offset;
@@ -60,32 +60,32 @@ export class ByteWriter {
   }
 
   int8(value: number): void {
-    const at = this.room(1);
+    const at = this.reserve(1);
     this.buffer.writeInt8(value, at);
   }
 
   uint8(value: number): void {
-    const at = this.room(1);
+    const at = this.reserve(1);
     this.buffer.writeUInt8(value, at);
   }
 
   int16(value: number): void {
-    const at = this.room(2);
+    const at = this.reserve(2);
     this.buffer.writeInt16BE(value, at);
   }
 
   uint16(value: number): void {
-    const at = this.room(2);
+    const at = this.reserve(2);
     this.buffer.writeUInt16BE(value, at);
   }
 
   int32(value: number): void {
-    const at = this.room(4);
+    const at = this.reserve(4);
     this.buffer.writeInt32BE(value, at);
   }
 
   uint32(value: number): void {
-    const at = this.room(4);
+    const at = this.reserve(4);
     this.buffer.writeUInt32BE(value, at);
   }
 
@@ -94,17 +94,17 @@ export class ByteWriter {
       typeof value === 'bigint' || Number.isSafeInteger(value),
       () => `int64 value ${value} is not a safe integer`,
     );
-    const at = this.room(8);
+    const at = this.reserve(8);
     writeInt64(this.buffer, at, value);
   }
 
   bigint64(value: bigint): void {
-    const at = this.room(8);
+    const at = this.reserve(8);
     writeBigInt64(this.buffer, at, value);
   }
 
   float64(value: number): void {
-    const at = this.room(8);
+    const at = this.reserve(8);
     this.buffer.writeDoubleBE(value, at);
   }
 
@@ -137,7 +137,7 @@ export class ByteWriter {
 
   /** Appends bytes that the caller may alter afterwards. */
   copy(value: Uint8Array): void {
-    const at = this.room(value.length);
+    const at = this.reserve(value.length);
     this.buffer.set(value, at);
   }
 
@@ -166,14 +166,14 @@ export class ByteWriter {
   utf8(value: string): number {
     if (value.length <= SHORT_TEXT && this.ascii(value)) return value.length;
     const length = Buffer.byteLength(value, 'utf8');
-    const at = this.room(length);
+    const at = this.reserve(length);
     this.buffer.write(value, at, length, 'utf8');
     return length;
   }
 
   /** False, with nothing written, for other text. */
   private ascii(value: string): boolean {
-    const from = this.room(value.length);
+    const from = this.reserve(value.length);
     const { buffer } = this;
     for (let at = 0; at < value.length; at++) {
       const unit = value.charCodeAt(at);

@@ -1,23 +1,23 @@
 /** Letters that may be wrong: one in so many, and at least one. */
-const LETTERS_PER_MISTAKE = 6;
+const LETTERS_PER_TYPO = 6;
 
 /** The word that somebody may have mistyped; undefined where none is like it. Upper and lower case count as alike. */
 export function closestWord(typed: string, words: Iterable<string>): string | undefined {
   const lower = typed.toLowerCase();
-  let least = Math.max(1, Math.floor(typed.length / LETTERS_PER_MISTAKE)) + 1;
+  let minDistance = Math.max(1, Math.floor(typed.length / LETTERS_PER_TYPO)) + 1;
   let closest: string | undefined;
   for (const word of words) {
-    if (Math.abs(word.length - typed.length) >= least) continue;
-    const mistakes = mistakesBetween(lower, word.toLowerCase());
-    if (mistakes >= least) continue;
-    least = mistakes;
+    if (Math.abs(word.length - typed.length) >= minDistance) continue;
+    const mistakes = editDistance(lower, word.toLowerCase());
+    if (mistakes >= minDistance) continue;
+    minDistance = mistakes;
     closest = word;
   }
   return closest;
 }
 
 /** Letters too many, too few or others, and neighbours that are swapped. */
-function mistakesBetween(from: string, to: string): number {
+function editDistance(from: string, to: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: to.length + 1 }, (_, index) => index);
   for (let i = 1; i <= from.length; i++) {

@@ -2,7 +2,7 @@
  * Work that covers all that was done before it began. Whoever asks for it while it is under way shares the next round with
  * all others who do.
  */
-export class Gathered {
+export class CoalescedTask {
   private readonly work: () => Promise<void>;
   private next: Promise<void> | undefined;
   private last: Promise<unknown> = Promise.resolve();

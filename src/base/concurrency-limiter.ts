@@ -1,5 +1,5 @@
 /** Runs so many pieces of work at a time; the others wait, in their order. */
-export class Lanes {
+export class ConcurrencyLimiter {
   private free: number;
   private readonly waiting: (() => void)[] = [];
 
@@ -17,7 +17,7 @@ export class Lanes {
     }
   }
 
-  /** Calls `begin` when there is a lane for it, at once if there is one now. Its work ends with {@link Lanes.leave}. */
+  /** Calls `begin` when there is a lane for it, at once if there is one now. Its work ends with {@link ConcurrencyLimiter.leave}. */
   enter(begin: () => void): void {
     if (this.free === 0) {
       this.waiting.push(begin);
@@ -38,7 +38,7 @@ export class Lanes {
  * As `Promise.all(items.map(work))`, so many at a time and in their order: nothing is spent on an item before its turn, so
  * that thousands make no long turn. After a failure no more is begun, and it is thrown when the rest has ended.
  */
-export async function mapInLanes<T, R>(
+export async function mapConcurrently<T, R>(
   items: readonly T[],
   count: number,
   work: (item: T) => Promise<R>,
@@ -46,7 +46,7 @@ export async function mapInLanes<T, R>(
   const results = new Array<R>(items.length);
   const errors: unknown[] = [];
   const queue = items.entries();
-  const lane = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     try {
       for (const [index, item] of queue) {
         if (errors.length > 0) return;
@@ -56,7 +56,7 @@ export async function mapInLanes<T, R>(
       errors.push(error);
     }
   };
-  await Promise.all(Array.from({ length: Math.min(count, items.length) }, lane));
+  await Promise.all(Array.from({ length: Math.min(count, items.length) }, worker));
   if (errors.length > 0) throw errors[0];
   return results;
 }

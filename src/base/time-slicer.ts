@@ -2,25 +2,25 @@ import type { Timers } from '../env/timers.ts';
 import { MUCH_MEMORY } from './steps.ts';
 
 /** What long work may take of one turn of the event loop, in microseconds: whoever comes meanwhile waits no longer. */
-const SHARE_US = 3000;
+const BUDGET_US = 3000;
 
 /**
  * Has long work done in steps, so that others have their turns in between. All that goes by the same pace shares what it may take
  * of a turn. Steps say how long they take, about: a clock would tell it better, and simulations could not be repeated.
  */
-export class Pace {
+export class TimeSlicer {
   private readonly timers: Pick<Timers, 'soon'>;
-  private readonly shareUs: number;
+  private readonly budgetUs: number;
   private leftUs: number;
   private isRenewing = false;
   private readonly waiting: (() => void)[] = [];
   /** Until the last work that has asked for much memory is over. */
   private memoryTaken = Promise.resolve();
 
-  constructor(timers: Pick<Timers, 'soon'>, shareUs = SHARE_US) {
+  constructor(timers: Pick<Timers, 'soon'>, budgetUs = BUDGET_US) {
     this.timers = timers;
-    this.shareUs = shareUs;
-    this.leftUs = shareUs;
+    this.budgetUs = budgetUs;
+    this.leftUs = budgetUs;
   }
 
   /** This turn has had its share: what can wait does. */
@@ -39,7 +39,7 @@ export class Pace {
    * say that nobody wants the rest, which gives undefined.
    */
   async run<T>(steps: Iterator<number, T>, isWanted: () => boolean): Promise<T | undefined> {
-    let giveBack: (() => void) | undefined;
+    let release: (() => void) | undefined;
     try {
       for (;;) {
         if (this.isSpent) {
@@ -48,11 +48,11 @@ export class Pace {
         }
         const step = steps.next();
         if (step.done === true) return step.value;
-        if (step.value === MUCH_MEMORY) giveBack ??= await this.takeMemory();
+        if (step.value === MUCH_MEMORY) release ??= await this.takeMemory();
         else this.spend(step.value);
       }
     } finally {
-      giveBack?.();
+      release?.();
     }
   }
 
@@ -64,12 +64,12 @@ export class Pace {
   }
 
   /** Does what could not be done in this turn in a later one: one thing a turn, in the order in which they have come. */
-  later(goOn: () => void): void {
-    this.waiting.push(goOn);
+  later(resume: () => void): void {
+    this.waiting.push(resume);
     this.renew();
   }
 
-  /** {@link Pace.later}, as a promise. */
+  /** {@link TimeSlicer.later}, as a promise. */
   nextTurn(): Promise<void> {
     return new Promise((resolve) => this.later(resolve));
   }
@@ -79,10 +79,10 @@ export class Pace {
     this.isRenewing = true;
     this.timers.soon(() => {
       this.isRenewing = false;
-      this.leftUs = this.shareUs;
-      const goOn = this.waiting.shift();
+      this.leftUs = this.budgetUs;
+      const resume = this.waiting.shift();
       if (this.waiting.length > 0) this.renew();
-      goOn?.();
+      resume?.();
     });
   }
 }

@@ -4,12 +4,12 @@ import type { Log } from '../env/log.ts';
 export type OptionNames<T> = Readonly<Record<keyof Required<T>, true>>;
 
 /** So many of the words of two names are to be alike for one to be meant by the other. */
-const ALIKE_SHARE = 0.6;
+const MIN_SIMILARITY = 0.6;
 /** `topic` and `topics`, `create` and `creation` are alike. */
 const STEM_LENGTH = 4;
 
 /** What was told to each log: a call is made again and again. */
-const told = new WeakMap<object, Set<string>>();
+const warned = new WeakMap<object, Set<string>>();
 
 /** Tells once of each option that `who` does not have: it would be ignored without a word. */
 export function warnOfUnknown(
@@ -20,7 +20,7 @@ export function warnOfUnknown(
 ): void {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || Object.hasOwn(known, name)) continue;
-    if (!isNews(log, `${who} ${name}`)) continue;
+    if (!isFirstWarning(log, `${who} ${name}`)) continue;
     const meant = closest(name, Object.keys(known));
     const hint = meant === undefined ? '' : `: did you mean ${meant}?`;
     log.warn(`${who} has no option ${name}, which is ignored${hint}`);
@@ -28,13 +28,13 @@ export function warnOfUnknown(
 }
 
 export function warnOnce(log: Pick<Log, 'warn'>, text: string): void {
-  if (isNews(log, text)) log.warn(text);
+  if (isFirstWarning(log, text)) log.warn(text);
 }
 
-function isNews(log: object, what: string): boolean {
-  const before = told.get(log) ?? new Set();
+function isFirstWarning(log: object, what: string): boolean {
+  const before = warned.get(log) ?? new Set();
   if (before.has(what)) return false;
-  told.set(log, before.add(what));
+  warned.set(log, before.add(what));
   return true;
 }
 
@@ -45,7 +45,7 @@ function closest(name: string, candidates: readonly string[]): string | undefine
     const others = wordsOf(candidate);
     const alike = words.filter((word) => others.includes(word)).length;
     const share = (2 * alike) / (words.length + others.length);
-    if (share >= ALIKE_SHARE && share > (best?.share ?? 0)) best = { name: candidate, share };
+    if (share >= MIN_SIMILARITY && share > (best?.share ?? 0)) best = { name: candidate, share };
   }
   return best?.name;
 }

@@ -1,14 +1,14 @@
 import { isLoopback } from '../base/loopback.ts';
 import { type SchemaRegistryOptions, settingsOf } from '../clients/schema-registry/options.ts';
+import { DEFAULT_CONSOLE_PORT, generateToken } from '../console/server/access-control.ts';
 import { type RunningConsole, startConsole } from '../console/server/console-server.ts';
-import { DEFAULT_CONSOLE_PORT, makeToken } from '../console/server/guard.ts';
 import type { Env } from '../env/env.ts';
 import { StartError } from './common/start-error.ts';
 import type { ConsoleStartOptions } from './console-types.ts';
 import type { ClusterSecurity } from './security/security-types.ts';
 
 /** The servers that a console is put in front of. */
-interface Behind {
+interface ConsoleTarget {
   readonly bootstrapServers: string;
   readonly zookeeperConnect: string;
   readonly security?: ClusterSecurity | undefined;
@@ -18,7 +18,7 @@ interface Behind {
   readonly takesFreePorts: boolean;
 }
 
-const KEEPS_OUT = /ssl|sasl|auth|secur|\.acl/i;
+const SECURITY_SETTING = /ssl|sasl|auth|secur|\.acl/i;
 
 /** The client of the registry is made at the first visit, which is too late to tell of a mistake. */
 export function checkRegistry({ log }: Env, registry: SchemaRegistryOptions): void {
@@ -33,13 +33,15 @@ export function checkRegistry({ log }: Env, registry: SchemaRegistryOptions): vo
 export async function startOwnConsole(
   env: Env,
   given: ConsoleStartOptions,
-  { bootstrapServers, zookeeperConnect, security, settings, takesFreePorts }: Behind,
+  { bootstrapServers, zookeeperConnect, security, settings, takesFreePorts }: ConsoleTarget,
 ): Promise<RunningConsole & { readonly token: string | undefined }> {
   const { host = '127.0.0.1', readOnly: isReadOnly, schemaRegistry } = given;
-  const isGuarded =
+  const isSecured =
     security !== undefined ||
-    Object.entries(settings).some(([key, value]) => KEEPS_OUT.test(key.endsWith('listeners') ? value : key));
-  const token = given.token ?? (isGuarded || !isLoopback(host) ? makeToken(env) : undefined);
+    Object.entries(settings).some(([key, value]) =>
+      SECURITY_SETTING.test(key.endsWith('listeners') ? value : key),
+    );
+  const token = given.token ?? (isSecured || !isLoopback(host) ? generateToken(env) : undefined);
   const kafka = { bootstrapServers, ...security?.user('admin').options };
   const zookeeper = security?.zookeeper() ?? { connectString: zookeeperConnect };
   const listen = async (port: number) => ({

@@ -117,7 +117,7 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     securing = new late.Securing({ env, real, directory, host, config, hasOwnZooKeeper }, options.security);
   }
   const place: Place = { env, directory, host, securing, observed: [] };
-  refuseNameless(place, options.kafka);
+  requireAdvertisedHost(place, options.kafka);
   makeDirectory(env, directory);
   let zookeeper: RunningZooKeeperServer | undefined;
   let broker: Broker | undefined;
@@ -134,7 +134,7 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
       const guarded = { ...address, token: securing?.metricsToken };
       metrics = await serveMetrics(env, guarded, ports, place.observed, () => broker !== undefined);
     }
-    if (outside === undefined) zookeeper = await startKeeper(place, options);
+    if (outside === undefined) zookeeper = await startZooKeeper(place, options);
     const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
     broker = await startKafka(place, options, zookeeperConnect, zookeeper);
     const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
@@ -220,7 +220,7 @@ function running(
 }
 
 /** Who listens on every interface has to say which name clients are to dial. */
-function refuseNameless(
+function requireAdvertisedHost(
   { host, securing }: Place,
   { port = 9092, config = {} }: NonNullable<StartOptions['kafka']> = {},
 ) {
@@ -247,7 +247,7 @@ function makeDirectory(env: Env, directory: string): void {
   }
 }
 
-async function startKeeper(
+async function startZooKeeper(
   { env, directory, host, securing, observed }: Place,
   options: StartOptions,
 ): Promise<RunningZooKeeperServer> {
@@ -305,7 +305,7 @@ async function startKafka(
   securing?.claim();
   const secured = securing?.brokerOptions(loaded.config.logDirectories);
   const metrics = options.metrics ? { onObserved: (broker: Observed) => void observed.push(broker) } : {};
-  const told = { process: nodeProcessFacts, ...(fatal && { onFatal: fatal }), ...metrics, ...secured };
+  const baseOptions = { process: nodeProcessFacts, ...(fatal && { onFatal: fatal }), ...metrics, ...secured };
   const own =
     zookeeper?.mode === 'standalone' && loaded.config.zookeeperConnect === zookeeperConnect
       ? {
@@ -315,7 +315,7 @@ async function startKafka(
           },
         }
       : {};
-  return startBroker(env, loaded.config, { ...told, ...own }).catch((error: unknown) => {
+  return startBroker(env, loaded.config, { ...baseOptions, ...own }).catch((error: unknown) => {
     throw portTaken(error, port, host, '--kafka-port');
   });
 }

@@ -2,7 +2,7 @@ import type { Env } from '../env/env.ts';
 import type { Connection } from '../env/net.ts';
 import type { Timer } from '../env/timers.ts';
 import type { TlsContext } from '../env/tls.ts';
-import { type HttpAnswer, HttpAnswerReader } from './http-answer.ts';
+import { HttpResponseReader, type IncomingResponse } from './http-response-reader.ts';
 
 export interface OutgoingRequest {
   readonly method: string;
@@ -28,7 +28,7 @@ export async function exchange(
   request: OutgoingRequest,
   route: Route,
   signal: AbortSignal,
-): Promise<HttpAnswer> {
+): Promise<IncomingResponse> {
   const { url } = request;
   const { tls, connectTimeoutMs: timeoutMs } = route;
   const host = url.hostname.replace(/^\[|\]$/g, '');
@@ -39,7 +39,7 @@ export async function exchange(
   try {
     signal.throwIfAborted();
     if (tls !== undefined) connection = await tls.connect(connection, { host, verifies: 'host', timeoutMs });
-    return await converse(env, connection, requestText(request), route);
+    return await sendAndReceive(env, connection, requestText(request), route);
   } finally {
     signal.removeEventListener('abort', destroy);
     destroy();
@@ -59,22 +59,22 @@ function requestText({ method, url, headers, body }: OutgoingRequest): string {
   ].join('\r\n');
 }
 
-function converse(
+function sendAndReceive(
   { timers }: Env,
   connection: Connection,
   request: string,
   { readTimeoutMs: timeoutMs, mostAnswerBytes }: Route,
-): Promise<HttpAnswer> {
-  const reader = new HttpAnswerReader(mostAnswerBytes);
+): Promise<IncomingResponse> {
+  const reader = new HttpResponseReader(mostAnswerBytes);
   let timer: Timer | undefined;
-  return new Promise<HttpAnswer>((resolve, reject) => {
+  return new Promise<IncomingResponse>((resolve, reject) => {
     timer = timers.after(timeoutMs, () =>
       reject(new Error(`no whole answer has come within ${timeoutMs} ms`)),
     );
-    const read = (step: () => HttpAnswer | undefined): void => {
+    const read = (step: () => IncomingResponse | undefined): void => {
       try {
-        const answer = step();
-        if (answer !== undefined) resolve(answer);
+        const response = step();
+        if (response !== undefined) resolve(response);
       } catch (error) {
         reject(error);
       }

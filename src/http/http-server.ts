@@ -14,7 +14,7 @@ export interface HttpRequest {
   /** Aborted when the connection has ended. */
   readonly signal: AbortSignal;
   /** Takes in the body, of which no more than a chunk was read so far. Rejects with an {@link HttpError}. */
-  readBody(mostBytes: number): Promise<Buffer>;
+  readBody(maxBytes: number): Promise<Buffer>;
 }
 
 /** A request that is refused, and with which status. */
@@ -120,7 +120,7 @@ class HttpConnection {
   private body: Buffer[] | undefined;
   private bodyBytes = 0;
   private wantedBytes = 0;
-  private isAnswering = false;
+  private isResponding = false;
   private waiting: (() => void) | undefined;
 
   constructor(socket: Connection, options: HttpServerOptions, closed: () => void) {
@@ -128,7 +128,7 @@ class HttpConnection {
     this.options = options;
     this.endAfter(options.headTimeoutMs ?? options.idleTimeoutMs);
     socket.start({
-      data: (bytes) => (this.isAnswering ? this.receivedBody(bytes) : this.receivedHead(bytes)),
+      data: (bytes) => (this.isResponding ? this.receivedBody(bytes) : this.receivedHead(bytes)),
       drain: () => this.wake(),
       close: () => {
         this.timer?.cancel();
@@ -167,7 +167,7 @@ class HttpConnection {
     this.head = Buffer.concat([this.head, bytes]);
     const end = this.head.indexOf('\r\n\r\n');
     if (end < 0 && this.head.length <= MAX_HEAD_BYTES) return;
-    this.isAnswering = true;
+    this.isResponding = true;
     const head = end < 0 || end > MAX_HEAD_BYTES ? 431 : parseHead(this.head.toString('latin1', 0, end));
     if (typeof head === 'number') {
       void this.send({ status: head, contentType: 'text/plain', body: `${REASONS[head]}\n` }, true);
@@ -177,7 +177,7 @@ class HttpConnection {
     this.body = [];
     this.receivedBody(this.head.subarray(end + 4));
     const { remoteHost, tls } = this.socket;
-    const readBody = (mostBytes: number) => this.readBody(head.headers, mostBytes);
+    const readBody = (maxBytes: number) => this.readBody(head.headers, maxBytes);
     void this.answer({ remoteHost, tls, signal: this.ended.signal, readBody, ...head });
   }
 
@@ -190,12 +190,12 @@ class HttpConnection {
     this.wake();
   }
 
-  private async readBody(headers: HttpRequest['headers'], mostBytes: number): Promise<Buffer> {
+  private async readBody(headers: HttpRequest['headers'], maxBytes: number): Promise<Buffer> {
     const announced = headers.get('content-length') ?? '';
     if (!/^\d+$/.test(announced) || headers.has('transfer-encoding'))
       throw new HttpError(411, 'the request needs a Content-Length');
     const length = Number(announced);
-    if (length > mostBytes) throw new HttpError(413, `the request has more than ${mostBytes} bytes`);
+    if (length > maxBytes) throw new HttpError(413, `the request has more than ${maxBytes} bytes`);
     this.wantedBytes = length;
     if (headers.get('expect') === '100-continue') this.socket.write([CONTINUE]);
     this.socket.resume();
@@ -204,12 +204,12 @@ class HttpConnection {
       await this.wait();
     }
     const body = Buffer.concat(this.body ?? [], length);
-    this.passOverBody();
+    this.discardBody();
     return body;
   }
 
   /** Only who reads hears that the other side has gone. */
-  private passOverBody(): void {
+  private discardBody(): void {
     this.body = undefined;
     this.socket.resume();
   }
@@ -222,7 +222,7 @@ class HttpConnection {
       this.options.env.log.error('a request over HTTP has failed', { path: request.path, error });
       response = { status: 500, contentType: 'text/plain', body: 'Internal Server Error\n' };
     }
-    this.passOverBody();
+    this.discardBody();
     await this.send(response, request.method !== 'HEAD');
   }
 

@@ -1,7 +1,7 @@
 import type { Registry } from 'prom-client';
 import { getOrPut } from '../base/get-or-put.ts';
 import { lazyImport } from '../base/lazy-import.ts';
-import { Pace } from '../base/time-slicer.ts';
+import { TimeSlicer } from '../base/time-slicer.ts';
 import type { Timers } from '../env/timers.ts';
 import type { MetricFamily, MetricSource, Sample } from './families.ts';
 
@@ -13,7 +13,7 @@ export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 const SLICE = 256;
 const SAMPLE_US = 3;
 /** A broker with few partitions is told of in one piece. */
-const PIECE_CHARACTERS = 64 * 1024;
+const CHUNK_CHARACTERS = 64 * 1024;
 /** Without them the library makes some for each sample, and keeps them all in a weak map. */
 const NO_SHARED_LABELS = {};
 
@@ -29,24 +29,24 @@ export async function renderMetrics(
     for (const family of source.metrics()) getOrPut(byName, family.name, () => []).push(family);
   }
   const registry = new Registry();
-  const pace = new Pace(timers);
-  const pieces: Buffer[] = [];
-  let piece = '';
+  const slicer = new TimeSlicer(timers);
+  const chunks: Buffer[] = [];
+  let chunk = '';
   for (const families of byName.values()) {
     let isFirst = true;
     for (const { family, samples } of slices(families)) {
       const text = await render(registry, family, samples);
-      piece += `${isFirst ? text : withoutHead(text)}\n`;
+      chunk += `${isFirst ? text : withoutHead(text)}\n`;
       isFirst = false;
-      if (piece.length >= PIECE_CHARACTERS) {
-        pieces.push(Buffer.from(piece));
-        piece = '';
+      if (chunk.length >= CHUNK_CHARACTERS) {
+        chunks.push(Buffer.from(chunk));
+        chunk = '';
       }
-      pace.spend(samples.length * SAMPLE_US);
-      if (pace.isSpent) await pace.nextTurn();
+      slicer.spend(samples.length * SAMPLE_US);
+      if (slicer.isSpent) await slicer.nextTurn();
     }
   }
-  return [...pieces, Buffer.from(piece)];
+  return [...chunks, Buffer.from(chunk)];
 }
 
 function* slices(families: readonly MetricFamily[]): Iterable<{ family: MetricFamily; samples: Sample[] }> {

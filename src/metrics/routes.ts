@@ -20,14 +20,14 @@ export function metricsRoutes(
   observed: Observed,
 ): (request: Pick<HttpRequest, 'method' | 'path'>) => Promise<HttpResponse | undefined> {
   // Scrapes that overlap get the same answer, so that many cost no more than one.
-  let underWay: Promise<Buffer[]> | undefined;
+  let inProgress: Promise<Buffer[]> | undefined;
   const scrape = async (): Promise<HttpResponse> => {
-    underWay ??= renderMetrics(timers, observed.sources()).finally(() => {
-      underWay = undefined;
+    inProgress ??= renderMetrics(timers, observed.sources()).finally(() => {
+      inProgress = undefined;
     });
-    const pieces = await underWay;
-    const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    return { status: 200, contentType: EXPOSITION_TYPE, body: { length, chunks: oneByOne(pieces) } };
+    const chunks = await inProgress;
+    const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+    return { status: 200, contentType: EXPOSITION_TYPE, body: { length, chunks: oneByOne(chunks) } };
   };
   return async ({ method, path }) => {
     if (path !== '/metrics' && path !== '/health' && path !== '/ready') return undefined;
@@ -41,6 +41,6 @@ export function metricsRoutes(
   };
 }
 
-async function* oneByOne(pieces: readonly Buffer[]): AsyncIterable<Buffer> {
-  yield* pieces;
+async function* oneByOne(chunks: readonly Buffer[]): AsyncIterable<Buffer> {
+  yield* chunks;
 }

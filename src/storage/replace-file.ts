@@ -3,24 +3,24 @@ import type { Disk, DiskFile } from '../env/disk.ts';
 import { openAsync, removeAsync, renameAsync, syncDirectoryAsync, writeAsync } from '../env/off-thread.ts';
 
 /** Where the new content waits until it takes the old one's place. */
-function draftPath(path: string): string {
+function temporaryPath(path: string): string {
   return `${path}.tmp`;
 }
 
-function openDraft(disk: Disk, path: string, permissions?: number): DiskFile {
-  const draft = draftPath(path);
+function openTemporary(disk: Disk, path: string, permissions?: number): DiskFile {
+  const temporary = temporaryPath(path);
   // What an interrupted replacement left behind.
-  disk.remove(draft);
-  return disk.open(draft, 'create', permissions);
+  disk.remove(temporary);
+  return disk.open(temporary, 'create', permissions);
 }
 
-function writeDraft(disk: Disk, path: string, content: Uint8Array, permissions?: number): DiskFile {
-  const file = openDraft(disk, path, permissions);
+function writeTemporary(disk: Disk, path: string, content: Uint8Array, permissions?: number): DiskFile {
+  const file = openTemporary(disk, path, permissions);
   try {
     file.write([content], 0);
   } catch (error) {
     file.close();
-    disk.remove(draftPath(path));
+    disk.remove(temporaryPath(path));
     throw error;
   }
   return file;
@@ -31,13 +31,13 @@ function writeDraft(disk: Disk, path: string, content: Uint8Array, permissions?:
  * content is written beside it, synced, renamed over it, and the directory synced. Blocks until it is durable.
  */
 export function replaceFile(disk: Disk, path: string, content: Uint8Array, permissions?: number): void {
-  const file = writeDraft(disk, path, content, permissions);
+  const file = writeTemporary(disk, path, content, permissions);
   try {
     file.syncNow();
   } finally {
     file.close();
   }
-  disk.rename(draftPath(path), path);
+  disk.rename(temporaryPath(path), path);
   disk.syncDirectory(dirname(path));
 }
 
@@ -53,13 +53,13 @@ export async function replaceFileAsync(
   isWanted: () => boolean = () => true,
   permissions?: number,
 ): Promise<void> {
-  const file = openDraft(disk, path, permissions);
+  const file = openTemporary(disk, path, permissions);
   try {
     try {
       const written = writeAsync(file, [content], 0);
       if (written !== undefined) await written;
     } catch (error) {
-      if (isWanted()) disk.remove(draftPath(path));
+      if (isWanted()) disk.remove(temporaryPath(path));
       throw error;
     }
     await file.sync();
@@ -67,7 +67,7 @@ export async function replaceFileAsync(
     file.close();
   }
   if (!isWanted()) return;
-  disk.rename(draftPath(path), path);
+  disk.rename(temporaryPath(path), path);
   await syncDirectoryAsync(disk, dirname(path));
 }
 
@@ -78,19 +78,19 @@ export async function replaceFileAside(
   content: Uint8Array,
   isWanted: () => boolean,
 ): Promise<void> {
-  const draft = draftPath(path);
-  await removeAsync(disk, draft);
-  const file = await openAsync(disk, draft, 'create');
+  const temporary = temporaryPath(path);
+  await removeAsync(disk, temporary);
+  const file = await openAsync(disk, temporary, 'create');
   try {
     await writeAsync(file, [content], 0);
     await file.sync();
   } catch (error) {
-    await removeAsync(disk, draft);
+    await removeAsync(disk, temporary);
     throw error;
   } finally {
     file.close();
   }
   if (!isWanted()) return;
-  await renameAsync(disk, draft, path);
+  await renameAsync(disk, temporary, path);
   await syncDirectoryAsync(disk, dirname(path));
 }

@@ -6,7 +6,7 @@ import { SessionFile } from '../kafka/zk/session-file.ts';
 import { encodeProducerIdBlock, producerIdBlockPath } from '../kafka/zk/znodes/producer-id-block.ts';
 import { firstTopics } from './cluster/first-topics.ts';
 import { type Blueprint, LOG_DIRECTORY } from './common/blueprint.ts';
-import { Inspector, SERVERS_PATIENCE } from './common/inspector.ts';
+import { Inspector, SERVER_TIMEOUT } from './common/inspector.ts';
 import { type NodeHooks, Nodes } from './common/nodes.ts';
 import type { Waiting } from './common/waiting.ts';
 import {
@@ -19,10 +19,10 @@ import { ClientMachines } from './time/client-machines.ts';
 import type { MachineOptions } from './time/cluster-time.ts';
 
 /** A handler that never returns must not keep the next test from starting. */
-const CLOSING_PATIENCE_MS = 200;
-const PRODUCER_IDS_PER_ERA = 1_000_000n;
+const CLOSE_TIMEOUT_MS = 200;
+const PRODUCER_IDS_PER_GENERATION = 1_000_000n;
 
-export interface EraParts {
+export interface GenerationDependencies {
   readonly real: Env;
   readonly blueprint: Blueprint;
   readonly machines: LoopbackMachines;
@@ -31,26 +31,26 @@ export interface EraParts {
 }
 
 /** The servers and clients of a cluster from one start, reset or restore to the next. Nothing of it outlives its end. */
-export class Era {
+export class ClusterGeneration {
   readonly nodes: Nodes;
   readonly inspector: Inspector;
   readonly clients = new ClientMachines();
-  private readonly parts: EraParts;
+  private readonly parts: GenerationDependencies;
   private readonly processes: LoopbackProcess[] = [];
   private readonly closers: (() => Promise<unknown>)[] = [];
 
-  constructor(parts: EraParts) {
+  constructor(parts: GenerationDependencies) {
     this.parts = parts;
     this.nodes = new Nodes(parts.blueprint, parts.machines, parts.hooks);
-    const make = (env: Env) => new Inspector(parts.hooks.kit(env), this.nodes, parts.waiting);
-    this.inspector = this.client(make, (inspector) => inspector.close());
+    const create = (env: Env) => new Inspector(parts.hooks.kit(env), this.nodes, parts.waiting);
+    this.inspector = this.client(create, (inspector) => inspector.close());
   }
 
   /** A client on a machine of its own, which is closed at the end. */
-  client<C>(make: (env: Env) => C, close: (client: C) => Promise<unknown>, options?: MachineOptions): C {
+  client<C>(create: (env: Env) => C, close: (client: C) => Promise<unknown>, options?: MachineOptions): C {
     const machine = this.parts.machines.spawn('client', 'client', options);
     this.processes.push(machine);
-    const client = make(machine.env);
+    const client = create(machine.env);
     this.closers.push(async () => close(await client));
     const kill = (): Promise<unknown> => {
       machine.mute();
@@ -67,7 +67,7 @@ export class Era {
    * Starts ZooKeeper on what the disks hold, and makes way for the brokers. `number` is above that of all eras that have written
    * to the disks.
    */
-  async beginZooKeeper(number: number): Promise<void> {
+  async startZooKeeper(number: number): Promise<void> {
     const { nodes } = this;
     const { blueprint, waiting } = this.parts;
     const { brokerIds, zookeeperIds } = blueprint.layout;
@@ -76,7 +76,7 @@ export class Era {
     await waiting.until(
       'ZooKeeper should serve',
       () => idle()?.toString().concat(' does not'),
-      SERVERS_PATIENCE,
+      SERVER_TIMEOUT,
     );
     // Of all, before one starts: those of a fork would find the brokers of the original registered.
     await Promise.all([this.skipProducerIds(number), ...brokerIds.map((id) => this.endSessionOf(id))]);
@@ -94,14 +94,14 @@ export class Era {
     return disks;
   }
 
-  async beginBrokers(isEmpty: boolean): Promise<void> {
+  async startBrokers(isEmpty: boolean): Promise<void> {
     const { nodes, inspector } = this;
     const { blueprint, real } = this.parts;
     const { brokerIds } = blueprint.layout;
     await nodes.startAll('broker');
     const absent = (image: ClusterImage) => brokerIds.find((id) => image.broker(id) === undefined);
-    const amiss = (image: ClusterImage) => absent(image)?.toString().concat(' is not');
-    await inspector.agreed('all brokers should be known', amiss, SERVERS_PATIENCE);
+    const findProblem = (image: ClusterImage) => absent(image)?.toString().concat(' is not');
+    await inspector.agreed('all brokers should be known', findProblem, SERVER_TIMEOUT);
     await (isEmpty ? inspector.create(firstTopics(blueprint, real)) : this.recover());
   }
 
@@ -113,7 +113,7 @@ export class Era {
     if (left === null) return;
     const serving = blueprint.layout.zookeeperIds.filter((each) => this.nodes.modeOf(each) !== undefined);
     const connectString = serving.map((each) => blueprint.addressOf({ role: 'zookeeper', id: each })).join();
-    const { within } = SERVERS_PATIENCE;
+    const { within } = SERVER_TIMEOUT;
     await endSession(
       this.inspector.env,
       { connectString, sessionTimeoutMs: within, connectTimeoutMs: within },
@@ -132,7 +132,7 @@ export class Era {
     await this.parts.waiting.pause(0);
     this.nodes.killAll();
     await new Promise<unknown>((resolve) => {
-      const timer = this.parts.real.timers.after(CLOSING_PATIENCE_MS, () => resolve(undefined));
+      const timer = this.parts.real.timers.after(CLOSE_TIMEOUT_MS, () => resolve(undefined));
       void closed.then(resolve).then(() => timer.cancel());
     });
     for (const process of this.processes) process.end();
@@ -141,7 +141,7 @@ export class Era {
   /** A producer that has outlived an era must not share its id with a new one, whose records would pass for duplicates. */
   private async skipProducerIds(number: number): Promise<void> {
     if (number === 0) return;
-    const last = BigInt(number) * PRODUCER_IDS_PER_ERA - 1n;
+    const last = BigInt(number) * PRODUCER_IDS_PER_GENERATION - 1n;
     const block = encodeProducerIdBlock({ brokerId: 1, first: last, last });
     await this.inspector.inZooKeeper(async (client) => {
       try {
@@ -166,11 +166,11 @@ export class Era {
         );
       };
     const behind = first(({ leader, isr, replicas }) => leader < 0 || isr.length < replicas.length);
-    await inspector.agreed('all replicas should be in sync', behind, SERVERS_PATIENCE);
+    await inspector.agreed('all replicas should be in sync', behind, SERVER_TIMEOUT);
     const displaced = first(({ leader, replicas }) => leader !== replicas[0]);
     if (displaced(inspector.image) === undefined) return;
     // Which need no election say so; whether the others have had theirs is seen below.
     await inspector.admin.electLeaders('PREFERRED').settled();
-    await inspector.agreed('the preferred replicas should lead', displaced, SERVERS_PATIENCE);
+    await inspector.agreed('the preferred replicas should lead', displaced, SERVER_TIMEOUT);
   }
 }

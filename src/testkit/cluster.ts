@@ -25,14 +25,14 @@ import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { unfakedTime } from '../env/node/unfaked-time.ts';
 import type { Interference } from './cluster/interference.ts';
 import { TestTopic } from './cluster/topic.ts';
-import { Era } from './cluster-generation.ts';
+import { ClusterGeneration } from './cluster-generation.ts';
+import { interferenceOf } from './cluster-interference.ts';
 import { Blueprint } from './common/blueprint.ts';
 import { refuseUnknown, refuseUnknownOfClient, wholeNumber } from './common/checks.ts';
 import { QUICK_RETRIES } from './common/inspector.ts';
-import { KeptKafka } from './common/kept-kafka.ts';
 import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './common/layout.ts';
+import { TrackingKafka } from './common/tracking-kafka.ts';
 import { Waiting } from './common/waiting.ts';
-import { interferenceOf } from './era-interference.ts';
 import type { Faults } from './faults/faults.ts';
 import { TestGroup } from './group.ts';
 import { type Disks, LoopbackMachines } from './loopback/loopback-machines.ts';
@@ -76,7 +76,7 @@ export class Snapshot {
   readonly content: {
     readonly disks: Disks;
     readonly layout: Layout;
-    readonly era: number;
+    readonly generation: number;
     readonly leadMs: number;
   };
   /** @internal In the place of its disks once it has been restored: a start from these is quicker. */
@@ -106,7 +106,7 @@ export class TestCluster implements AsyncDisposable {
   readonly #machines: LoopbackMachines;
   readonly #interference: Interference;
   #blueprint: Blueprint | undefined;
-  #era: Era | undefined;
+  #era: ClusterGeneration | undefined;
   #eraNumber = -1;
   /** A client that was made meanwhile would write to a cluster half begun, and into what later resets begin with. */
   #isRenewing = false;
@@ -222,7 +222,7 @@ export class TestCluster implements AsyncDisposable {
   kafkajs(config: Omit<KafkaConfig, 'brokers' | 'socketFactory'> = {}): Kafka {
     const all = { ...config, brokers: this.bootstrapServers.split(',') };
     return this.#now().client(
-      (env) => new KeptKafka(env, all),
+      (env) => new TrackingKafka(env, all),
       (kafka) => kafka.disconnectAll(),
     );
   }
@@ -337,18 +337,18 @@ export class TestCluster implements AsyncDisposable {
       await this.#endEra();
       machines.time.leadMs = snapshot?.content.leadMs ?? 0;
       machines.replaceDisks(snapshot?.tidiedDisks ?? snapshot?.content.disks ?? new Map());
-      this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.era ?? -1) + 1;
-      const era = new Era({
+      this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.generation ?? -1) + 1;
+      const generation = new ClusterGeneration({
         real: this.#real,
         blueprint,
         machines,
         waiting: this.#waiting,
         hooks: this.#interference,
       });
-      this.#era = era;
-      await era.beginZooKeeper(this.#eraNumber);
-      if (kept !== undefined) kept.tidiedDisks ??= await era.tidiedDisks();
-      await era.beginBrokers(snapshot === undefined);
+      this.#era = generation;
+      await generation.startZooKeeper(this.#eraNumber);
+      if (kept !== undefined) kept.tidiedDisks ??= await generation.tidiedDisks();
+      await generation.startBrokers(snapshot === undefined);
       if (snapshot === undefined && this.#layout.brokerIds.length === 1) this.#pristine = this.#snapshotNow();
     } finally {
       this.#isRenewing = false;
@@ -360,16 +360,16 @@ export class TestCluster implements AsyncDisposable {
     return new Snapshot({
       disks: this.#machines.copyDisks(),
       layout: this.#layout,
-      era: this.#eraNumber,
+      generation: this.#eraNumber,
       leadMs: this.#machines.time.leadMs,
     });
   }
 
   async #endEra(): Promise<void> {
-    const era = this.#era;
+    const generation = this.#era;
     this.#era = undefined;
     this.#interference.reset();
-    await era?.end();
+    await generation?.end();
   }
 
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
@@ -380,7 +380,7 @@ export class TestCluster implements AsyncDisposable {
     return done;
   }
 
-  readonly #now = (): Era => {
+  readonly #now = (): ClusterGeneration => {
     this.#started();
     if (this.#closing !== undefined) throw new Error('the cluster is closed');
     if (this.#era === undefined || this.#isRenewing)

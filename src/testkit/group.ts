@@ -74,12 +74,12 @@ export class TestGroup {
   /** Waits until it has committed all that its topics have. */
   async shouldHaveNoLag(options: LagOptions & WaitOptions = {}): Promise<void> {
     refuseUnknown('shouldHaveNoLag', options, ['topics', 'within']);
-    const look = async (signal: AbortSignal) => {
+    const check = async (signal: AbortSignal) => {
       const lag = await this.#lag(options, signal);
       if (Object.keys(lag).length === 0) return 'it has committed nothing, and no member has a partition';
       return Object.values(lag).some((count) => count > 0) ? `its lag is ${shown(lag)}` : undefined;
     };
-    await this.#inspector().waiting.until(`group ${this.id} should have no lag`, look, options);
+    await this.#inspector().waiting.until(`group ${this.id} should have no lag`, check, options);
   }
 
   /** Waits until it has committed exactly these in the partitions that are named: `{ 'orders-0': 2 }`. `{}` is nothing at all. */
@@ -92,7 +92,7 @@ export class TestGroup {
     const named = Object.keys(expected);
     for (const [name, offset] of Object.entries(expected))
       wholeNumber(`the offset of ${name}`, offset, 0, Number.MAX_SAFE_INTEGER);
-    const look = async () => {
+    const check = async () => {
       const offsets = await this.offsets();
       const compared = named.length > 0 ? named : Object.keys(offsets);
       return compared.every((name) => offsets[name] === expected[name])
@@ -101,7 +101,7 @@ export class TestGroup {
     };
     await this.#inspector().waiting.until(
       `group ${this.id} should have committed ${shown(expected)}`,
-      look,
+      check,
       options,
     );
   }
@@ -111,7 +111,7 @@ export class TestGroup {
     refuseUnknown('shouldBeStable', options, ['members', 'within']);
     const wanted = options.members;
     if (wanted !== undefined) wholeNumber('members', wanted, 0, Number.MAX_SAFE_INTEGER);
-    const look = async () => {
+    const check = async () => {
       const { state, members } = await this.describe();
       if (state === (wanted === 0 ? 'Empty' : 'Stable') && members.length === (wanted ?? members.length))
         return undefined;
@@ -123,7 +123,7 @@ export class TestGroup {
       return `it is ${state} with ${counted(members.length, 'member')}${lines.join('')}`;
     };
     const expected = `group ${this.id} should be stable${wanted === undefined ? '' : ` with ${counted(wanted, 'member')}`}`;
-    await this.#inspector().waiting.until(expected, look, options);
+    await this.#inspector().waiting.until(expected, check, options);
   }
 
   async #committed({ isShareGroup }: TestGroupState): Promise<ReadonlyMap<string, Committed>> {

@@ -1,7 +1,7 @@
 import type { ClusterImage } from '../kafka/metadata/cluster-image.ts';
-import type { Era } from './cluster-generation.ts';
+import type { ClusterGeneration } from './cluster-generation.ts';
 import { refuseUnknown } from './common/checks.ts';
-import { SERVERS_PATIENCE } from './common/inspector.ts';
+import { SERVER_TIMEOUT } from './common/inspector.ts';
 import type { MachineName } from './common/machines.ts';
 
 /** One server of a cluster. It keeps its port and its data through all stops. */
@@ -10,23 +10,23 @@ export abstract class TestServer {
   /** `host:port` */
   readonly address: string;
   /** @internal */
-  protected readonly era: () => Era;
+  protected readonly generation: () => ClusterGeneration;
   /** @internal */
   protected readonly name: MachineName;
 
   /** @internal */
-  constructor(era: () => Era, name: MachineName) {
-    const { nodes } = era();
+  constructor(generation: () => ClusterGeneration, name: MachineName) {
+    const { nodes } = generation();
     // Refuses an id that there is not.
     nodes.isRunning(name);
     this.id = name.id;
     this.address = nodes.blueprint.addressOf(name);
-    this.era = era;
+    this.generation = generation;
     this.name = name;
   }
 
   get isRunning(): boolean {
-    return this.era().nodes.isRunning(this.name);
+    return this.generation().nodes.isRunning(this.name);
   }
 
   abstract start(): Promise<void>;
@@ -50,15 +50,15 @@ export interface KillOptions {
 
 export class TestBroker extends TestServer {
   get isController(): boolean {
-    return this.isRunning && this.era().inspector.image.controllerId === this.id;
+    return this.isRunning && this.generation().inspector.image.controllerId === this.id;
   }
 
   /** Resolves when all brokers know it, and it has caught up with the leaders of its partitions. */
   async start(): Promise<void> {
-    const { nodes, inspector } = this.era();
+    const { nodes, inspector } = this.generation();
     const { id } = this;
     await nodes.start(this.name);
-    const amiss = (image: ClusterImage): string | undefined => {
+    const findProblem = (image: ClusterImage): string | undefined => {
       if (image.broker(id) === undefined) return 'not all brokers know of it';
       for (const { partitions } of image.topics()) {
         for (const { topic, partition, leader, replicas, isr } of partitions.values()) {
@@ -69,30 +69,30 @@ export class TestBroker extends TestServer {
       }
       return undefined;
     };
-    await inspector.agreed(`broker ${id} should be back`, amiss, SERVERS_PATIENCE);
+    await inspector.agreed(`broker ${id} should be back`, findProblem, SERVER_TIMEOUT);
   }
 
   /** Hands over what it leads, then stops. Resolves when the others know. */
   async stop(): Promise<void> {
-    const era = this.era();
-    await era.nodes.stop(this.name);
-    await this.missed(era);
+    const generation = this.generation();
+    await generation.nodes.stop(this.name);
+    await this.awaitFailover(generation);
   }
 
   /** As `kill -9`. Resolves when others lead in its place, where they can. */
   async kill(options: KillOptions = {}): Promise<void> {
     refuseUnknown('kill', options, ['noticed']);
-    const era = this.era();
-    era.nodes.kill(this.name);
-    if (options.noticed !== false) await this.missed(era);
+    const generation = this.generation();
+    generation.nodes.kill(this.name);
+    if (options.noticed !== false) await this.awaitFailover(generation);
   }
 
-  private async missed(era: Era): Promise<void> {
-    const { nodes, inspector } = era;
+  private async awaitFailover(generation: ClusterGeneration): Promise<void> {
+    const { nodes, inspector } = generation;
     const { id } = this;
     if (!nodes.hasQuorum) return;
-    await era.endSessionOf(id);
-    const amiss = (image: ClusterImage): string | undefined => {
+    await generation.endSessionOf(id);
+    const findProblem = (image: ClusterImage): string | undefined => {
       const { controllerId } = image;
       // A controller that has died unnoticed tells nobody anything.
       const isHeadless =
@@ -112,41 +112,41 @@ export class TestBroker extends TestServer {
       }
       return undefined;
     };
-    await inspector.agreed(`broker ${id} should be missed`, amiss, SERVERS_PATIENCE);
+    await inspector.agreed(`broker ${id} should be missed`, findProblem, SERVER_TIMEOUT);
   }
 }
 
 export class TestZooKeeper extends TestServer {
   /** Whether it leads its ensemble, or serves alone. */
   get isLeader(): boolean {
-    const mode = this.era().nodes.modeOf(this.id);
+    const mode = this.generation().nodes.modeOf(this.id);
     return mode === 'leader' || mode === 'standalone';
   }
 
   /** Resolves when it serves, if enough servers run for that. */
   async start(): Promise<void> {
-    const era = this.era();
-    await era.nodes.start(this.name);
-    await this.settled(era);
+    const generation = this.generation();
+    await generation.nodes.start(this.name);
+    await this.settled(generation);
   }
 
   /** Resolves when the others have a leader, if they are enough. */
   async stop(): Promise<void> {
-    const era = this.era();
-    await era.nodes.stop(this.name);
-    await this.settled(era);
+    const generation = this.generation();
+    await generation.nodes.stop(this.name);
+    await this.settled(generation);
   }
 
   /** As `kill -9`. Resolves when the others have a leader, if they are enough. */
   async kill(): Promise<void> {
-    const era = this.era();
-    era.nodes.kill(this.name);
-    await this.settled(era);
+    const generation = this.generation();
+    generation.nodes.kill(this.name);
+    await this.settled(generation);
   }
 
-  private settled({ nodes, inspector }: Era): Promise<void> {
+  private settled({ nodes, inspector }: ClusterGeneration): Promise<void> {
     const all = nodes.blueprint.layout.zookeeperIds;
-    const look = (): string | undefined => {
+    const check = (): string | undefined => {
       const modes = all
         .filter((id) => nodes.isRunning({ role: 'zookeeper', id }))
         .map((id) => nodes.modeOf(id));
@@ -154,6 +154,6 @@ export class TestZooKeeper extends TestServer {
       const isSettled = modes.length <= all.length / 2 || (isLed && !modes.includes(undefined));
       return isSettled ? undefined : `its servers are ${modes.map((mode) => mode ?? 'looking').join(', ')}`;
     };
-    return inspector.waiting.until('ZooKeeper should serve', look, SERVERS_PATIENCE);
+    return inspector.waiting.until('ZooKeeper should serve', check, SERVER_TIMEOUT);
   }
 }

@@ -78,12 +78,12 @@ export class TestZnode {
   async #until(
     what: string,
     options: WaitOptions,
-    look: (client: ZooKeeperClient) => Promise<string | undefined>,
+    check: (client: ZooKeeperClient) => Promise<string | undefined>,
   ): Promise<void> {
     refuseUnknown('an assertion', options, ['within']);
     const inspector = this.#inspector();
     await inspector.inZooKeeper((client) =>
-      inspector.waiting.until(`znode ${this.path} should ${what}`, () => look(client), options),
+      inspector.waiting.until(`znode ${this.path} should ${what}`, () => check(client), options),
     );
   }
 }

@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
 import { ConfigError } from '../../src/base/config-keys/config-error.ts';
 import { MalformedError } from '../../src/base/malformed-error.ts';
-import { HttpAnswerReader } from '../../src/http/http-answer.ts';
+import { HttpResponseReader } from '../../src/http/http-response-reader.ts';
 import { NO_BYTES } from '../../src/security/sasl/common/exchange.ts';
 import { parseServerFinal, parseServerFirst } from '../../src/security/sasl/common/scram-messages.ts';
 import { digestLogin, digestServer, ZOOKEEPER_CLIENT_PORT } from '../../src/security/sasl/digest-md5.ts';
@@ -150,7 +150,7 @@ export function saslMessages(): FuzzTarget {
       );
       const inPiecesOf = (size: number) =>
         orRefused(MalformedError, () => {
-          const reader = new HttpAnswerReader();
+          const reader = new HttpResponseReader();
           for (let at = 0; at < answer.length; at += size) {
             const whole = reader.take(answer.subarray(at, at + size));
             if (whole !== undefined) return whole;

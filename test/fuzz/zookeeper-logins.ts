@@ -3,7 +3,7 @@ import { MalformedError } from '../../src/base/malformed-error.ts';
 import { SimRandom } from '../../src/env/sim/sim-random.ts';
 import { digestLogin, digestServer, ZOOKEEPER_QUORUM } from '../../src/security/sasl/digest-md5.ts';
 import { AccessControl, DEFAULT_ACCESS } from '../../src/zookeeper/pipeline/access-control.ts';
-import { AnsweringLogin, CallingLogin } from '../../src/zookeeper/server/security/peer-login.ts';
+import { AcceptorLogin, InitiatorLogin } from '../../src/zookeeper/server/security/peer-login.ts';
 import { type FuzzTarget, mutate, type SeededNumbers } from './fuzz-target.ts';
 
 const SCHEMES = ['digest', 'ensemble', 'ip', 'key', 'sasl', 'x509'] as const;
@@ -37,8 +37,8 @@ function betweenServers(numbers: SeededNumbers): void {
     write: (chunks: readonly Buffer[]) => underWay.push({ isForServer, bytes: Buffer.concat(chunks) }) > 0,
   });
   const mechanism = digestServer(env, ZOOKEEPER_QUORUM, new Map([['peer', 'right']]));
-  const server = new AnsweringLogin(outputTo(false), mechanism.start(), true);
-  const caller = new CallingLogin(
+  const server = new AcceptorLogin(outputTo(false), mechanism.start(), true);
+  const caller = new InitiatorLogin(
     outputTo(true),
     digestLogin(env, ZOOKEEPER_QUORUM, { username: 'peer', password }).start(),
   );

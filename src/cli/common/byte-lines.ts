@@ -16,8 +16,8 @@ export class ByteLines {
   private skipsLineFeed = false;
 
   /** The lines that end in this piece. Throws {@link CliError} for UTF-16, where bytes do not tell lines. */
-  push(piece: Buffer): Buffer[] {
-    const bytes = this.isBeginning ? this.begin(piece) : piece;
+  push(chunk: Buffer): Buffer[] {
+    const bytes = this.isBeginning ? this.begin(chunk) : chunk;
     const lines: Buffer[] = [];
     let from = 0;
     for (let at = 0; at < bytes.length; at++) {
@@ -46,8 +46,8 @@ export class ByteLines {
     return line;
   }
 
-  private begin(piece: Buffer): Buffer {
-    const bytes = this.take(piece);
+  private begin(chunk: Buffer): Buffer {
+    const bytes = this.take(chunk);
     const begins = (mark: Buffer) => mark.subarray(0, bytes.length).equals(bytes);
     if (bytes.length < UTF8_MARK.length && [UTF8_MARK, ...UTF16_MARKS].some(begins)) {
       // The rest of the mark may be still to come.

@@ -1,7 +1,7 @@
 import { unlessAborted } from '../../base/unless-aborted.ts';
 
 /** How long records that are under way may still take when a command is told to end. */
-const LAST_MS = 2000;
+const CLOSE_TIMEOUT_MS = 2000;
 
 /** What is needed of a producer here. */
 interface Closeable {
@@ -31,8 +31,8 @@ export async function orAborted(promise: Promise<void>, signal: AbortSignal): Pr
   }
 }
 
-/** Sends what is left and closes. After the signal that takes no longer than {@link LAST_MS}; what is left then fails. */
+/** Sends what is left and closes. After the signal that takes no longer than {@link CLOSE_TIMEOUT_MS}; what is left then fails. */
 export async function closeProducer(producer: Closeable, signal: AbortSignal): Promise<void> {
   await orAborted(producer.flush(), signal);
-  await producer.close(signal.aborted ? { timeoutMs: LAST_MS } : {});
+  await producer.close(signal.aborted ? { timeoutMs: CLOSE_TIMEOUT_MS } : {});
 }

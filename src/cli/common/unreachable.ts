@@ -6,14 +6,14 @@ import type { ConnectOptions, Net } from '../../env/net.ts';
  * reason is known at once, and the wait may be long. Told once for each address, at its second failure in a row unless
  * another is said: where a cluster has other servers that answer, the first one is nothing to worry about.
  */
-export function tellingUnreachable(
+export function reportingUnreachable(
   env: Env,
-  tell: (address: ConnectOptions, error: unknown) => void,
+  report: (address: ConnectOptions, error: unknown) => void,
   atFailure = 2,
 ): Env {
   const { net } = env;
   const failures = new Map<string, number>();
-  const telling: Net = {
+  const reporting: Net = {
     listen: (options, accept) => net.listen(options, accept),
     resolve: (host) => net.resolve(host),
     hostname: () => net.hostname(),
@@ -26,10 +26,10 @@ export function tellingUnreachable(
       } catch (error) {
         const count = (failures.get(address) ?? 0) + 1;
         failures.set(address, count);
-        if (count === atFailure) tell(options, error);
+        if (count === atFailure) report(options, error);
         throw error;
       }
     },
   };
-  return { ...env, net: telling };
+  return { ...env, net: reporting };
 }

@@ -6,11 +6,11 @@ const POLL_MS = 20;
 export function waitUntil(env: Env, limitMs: number, done: () => boolean): Promise<boolean> {
   const deadlineMs = env.clock.monotonicMs() + limitMs;
   return new Promise((settle) => {
-    const look = (): void => {
+    const check = (): void => {
       if (done()) settle(true);
       else if (env.clock.monotonicMs() > deadlineMs) settle(false);
-      else env.timers.after(POLL_MS, look);
+      else env.timers.after(POLL_MS, check);
     };
-    look();
+    check();
   });
 }

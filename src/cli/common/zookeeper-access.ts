@@ -37,7 +37,7 @@ export function securityOfTool(env: Env, tlsFile?: string): Promise<LoadedSecuri
 }
 
 /** For the verbs of `streamkeeper`; `file` is their `--zookeeper-config`. */
-export function securityOfVerb(env: Env, file: string | undefined): Promise<LoadedSecurity> {
+export function securityOfSubcommand(env: Env, file: string | undefined): Promise<LoadedSecurity> {
   return loadZooKeeperSecurity(env, zooKeeperProperties(env, { script: 'streamkeeper', file }));
 }
 

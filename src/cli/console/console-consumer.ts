@@ -94,7 +94,7 @@ async function consume(
         console.error(known instanceof JavaError ? known.toTrace() : known);
         return true;
       },
-      left: (records) => giveBack(consumer, records),
+      left: (records) => rewind(consumer, records),
     });
     // All that was handed out and not given back has been printed: the consumer itself would wait for the next poll.
     if (settings.enableAutoCommit === true) await consumer.commit();
@@ -121,7 +121,7 @@ function begin(consumer: Consumer, options: ConsoleConsumerOptions, start: Start
 }
 
 /** What was fetched and not printed is not to be committed. */
-function giveBack(consumer: Consumer, records: readonly ConsumerRecord[]): void {
+function rewind(consumer: Consumer, records: readonly ConsumerRecord[]): void {
   const seen = new Set<string>();
   for (const { topic, partition, offset } of records) {
     if (seen.has(`${topic}-${partition}`)) continue;

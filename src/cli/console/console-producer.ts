@@ -107,7 +107,7 @@ async function sendLines(
     const record = recordOf(line);
     const sent = producer.send(record);
     if (isSync) await orAborted(inTime(sent), signal);
-    else sent.catch((error: unknown) => tellFailure(record, error));
+    else sent.catch((error: unknown) => logSendFailure(record, error));
     if (!producer.hasRoom) await orAborted(producer.room(), signal);
     prompt();
   };
@@ -131,7 +131,7 @@ async function inTime(sent: Promise<RecordMetadata>): Promise<void> {
 }
 
 /** As `ErrorLoggingCallback`. */
-function tellFailure({ topic, key, value }: ConsoleRecord, error: unknown): void {
+function logSendFailure({ topic, key, value }: ConsoleRecord, error: unknown): void {
   const size = (text: string | null | undefined) =>
     text === null || text === undefined ? 'null' : `${Buffer.byteLength(text)} bytes`;
   const what = `Error when sending message to topic ${topic} with key: ${size(key)}, value: ${size(value)} with error:`;

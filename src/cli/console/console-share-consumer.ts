@@ -44,14 +44,14 @@ export async function runConsoleShareConsumer(
   try {
     await consume(env, options, { properties, formatter }, interrupted.signal);
   } catch (error) {
-    tell('Unknown error when running consumer: ', error);
+    logError('Unknown error when running consumer: ', error);
     exitCode = 1;
   }
   if (options.has('enable-systest-events')) console.log('shutdown_complete');
   return interrupted.exitCode ?? exitCode;
 }
 
-function tell(message: string, error: unknown): void {
+function logError(message: string, error: unknown): void {
   const known = asJavaError(error);
   logLine('ERROR', message, LOGGER);
   console.error(known instanceof JavaError ? known.toTrace() : known);
@@ -92,7 +92,7 @@ async function consume(
       printed: (record) => consumer.acknowledge(record, type),
       unprintable: (record, error) => {
         if (!options.has('reject-message-on-error')) return false;
-        tell('Error processing message, rejecting this message: ', error);
+        logError('Error processing message, rejecting this message: ', error);
         consumer.acknowledge(record, 'reject');
         return true;
       },

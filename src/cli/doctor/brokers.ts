@@ -4,7 +4,7 @@ import { Cluster } from '../../clients/kafka/cluster/cluster.ts';
 import type { BrokerNode, ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
-import { askForVersions } from '../../clients/kafka/network/api-versions.ts';
+import { apiVersionsRequestBody } from '../../clients/kafka/network/api-versions.ts';
 import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
 import type { Env } from '../../env/env.ts';
 import { apis } from '../../wire/kafka/apis.ts';
@@ -47,12 +47,12 @@ async function checkBroker(
       : `${unreachable.remedy}; advertised.listeners of broker ${broker.id} must name an address that clients can reach`;
     return [{ check: 'brokers', verdict: 'problem', message: `${name}: ${unreachable.reason}`, remedy }];
   }
-  const foreign = await whoAnswers(env, options, broker, clusterId);
+  const foreign = await checkIdentity(env, options, broker, clusterId);
   return [foreign ?? { check: 'brokers', verdict: 'ok', message: `${name}, answers as that broker` }];
 }
 
 /** A finding when the one who answers at a broker's address is somebody else. */
-async function whoAnswers(
+async function checkIdentity(
   env: Env,
   options: ClusterOptions,
   broker: BrokerNode,
@@ -146,7 +146,7 @@ async function versionsOf(cluster: Cluster, id: number): Promise<Map<number, str
     const { apiKeys } = await cluster.request(
       id,
       { request: ApiVersionsRequest, response: ApiVersionsResponse },
-      askForVersions,
+      apiVersionsRequestBody,
     );
     return new Map(apiKeys.map((api) => [api.apiKey, `${api.minVersion}-${api.maxVersion}`]));
   } catch (error) {

@@ -7,10 +7,10 @@ import { type Finding, shortList } from './finding.ts';
 export async function checkGroups(admin: Admin): Promise<Finding[]> {
   const listings = [...(await admin.listGroups().settled()).values()];
   // A broker that does not respond has a finding of its own.
-  return judgeGroups(listings.flatMap((listing) => (listing instanceof KafkaError ? [] : listing)));
+  return groupFindings(listings.flatMap((listing) => (listing instanceof KafkaError ? [] : listing)));
 }
 
-export function judgeGroups(groups: readonly GroupListing[]): Finding[] {
+export function groupFindings(groups: readonly GroupListing[]): Finding[] {
   const ids = groups.filter(({ type }) => type?.toLowerCase() === 'consumer').map(({ groupId }) => groupId);
   if (ids.length === 0) return [];
   return [

@@ -1,12 +1,16 @@
 import type { ZooKeeperSecurity } from '../../clients/zookeeper/core/security.ts';
-import { parseMonitor, parseServer, type ServerFacts } from '../../clients/zookeeper/four-letter-answers.ts';
+import {
+  parseMonitor,
+  parseServer,
+  type ServerFacts,
+} from '../../clients/zookeeper/four-letter-responses.ts';
 import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import type { Env } from '../../env/env.ts';
 import { type Address, reach } from './addresses.ts';
 import type { Finding } from './finding.ts';
 
 /** What one server of ZooKeeper says of itself. */
-export interface ServerAnswer {
+export interface ServerStatus {
   readonly name: string;
   /** Undefined for a server that does not answer, or serves nobody. */
   readonly facts: ServerFacts | undefined;
@@ -17,21 +21,21 @@ export interface ServerAnswer {
   readonly followers: number | undefined;
 }
 
-export async function askServers(
+export async function queryServers(
   env: Env,
   servers: readonly Address[],
   security: ZooKeeperSecurity = {},
-): Promise<ServerAnswer[]> {
-  return Promise.all(servers.map((server) => askServer(env, server, security)));
+): Promise<ServerStatus[]> {
+  return Promise.all(servers.map((server) => queryServer(env, server, security)));
 }
 
-async function askServer(env: Env, server: Address, security: ZooKeeperSecurity): Promise<ServerAnswer> {
+async function queryServer(env: Env, server: Address, security: ZooKeeperSecurity): Promise<ServerStatus> {
   const name = `${server.host}:${server.port}`;
   const without = (
     message: string,
     remedy: string,
     verdict: 'problem' | 'unknown' = 'problem',
-  ): ServerAnswer => ({
+  ): ServerStatus => ({
     name,
     facts: undefined,
     trouble: { check: 'quorum', verdict, message: `ZooKeeper ${name}: ${message}`, remedy },
@@ -41,24 +45,24 @@ async function askServer(env: Env, server: Address, security: ZooKeeperSecurity)
   const unreachable = await reach(env, server);
   if (unreachable !== undefined) return without(unreachable.reason, unreachable.remedy);
   let refusal: string | undefined;
-  const answer = await fourLetterWord(env, server.host, server.port, 'srvr', security, ({ message }) => {
+  const response = await fourLetterWord(env, server.host, server.port, 'srvr', security, ({ message }) => {
     refusal = message;
   });
-  if (answer === undefined && refusal !== undefined)
+  if (response === undefined && refusal !== undefined)
     return without(`no TLS: ${refusal}`, 'check the port, and the stores in --zookeeper-config');
-  if (answer === undefined)
+  if (response === undefined)
     return without(
       'connects, and does not answer',
       'see whether it is a server of ZooKeeper; one with TLS needs --zookeeper-config',
     );
-  const facts = parseServer(answer);
+  const facts = parseServer(response);
   if (facts === undefined) {
-    if (answer.includes('whitelist')) {
+    if (response.includes('whitelist')) {
       const remedy = 'allow srvr and mntr in 4lw.commands.whitelist of its zoo.cfg';
       return without('does not allow the word srvr', remedy, 'unknown');
     }
     return without(
-      `serves nobody: ${answer.trim()}`,
+      `serves nobody: ${response.trim()}`,
       'it has no quorum: start the other servers of the ensemble',
     );
   }
@@ -82,9 +86,9 @@ function followersIn(number: (key: string) => number | undefined): number | unde
 }
 
 /** Whether the servers make up one working ensemble. */
-export function judgeQuorum(answers: readonly ServerAnswer[]): Finding[] {
-  const findings = answers.flatMap(({ trouble }) => (trouble === undefined ? [] : [trouble]));
-  const serving = answers.filter(({ facts }) => facts !== undefined);
+export function checkQuorum(statuses: readonly ServerStatus[]): Finding[] {
+  const findings = statuses.flatMap(({ trouble }) => (trouble === undefined ? [] : [trouble]));
+  const serving = statuses.filter(({ facts }) => facts !== undefined);
   const modes = serving.map(({ facts }) => facts?.mode);
   const problem = (message: string, remedy: string): Finding => ({
     check: 'quorum',
@@ -92,7 +96,7 @@ export function judgeQuorum(answers: readonly ServerAnswer[]): Finding[] {
     message,
     remedy,
   });
-  if (answers.length > 1 && modes.includes('standalone')) {
+  if (statuses.length > 1 && modes.includes('standalone')) {
     const alone = serving.filter(({ facts }) => facts?.mode === 'standalone').map(({ name }) => name);
     findings.push(
       problem(
@@ -103,7 +107,12 @@ export function judgeQuorum(answers: readonly ServerAnswer[]): Finding[] {
     return findings;
   }
   const leaders = serving.filter(({ facts }) => facts?.mode === 'leader');
-  if (serving.length > 0 && leaders.length === 0 && answers.length > 1 && serving.length === answers.length) {
+  if (
+    serving.length > 0 &&
+    leaders.length === 0 &&
+    statuses.length > 1 &&
+    serving.length === statuses.length
+  ) {
     findings.push(
       problem('no server is the leader', 'an election may be going on: ask again; else see their logs'),
     );
@@ -116,24 +125,24 @@ export function judgeQuorum(answers: readonly ServerAnswer[]): Finding[] {
   }
   findings.push(...leaders.flatMap((leader) => followersOf(leader)));
   if (findings.length === 0) findings.push({ check: 'quorum', verdict: 'ok', message: summary(serving) });
-  return [...findings, ...evenEnsemble(answers)];
+  return [...findings, ...evenEnsemble(statuses)];
 }
 
-function followersOf({ name, syncedFollowers, followers }: ServerAnswer): Finding[] {
+function followersOf({ name, syncedFollowers, followers }: ServerStatus): Finding[] {
   if (syncedFollowers === undefined || followers === undefined || syncedFollowers >= followers) return [];
   const remedy = 'they are catching up, or too slow: look at their disks and at zk_pending_syncs of mntr';
   const message = `${followers - syncedFollowers} of ${followers} followers of ${name} are not in sync`;
   return [{ check: 'quorum', verdict: 'warning', message, remedy }];
 }
 
-function summary(serving: readonly ServerAnswer[]): string {
+function summary(serving: readonly ServerStatus[]): string {
   const texts = serving.map(({ name, facts }) => `${name} ${facts?.mode}`);
   return `ZooKeeper ${serving[0]?.facts?.version ?? ''}: ${texts.join(', ')}`;
 }
 
-function evenEnsemble(answers: readonly ServerAnswer[]): Finding[] {
-  if (answers.length < 2 || answers.length % 2 === 1) return [];
-  const message = `${answers.length} servers tolerate no more failures than ${answers.length - 1}`;
+function evenEnsemble(statuses: readonly ServerStatus[]): Finding[] {
+  if (statuses.length < 2 || statuses.length % 2 === 1) return [];
+  const message = `${statuses.length} servers tolerate no more failures than ${statuses.length - 1}`;
   return [
     {
       check: 'quorum',

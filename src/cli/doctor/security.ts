@@ -59,7 +59,7 @@ class Probe {
 
   async run(): Promise<Finding[]> {
     const { tls, login } = this.security;
-    const port = await this.lookAtPort();
+    const port = await this.probePort();
     if (port === undefined) return [];
     const { hasTls, mechanisms } = port;
     const hasSasl = mechanisms === undefined ? login !== undefined : mechanisms.length > 0;
@@ -71,24 +71,27 @@ class Probe {
       return [this.finding('problem', `speaks ${spoken}${logins}, and this client ${ours}`, remedy)];
     }
     if (theirs === 'PLAINTEXT') return [];
-    const session = hasTls ? await this.shakeHands() : undefined;
-    return [await this.getIn(ours), ...(session === undefined ? [] : this.judgeCertificate(session))];
+    const session = hasTls ? await this.handshake() : undefined;
+    return [
+      await this.checkAuthentication(ours),
+      ...(session === undefined ? [] : this.checkCertificate(session)),
+    ];
   }
 
   /** Undefined where no broker seems to be. What this client would speak is tried first: brokers log the other. */
-  private async lookAtPort(): Promise<Port | undefined> {
+  private async probePort(): Promise<Port | undefined> {
     const { tls } = this.security;
-    const believing = { context: tls?.context ?? tlsContext(this.env, {}), verifies: 'nothing' } as const;
+    const unverified = { context: tls?.context ?? tlsContext(this.env, {}), verifies: 'nothing' } as const;
     for (const hasTls of [tls !== undefined, tls === undefined]) {
       try {
-        return { hasTls, mechanisms: await this.mechanismsAt(hasTls ? believing : undefined) };
+        return { hasTls, mechanisms: await this.mechanismsAt(hasTls ? unverified : undefined) };
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error;
         const isOfProtocol = error instanceof OtherProtocolError || error instanceof AuthenticationError;
         if (error.kind === 'unreachable' && !isOfProtocol) return undefined;
         const isAlert = error.cause instanceof TlsError && error.cause.kind === 'refused';
         if (isAlert) return { hasTls, mechanisms: undefined };
-        if (hasTls && (await this.shakeHands(believing)) !== undefined)
+        if (hasTls && (await this.handshake(unverified)) !== undefined)
           return { hasTls, mechanisms: undefined };
       }
     }
@@ -108,7 +111,7 @@ class Probe {
     }
   }
 
-  private async getIn(protocol: string): Promise<Finding> {
+  private async checkAuthentication(protocol: string): Promise<Finding> {
     const { tls, login } = this.security;
     try {
       const connection = await this.connect(this.security);
@@ -141,7 +144,7 @@ class Probe {
         );
   }
 
-  private judgeCertificate({ version, certificates: [own] }: TlsSession): Finding[] {
+  private checkCertificate({ version, certificates: [own] }: TlsSession): Finding[] {
     if (own === undefined) return [];
     const { subject = '', issuer = '', subjectAltName, validTo } = new X509Certificate(own);
     const endMs = Date.parse(validTo);
@@ -157,7 +160,7 @@ class Probe {
   }
 
   /** Whatever the certificate is; undefined where the handshake fails all the same. */
-  private async shakeHands(tls = this.security.tls): Promise<TlsSession | undefined> {
+  private async handshake(tls = this.security.tls): Promise<TlsSession | undefined> {
     try {
       const to = { ...this.address, timeoutMs: LIMIT_MS };
       const socket = await openSocket(this.env, to, tls && { context: tls.context, verifies: 'nothing' });

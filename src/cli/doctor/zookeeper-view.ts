@@ -72,14 +72,14 @@ export async function compareBrokerClocks(client: ZooKeeperClient): Promise<Find
     const stat = await client.exists(path);
     if (stat === null || !Number.isFinite(timestamp)) continue;
     findings.push(
-      judgeClock(`broker ${id}`, 'ZooKeeper', timestamp - Number(stat.ctime), REGISTRATION_SLACK_MS),
+      checkClockSkew(`broker ${id}`, 'ZooKeeper', timestamp - Number(stat.ctime), REGISTRATION_SLACK_MS),
     );
   }
   return findings;
 }
 
 /** `aheadMs` is how far the first clock is ahead of the second. */
-export function judgeClock(a: string, b: string, aheadMs: number, slackMs = SLACK_MS): Finding {
+export function checkClockSkew(a: string, b: string, aheadMs: number, slackMs = SLACK_MS): Finding {
   const apart = Math.abs(aheadMs);
   if (apart <= slackMs)
     return { check: 'clocks', verdict: 'ok', message: `the clocks of ${a} and ${b} agree` };
@@ -102,7 +102,8 @@ export async function compareOwnClock(
 ): Promise<Finding> {
   const { connectedAtMs, cons, probe } = from;
   const established = establishedAtMs(cons ?? '');
-  if (established !== undefined) return judgeClock('this machine', 'ZooKeeper', connectedAtMs - established);
+  if (established !== undefined)
+    return checkClockSkew('this machine', 'ZooKeeper', connectedAtMs - established);
   if (!probe) {
     return {
       check: 'clocks',
@@ -117,7 +118,11 @@ export async function compareOwnClock(
   const afterMs = clock.nowMs();
   const stat = await client.exists(path);
   await client.delete(path);
-  return judgeClock('this machine', 'ZooKeeper', (beforeMs + afterMs) / 2 - Number(stat?.ctime ?? afterMs));
+  return checkClockSkew(
+    'this machine',
+    'ZooKeeper',
+    (beforeMs + afterMs) / 2 - Number(stat?.ctime ?? afterMs),
+  );
 }
 
 /** When the youngest connection with a session began, by the server's clock. */

@@ -1,7 +1,7 @@
 import { JsonLimitError, parseJson as parseLimited } from '../../base/json.ts';
 import { shortened } from '../../base/shortened.ts';
 import { JavaError } from './java-error.ts';
-import { jsonMistake } from './json-mistake.ts';
+import { describeJsonError } from './json-syntax-error.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -12,7 +12,7 @@ export function parseJson(text: string, refused: (mistake: string) => JavaError)
   try {
     return parseLimited(text);
   } catch (error) {
-    throw refused(error instanceof JsonLimitError ? error.message : jsonMistake(text));
+    throw refused(error instanceof JsonLimitError ? error.message : describeJsonError(text));
   }
 }
 

@@ -26,8 +26,8 @@ export function helpText(specs: OptionSpecs): string {
   ];
   const { option: optionWidth, description: descriptionWidth } = widths(rows);
   const fitted = rows.flatMap((row) => {
-    const options = pieces(row.option, optionWidth);
-    const descriptions = pieces(row.description, descriptionWidth);
+    const options = wrapLines(row.option, optionWidth);
+    const descriptions = wrapLines(row.description, descriptionWidth);
     return Array.from({ length: Math.max(options.length, descriptions.length) }, (_, index) => ({
       option: options[index] ?? '',
       description: descriptions[index] ?? '',
@@ -64,7 +64,7 @@ function describe({ description, defaults = [] }: OptionSpec): string {
   return `${description} (default: ${shown})`.trim();
 }
 
-function pieces(text: string, width: number): string[] {
+function wrapLines(text: string, width: number): string[] {
   const lines = text.trim().split('\n');
   return lines.flatMap((line) => {
     const found: string[] = [];

@@ -32,7 +32,7 @@ export async function describeShareGroups(command: ShareGroupCommand): Promise<v
 /** The cells with `--verbose`, else none. */
 type Verbose = <T>(...cells: T[]) => T[];
 
-function sayIfIdle({ groupId, state }: ShareGroupDescription): void {
+function reportIfInactive({ groupId, state }: ShareGroupDescription): void {
   if (state === 'Dead') printError(`Share group '${groupId}' does not exist.`);
   else if (state === 'Empty') console.error(`\nShare group '${groupId}' has no active members.`);
 }
@@ -56,7 +56,7 @@ function printOffsets(groupId: string, offsets: ShareGroupOffset[], verbose: Ver
 }
 
 function printState(group: ShareGroupDescription, verbose: Verbose): void {
-  sayIfIdle(group);
+  reportIfInactive(group);
   const { groupId, state, groupEpoch, assignmentEpoch, members } = group;
   const { host = '', port = -1, id = -1 } = group.coordinator ?? {};
   const coordinator = `${host}:${port}  (${id})`;
@@ -70,7 +70,7 @@ function printState(group: ShareGroupDescription, verbose: Verbose): void {
 }
 
 function printMembers(group: ShareGroupDescription, verbose: Verbose): void {
-  sayIfIdle(group);
+  reportIfInactive(group);
   if (group.members.length === 0) return;
   const members = group.members.toSorted((a, b) => byText(a.memberId, b.memberId));
   const names = (['memberId', 'clientHost', 'clientId'] as const).map((key) =>

@@ -58,9 +58,9 @@ async function ongoingReassignments(
   try {
     return await admin.listPartitionReassignments({ partitions });
   } catch (error) {
-    const isUntold =
+    const isUnavailable =
       isKafkaError(error, 'UNSUPPORTED') || isKafkaError(error, 'CLUSTER_AUTHORIZATION_FAILED');
-    if (!isUntold) throw error;
+    if (!isUnavailable) throw error;
     return new Map();
   }
 }

@@ -16,15 +16,15 @@ export async function describeFeatures(from: BootstrapFrom): Promise<void> {
     const epoch = metadata.finalizedEpoch ?? '-';
     // Our brokers tell of transaction.version as finalized alone.
     for (const feature of [...new Set([...metadata.supported.keys(), ...metadata.finalized.keys()])].sort()) {
-      const told = (level: number) => (feature === METADATA ? versionOf(level) : `${level}`);
+      const levelText = (level: number) => (feature === METADATA ? versionOf(level) : `${level}`);
       const finalized = metadata.finalized.get(feature)?.max ?? 0;
       const { min = 0, max = finalized } = metadata.supported.get(feature) ?? {};
       console.log(
         [
           `Feature: ${feature}`,
-          `SupportedMinVersion: ${told(min)}`,
-          `SupportedMaxVersion: ${told(max)}`,
-          `FinalizedVersionLevel: ${told(finalized)}`,
+          `SupportedMinVersion: ${levelText(min)}`,
+          `SupportedMaxVersion: ${levelText(max)}`,
+          `FinalizedVersionLevel: ${levelText(finalized)}`,
           `Epoch: ${epoch}`,
         ].join('\t'),
       );

@@ -13,7 +13,7 @@ import {
 import { assignmentOfTopics } from './verify-assignment.ts';
 import { firstFuture } from './with-admin.ts';
 
-interface Wish {
+interface GenerateOptions {
   /** The text of the file that names the topics. */
   readonly topics: string;
   /** `0,1,2` */
@@ -21,21 +21,21 @@ interface Wish {
   readonly isRackAware: boolean;
 }
 
-interface Place {
+interface BrokerRack {
   readonly id: number;
   readonly rack: string | null;
 }
 
 /** Prints how topics are spread now, and how they could be over the given brokers. Throws JavaError. */
-export async function generateAssignment(admin: Admin, env: Env, wish: Wish): Promise<void> {
-  const brokers = brokersOf(wish.brokers);
-  const topics = parseTopics(wish.topics);
+export async function generateAssignment(admin: Admin, env: Env, options: GenerateOptions): Promise<void> {
+  const brokers = brokersOf(options.brokers);
+  const topics = parseTopics(options.topics);
   const twice = duplicates(topics);
   if (twice.length > 0) {
     throw commandFailed(`List of topics to reassign contains duplicate entries: [${twice.join(', ')}]`);
   }
   const current = await assignmentOfTopics(admin, topics);
-  const places = await placesOf(admin, brokers, wish.isRackAware);
+  const places = await brokerRacksOf(admin, brokers, options.isRackAware);
   const proposed = [...new Set(topics)].flatMap((topic) =>
     spread(
       env,
@@ -57,7 +57,11 @@ function brokersOf(text: string): number[] {
   throw commandFailed(`Broker list contains duplicate entries: [${twice.join(', ')}]`);
 }
 
-async function placesOf(admin: Admin, ids: readonly number[], isRackAware: boolean): Promise<Place[]> {
+async function brokerRacksOf(
+  admin: Admin,
+  ids: readonly number[],
+  isRackAware: boolean,
+): Promise<BrokerRack[]> {
   const { brokers } = await firstFuture('listNodes', () => admin.describeCluster());
   const places = brokers
     .filter(({ id }) => ids.includes(id))
@@ -72,7 +76,11 @@ async function placesOf(admin: Admin, ids: readonly number[], isRackAware: boole
 }
 
 /** One topic's partitions over the brokers, with as many replicas as its first one has, as a new topic is spread. */
-function spread(env: Env, places: readonly Place[], current: readonly TargetPartition[]): TargetPartition[] {
+function spread(
+  env: Env,
+  places: readonly BrokerRack[],
+  current: readonly TargetPartition[],
+): TargetPartition[] {
   const topic = current[0]?.topic ?? '';
   const replicationFactor = current[0]?.replicas.length ?? 0;
   if (replicationFactor > places.length) {

@@ -34,10 +34,10 @@ export async function findHanging(
     throw refuse('The --partition argument requires --topic to be provided');
   }
   const search = { admin, refuse, clock, brokerId };
-  const longestMs = Number(values.required('max-transaction-timeout')) * MINUTE_MS;
+  const maxTimeoutMs = Number(values.required('max-transaction-timeout')) * MINUTE_MS;
   const partitions = await partitionsToSearch(search, topic, values.number('partition'));
-  const candidates = await openTransactions(search, partitions, longestMs);
-  const hanging = candidates.length === 0 ? [] : await withoutAnEnd(search, candidates);
+  const candidates = await openTransactions(search, partitions, maxTimeoutMs);
+  const hanging = candidates.length === 0 ? [] : await hangingAmong(search, candidates);
   const headings = [
     'Topic',
     'Partition',
@@ -99,7 +99,7 @@ async function partitionsToSearch(
 async function openTransactions(
   { admin, refuse, clock, brokerId }: Search,
   partitions: readonly TopicPartition[],
-  longestMs: number,
+  maxTimeoutMs: number,
 ): Promise<OpenTransaction[]> {
   const open: OpenTransaction[] = [];
   for (const batch of batches(partitions)) {
@@ -112,7 +112,7 @@ async function openTransactions(
     for (const partition of batch) {
       for (const producer of described.get(partitionKey(partition)) ?? []) {
         const isOpen = producer.currentTransactionStartOffset !== undefined;
-        const isLong = clock.nowMs() - producer.lastTimestampMs > longestMs;
+        const isLong = clock.nowMs() - producer.lastTimestampMs > maxTimeoutMs;
         if (isOpen && isLong) open.push({ ...partition, producer });
       }
     }
@@ -121,7 +121,7 @@ async function openTransactions(
 }
 
 /** Those whose coordinator does not know of them, or not of their partition: it will write no marker there. */
-async function withoutAnEnd(
+async function hangingAmong(
   { admin, refuse }: Search,
   open: readonly OpenTransaction[],
 ): Promise<OpenTransaction[]> {

@@ -19,7 +19,7 @@ const VERSIONS: readonly string[] = RELEASES.flatMap(([release, firstStep, level
 );
 
 /** Those of a KRaft cluster of 3.9: 4.0's are not for production there. */
-const LEAST = '3.3-IV0';
+const MIN_VERSION = '3.3-IV0';
 const LATEST = '3.9-IV0';
 
 /** `3.9-IV0` for 21. */
@@ -37,5 +37,5 @@ export function levelOf(version: string): number | undefined {
 }
 
 export function supportedVersions(): readonly string[] {
-  return VERSIONS.slice(VERSIONS.indexOf(LEAST), VERSIONS.indexOf(LATEST) + 1);
+  return VERSIONS.slice(VERSIONS.indexOf(MIN_VERSION), VERSIONS.indexOf(LATEST) + 1);
 }

@@ -40,7 +40,7 @@ interface ReplicaBatch {
   readonly batch: RecordBatch;
 }
 
-const UNHEARD: FetchedReplica = { highWatermark: -1, records: null };
+const NO_RESPONSE: FetchedReplica = { highWatermark: -1, records: null };
 const NOTHING = Buffer.alloc(0);
 
 /**
@@ -86,13 +86,13 @@ export class ReplicaComparison {
     let worst: Lag = { ...this.last, maxLag: -1 };
     for (const partition of this.partitions) {
       const key = partitionKey(partition);
-      const answers = (this.replicas.get(key) ?? []).map((id) => ({
+      const responses = (this.replicas.get(key) ?? []).map((id) => ({
         replicaId: id,
-        ...(fetched.get(id)?.get(key) ?? UNHEARD),
+        ...(fetched.get(id)?.get(key) ?? NO_RESPONSE),
       }));
-      yield* this.compareReplicas(key, answers);
+      yield* this.compareReplicas(key, responses);
       const offset = this.offsetOf(partition);
-      const maxLag = Math.max(...answers.map(({ highWatermark }) => highWatermark)) - offset;
+      const maxLag = Math.max(...responses.map(({ highWatermark }) => highWatermark)) - offset;
       if (maxLag > worst.maxLag) worst = { maxLag, partition: key, offset };
     }
     this.last = worst;
@@ -100,9 +100,9 @@ export class ReplicaComparison {
 
   private *compareReplicas(
     key: string,
-    answers: readonly (FetchedReplica & { readonly replicaId: number })[],
+    responses: readonly (FetchedReplica & { readonly replicaId: number })[],
   ): Generator<Difference, void> {
-    const readers = answers.map(({ replicaId, highWatermark, records }) => ({
+    const readers = responses.map(({ replicaId, highWatermark, records }) => ({
       replicaId,
       highWatermark,
       batches: batchesIn(records ?? NOTHING),

@@ -23,8 +23,8 @@ import { type NewOffset, type Plan, planFromCsv, planToCsv } from './reset-plan.
 import { dateTimeMs, namedPartitions, offsetsAt, offsetsSince } from './reset-targets.ts';
 
 const LOGGER = 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand';
-const LEAVING_MS = 1000;
-const ASK_AGAIN_MS = 100;
+const LEAVE_TIMEOUT_MS = 1000;
+const RETRY_MS = 100;
 
 /** Works out the offsets of groups without members, with `--execute` commits them, and prints or exports them. */
 export async function resetOffsets(command: GroupCommand, specs: OptionSpecs): Promise<void> {
@@ -67,8 +67,8 @@ async function stateToReset(
   first: string | undefined,
 ): Promise<string> {
   let state = first;
-  for (let waitedMs = 0; !isInactive(state) && waitedMs < LEAVING_MS; waitedMs += ASK_AGAIN_MS) {
-    await pause(command.timers, ASK_AGAIN_MS);
+  for (let waitedMs = 0; !isInactive(state) && waitedMs < LEAVE_TIMEOUT_MS; waitedMs += RETRY_MS) {
+    await pause(command.timers, RETRY_MS);
     state = (await inRuntime(describedGroups(command, [groupId]))).get(groupId)?.state;
   }
   return state ?? 'Unknown';

@@ -77,19 +77,19 @@ export async function verifyReplicas(
   );
   const reportIntervalMs = options.number('report-interval-ms') ?? 0;
   const fetchers = fetchersFor(cluster, topics, options);
-  const tell = (text: string) => print(`${logTime(new Date(clock.nowMs()))}: ${text}`);
-  tell('verification process is started');
+  const report = (text: string) => print(`${logTime(new Date(clock.nowMs()))}: ${text}`);
+  report('verification process is started');
   for (let reportedMs = clock.nowMs(); ; ) {
-    const answers = fetchers.map(async (fetcher) => {
+    const responses = fetchers.map(async (fetcher) => {
       return [fetcher.brokerId, await fetcher.fetch(comparison, signal)] as const;
     });
-    for (const { text, isFinal } of comparison.compare(new Map(await Promise.all(answers)))) {
-      tell(text);
+    for (const { text, isFinal } of comparison.compare(new Map(await Promise.all(responses)))) {
+      report(text);
       if (isFinal) throw new ToolExit(1);
     }
     if (clock.nowMs() - reportedMs <= reportIntervalMs) continue;
     const { maxLag, partition, offset } = comparison.lag;
-    tell(
+    report(
       `max lag is ${maxLag} for partition ${partition} at offset ${offset} among ${comparison.size} partitions`,
     );
     reportedMs = clock.nowMs();

@@ -44,8 +44,8 @@ export async function firstCall<T>(name: string, call: () => PromiseLike<T>): Pr
   try {
     return await call();
   } catch (error) {
-    const isUnheard = isKafkaError(error, 'UNREACHABLE') || isKafkaError(error, 'TIMED_OUT');
-    if (!isUnheard && !(error instanceof OtherProtocolError)) throw error;
+    const isUnreachable = isKafkaError(error, 'UNREACHABLE') || isKafkaError(error, 'TIMED_OUT');
+    if (!isUnreachable && !(error instanceof OtherProtocolError)) throw error;
     const message = `Timed out waiting for a node assignment. Call: ${name}`;
     throw new JavaError('org.apache.kafka.common.errors.TimeoutException', message);
   }

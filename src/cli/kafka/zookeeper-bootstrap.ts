@@ -1,6 +1,6 @@
 import { addressOf } from '../../base/address.ts';
 import { BrokerRegistry } from '../../clients/kafka/zookeeper-based/broker-registry.ts';
-import { openClassicSession } from '../../clients/kafka/zookeeper-based/classic-session.ts';
+import { openZooKeeperSession } from '../../clients/kafka/zookeeper-based/zookeeper-session.ts';
 import type { Env } from '../../env/env.ts';
 import { CliError } from '../common/failure.ts';
 import { securityOfTool } from '../common/zookeeper-access.ts';
@@ -11,7 +11,7 @@ export async function bootstrapFromZooKeeper(
   zookeeperConnect: string,
   tlsFile?: string,
 ): Promise<string> {
-  const client = await openClassicSession(
+  const client = await openZooKeeperSession(
     env,
     {
       zookeeperConnect,

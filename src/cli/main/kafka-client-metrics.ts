@@ -1,6 +1,6 @@
-import { sayWhyNot } from '../argparse/unsupported-tool.ts';
+import { reportUnsupportedTool } from '../argparse/unsupported-tool.ts';
 
-sayWhyNot(
+reportUnsupportedTool(
   'kafka-client-metrics',
   'it sets up the metrics that clients push (KIP-714), which brokers with ZooKeeper do not take',
 );

@@ -1,3 +1,3 @@
-import { sayWhyNot } from '../argparse/unsupported-tool.ts';
+import { reportUnsupportedTool } from '../argparse/unsupported-tool.ts';
 
-sayWhyNot('kafka-jmx', 'it reads the MBeans of a Java process, and this is none');
+reportUnsupportedTool('kafka-jmx', 'it reads the MBeans of a Java process, and this is none');

@@ -1,6 +1,6 @@
-import { sayWhyNot } from '../argparse/unsupported-tool.ts';
+import { reportUnsupportedTool } from '../argparse/unsupported-tool.ts';
 
-sayWhyNot(
+reportUnsupportedTool(
   'kafka-metadata-shell',
   'it reads the metadata log of KRaft, and the metadata of this cluster is in ZooKeeper. Use zookeeper-shell',
 );

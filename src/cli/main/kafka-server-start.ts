@@ -14,7 +14,7 @@ import { javaProperties } from '../common/java-flags.ts';
 import { KAFKA_VERSION } from '../common/kafka-version.ts';
 import { collectOverride } from '../common/overrides.ts';
 import { startDaemon } from '../process/daemon.ts';
-import { reportStandstills } from '../process/pause-monitor.ts';
+import { startPauseMonitor } from '../process/pause-monitor.ts';
 
 const usage = 'USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*';
 
@@ -77,7 +77,7 @@ await runCommand(async () => {
     () => broker.close(),
     (error) => env.log.error('the broker could not be closed cleanly', { error }),
   );
-  reportStandstills(env);
+  startPauseMonitor(env);
   console.log(`Kafka      ${broker.bootstrapServers}`);
   if (broker.metricsUrl !== undefined) console.log(`Metrics    ${broker.metricsUrl}`);
   console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);

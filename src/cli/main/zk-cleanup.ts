@@ -13,7 +13,7 @@ const USAGE = [
   '\tsnapDir -- path to the snapshot directory',
   '\tcount -- the number of old snaps/logs you want to keep, value should be greater than or equal to 3',
 ].join('\n');
-const LEAST_COUNT = 3;
+const MIN_COUNT = 3;
 
 function refuse(text: string): never {
   throw new CliError(text === '' ? USAGE : `${text}\n${USAGE}`);
@@ -41,7 +41,7 @@ await runCommand(async () => {
   if (given.length < 3 || given.length > 4 || given.at(-2) !== '-n') refuse('');
   const count = parseJavaInt(given.at(-1));
   if (count === undefined) refuse(`'${given.at(-1)}' can not be parsed to integer.`);
-  if (count < LEAST_COUNT) refuse('count should be greater than or equal to 3');
+  if (count < MIN_COUNT) refuse('count should be greater than or equal to 3');
   const directories = given.slice(0, -2);
   for (const directory of directories) {
     if (env.disk.stat(join(directory, 'version-2'))?.kind !== 'directory') {

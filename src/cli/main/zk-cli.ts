@@ -7,7 +7,7 @@ import { decodedInteger } from '../../zookeeper/server/config/config-values.ts';
 import { CliError, runCommand } from '../common/failure.ts';
 import type { Script } from '../common/java-flags.ts';
 import { readEnvironment } from '../common/shell-files.ts';
-import { tellingUnreachable } from '../common/unreachable.ts';
+import { reportingUnreachable } from '../common/unreachable.ts';
 import { zooKeeperProperties } from '../common/zookeeper-access.ts';
 import { unreachableText } from '../doctor/addresses.ts';
 import { Shell } from '../zk-shell/shell.ts';
@@ -138,7 +138,11 @@ await runCommand(async () => {
   const invocation = parse(process.argv.slice(2));
   const nodeEnv = createNodeEnv({ logLevel: 'error' });
   // A command fails with the first attempt, and its error names neither address nor cause.
-  const env = tellingUnreachable(nodeEnv, (address, error) => output.err(unreachableText(address, error)), 1);
+  const env = reportingUnreachable(
+    nodeEnv,
+    (address, error) => output.err(unreachableText(address, error)),
+    1,
+  );
   const properties = propertiesOf(env, invocation);
   const maxFrameBytes = maxFrameBytesOf(properties);
   const security = await loadZooKeeperSecurity(env, properties);

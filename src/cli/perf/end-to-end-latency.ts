@@ -98,14 +98,14 @@ async function roundTrips(
     await producer.send({ topic, value: message });
     const records = await consumer.poll({ timeoutMs: POLL_TIMEOUT_MS });
     const elapsedMs = env.clock.monotonicMs() - beginMs;
-    checkAnswer(message, records);
+    checkReceived(message, records);
     if (index % 1000 === 0) console.log(`${index}\t${javaDoubleText(elapsedMs)}`);
     latencies.push(elapsedMs);
   }
   return latencies;
 }
 
-function checkAnswer(message: Buffer, records: readonly { readonly value: Buffer | null }[]): void {
+function checkReceived(message: Buffer, records: readonly { readonly value: Buffer | null }[]): void {
   const failure = (text: string) => new JavaError('java.lang.RuntimeException', text);
   const [first] = records;
   if (first === undefined) {

@@ -1,7 +1,7 @@
 import type { Env } from '../../env/env.ts';
 
 /** Shorter pauses are saved up. */
-const LEAST_PAUSE_MS = 2;
+const MIN_PAUSE_MS = 2;
 
 /** Holds a loop back to about so many things a second (`ThroughputThrottler`); a negative target does not. */
 export class ThroughputThrottler {
@@ -26,7 +26,7 @@ export class ThroughputThrottler {
   async throttle(signal: AbortSignal): Promise<void> {
     if (this.target > 0) this.deficitMs += 1000 / this.target;
     const pauseMs = this.target === 0 ? 2 ** 31 - 1 : this.deficitMs;
-    if (pauseMs < LEAST_PAUSE_MS) return;
+    if (pauseMs < MIN_PAUSE_MS) return;
     const startedMs = this.env.clock.monotonicMs();
     await new Promise<void>((resolve) => {
       const end = () => {

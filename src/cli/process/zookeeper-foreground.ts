@@ -3,7 +3,7 @@ import { nodeProcessFacts } from '../../env/node/node-process-facts.ts';
 import { announceReady, closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
 import { ZooKeeperConfigError } from '../../zookeeper/server/config/config.ts';
 import type { ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
-import { reportStandstills } from './pause-monitor.ts';
+import { startPauseMonitor } from './pause-monitor.ts';
 
 /** As Apache's: an invalid invocation, a data directory that cannot be used, a port of elections that is taken. */
 export const ZOOKEEPER_EXIT_CODES = { ZooKeeperConfigError: 2, PersistenceError: 3, ElectionPortError: 14 };
@@ -29,7 +29,7 @@ export async function serveZooKeeper(
     env.log.error('the server has failed and ends', { error });
     process.exit(1);
   });
-  reportStandstills(env);
+  startPauseMonitor(env);
   console.log(`ZooKeeper  ${server.address}`);
   console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);
   announceReady();

@@ -18,7 +18,7 @@ import { textOfFile } from '../../storage/text-file.ts';
 import { javaProperties } from '../common/java-flags.ts';
 import { logLine } from '../common/log-line.ts';
 import { JavaError } from '../java/java-error.ts';
-import { tellTrouble } from './network-warnings.ts';
+import { connectionErrorLogger } from './network-warnings.ts';
 
 const CLIENT_UTILS = 'org.apache.kafka.clients.ClientUtils';
 const ADMIN_CONFIG = 'org.apache.kafka.clients.admin.AdminClientConfig';
@@ -74,7 +74,7 @@ async function secured<Options extends ClusterOptions>(
       throw failedCreating(what, error.message);
     }
   }
-  return { ...options, onConnectionTrouble: tellTrouble(client) };
+  return { ...options, onConnectionTrouble: connectionErrorLogger(client) };
 }
 
 function failedCreating(what: string, reason: string): JavaError {
@@ -83,7 +83,7 @@ function failedCreating(what: string, reason: string): JavaError {
 }
 
 /** Tells on standard error what a configuration gives rise to, as the tools' log4j.properties let it through. */
-function tellNotes(notes: readonly ConfigNote[], logger: string): void {
+function logConfigNotes(notes: readonly ConfigNote[], logger: string): void {
   for (const { level, text } of notes) if (level === 'warn') logLine('WARN', text, logger);
 }
 
@@ -106,7 +106,7 @@ export async function adminOptionsFor(
   const { options, notes, given } = creating('Failed to create new KafkaAdminClient', () =>
     parseAdminConfig(properties, kafkaOpts()),
   );
-  tellNotes(notes, ADMIN_CONFIG);
+  logConfigNotes(notes, ADMIN_CONFIG);
   await checkHostNames(given.get('bootstrap.servers') ?? '', 'Failed to create new KafkaAdminClient');
   return secured(
     options,
@@ -153,7 +153,7 @@ export async function producerOptionsFor(
 ): Promise<ProducerConfig['options']> {
   const what = 'Failed to construct kafka producer';
   const { options, notes, given } = creating(what, () => parseProducerConfig(properties, kafkaOpts()));
-  tellNotes(notes, 'org.apache.kafka.clients.producer.ProducerConfig');
+  logConfigNotes(notes, 'org.apache.kafka.clients.producer.ProducerConfig');
   await checkHostNames(given.get('bootstrap.servers') ?? '', what);
   return secured(options, what, `Producer clientId=${options.clientId ?? 'producer-1'}`);
 }
@@ -164,7 +164,7 @@ export async function consumerOptionsFor(
 ): Promise<ConsumerConfig['options']> {
   const what = 'Failed to construct kafka consumer';
   const { options, notes, given } = creating(what, () => parseConsumerConfig(properties, kafkaOpts()));
-  tellNotes(notes, 'org.apache.kafka.clients.consumer.ConsumerConfig');
+  logConfigNotes(notes, 'org.apache.kafka.clients.consumer.ConsumerConfig');
   await checkHostNames(given.get('bootstrap.servers') ?? '', what);
   return secured(options, what, `Consumer clientId=${options.clientId ?? 'consumer-1'}`);
 }

@@ -2,7 +2,7 @@ import { AuthenticationError } from '../../clients/kafka/network/authentication-
 import type { NetworkError } from '../../clients/kafka/network/network-error.ts';
 import type { Env } from '../../env/env.ts';
 import { logLine } from '../common/log-line.ts';
-import { tellingUnreachable } from '../common/unreachable.ts';
+import { reportingUnreachable } from '../common/unreachable.ts';
 
 const NETWORK_CLIENT = 'org.apache.kafka.clients.NetworkClient';
 
@@ -11,7 +11,7 @@ const NETWORK_CLIENT = 'org.apache.kafka.clients.NetworkClient';
  * without that, a wrong address would only be waited for. `client` is such as `Consumer clientId=console-consumer`.
  */
 export function withNetworkWarnings(env: Env, client: string): Env {
-  return tellingUnreachable(env, ({ host, port }) => {
+  return reportingUnreachable(env, ({ host, port }) => {
     logLine(
       'WARN',
       `[${client}] Connection to node (${host}:${port}) could not be established. Node may not be available.`,
@@ -21,7 +21,7 @@ export function withNetworkWarnings(env: Env, client: string): Env {
 }
 
 /** Tells of a broker that refuses the client of a tool, or seems to speak another security protocol. */
-export function tellTrouble(client: string): (error: NetworkError) => void {
+export function connectionErrorLogger(client: string): (error: NetworkError) => void {
   return (error) => {
     if (error instanceof AuthenticationError) {
       const remedy = error.remedy === undefined ? '' : `; ${error.remedy}`;

@@ -12,7 +12,7 @@ const EACH_PATH = /[^,\s](?:[^,]*[^,\s])?(?=\s*(?:,|$))/g;
 const REPLICAS = 3;
 
 /** What several brokers on one machine want otherwise than a single one. */
-export function settingsForSeveral(brokers: number): Record<string, string> {
+export function multiBrokerSettings(brokers: number): Record<string, string> {
   if (brokers === 1) return {};
   const replicas = Math.min(brokers, REPLICAS);
   return {
@@ -25,7 +25,7 @@ export function settingsForSeveral(brokers: number): Record<string, string> {
 }
 
 /** The settings of a further broker: what has to differ between brokers counts on from what the first one is given. */
-export function settingsOfFurther(
+export function additionalBrokerSettings(
   index: number,
   first: Readonly<Record<string, string>>,
 ): Record<string, string> {
@@ -38,7 +38,7 @@ export function settingsOfFurther(
     Object.entries({ ...first, ...Object.fromEntries(resolved) }).map(([key, value]) => {
       if (key === 'broker.id' && /^\d+$/.test(value)) return [key, String(Number(value) + index)];
       if (PORTS.has(key))
-        return [key, value.replace(EACH_PORT, (port) => String(portOfFurther(index, Number(port))))];
+        return [key, value.replace(EACH_PORT, (port) => String(additionalBrokerPort(index, Number(port))))];
       if (DIRECTORIES.has(key)) return [key, value.replace(EACH_PATH, (path) => `${path}-${index}`)];
       return [key, value];
     }),
@@ -46,6 +46,6 @@ export function settingsOfFurther(
 }
 
 /** 0 takes a free one. */
-export function portOfFurther(index: number, first: number): number {
+export function additionalBrokerPort(index: number, first: number): number {
   return first === 0 ? 0 : first + index;
 }

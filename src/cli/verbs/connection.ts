@@ -6,7 +6,7 @@ import { parseAdminConfig } from '../../clients/kafka/node-config.ts';
 import type { Env } from '../../env/env.ts';
 import { isSecretKey } from '../../security/secret-settings.ts';
 import { CliError } from '../common/failure.ts';
-import { tellingUnreachable } from '../common/unreachable.ts';
+import { reportingUnreachable } from '../common/unreachable.ts';
 import { unreachableText } from '../doctor/addresses.ts';
 import { kafkaOpts, loadProperties } from '../tool/client-settings.ts';
 import type { Output } from './output.ts';
@@ -57,19 +57,19 @@ function refuseShownSecrets(properties: ReadonlyMap<string, string>, shown: read
 }
 
 /** Tells of settings that are not used, or not as they stand. */
-export function tellNotes(output: Output, notes: readonly ConfigNote[]): void {
+export function printConfigNotes(output: Output, notes: readonly ConfigNote[]): void {
   for (const { text } of notes) output.warn(text);
 }
 
 /** The environment of a client that tells at once of servers that do not connect. */
 export function clientEnv({ env, output }: Pick<VerbContext<unknown>, 'env' | 'output'>): Env {
-  return tellingUnreachable(env, (address, error) => {
+  return reportingUnreachable(env, (address, error) => {
     output.warn(`${unreachableText(address, error)}. Trying on`);
   });
 }
 
 /** Options of a client that tells of ports that seem to speak another security protocol. A refusal ends the verb. */
-export function tellingTrouble(
+export function connectionWarnings(
   output: Pick<Output, 'warn'>,
   { commandConfig }: Pick<ConnectionFlags, 'commandConfig'>,
 ): Pick<ClusterOptions, 'onConnectionTrouble'> {
@@ -87,10 +87,10 @@ export function connectAdmin<Flags extends ConnectionFlags>(
 ): Admin {
   const { env, flags, output } = context;
   const { options, notes } = parseAdminConfig(clientProperties(env, flags), kafkaOpts());
-  if (!isSecond) tellNotes(output, notes);
+  if (!isSecond) printConfigNotes(output, notes);
   return new Admin(clientEnv(context), {
     ...options,
-    ...tellingTrouble(output, flags),
+    ...connectionWarnings(output, flags),
     ...(flags.timeout === undefined ? {} : { apiTimeoutMs: flags.timeout }),
   });
 }

@@ -14,22 +14,22 @@ export function givenToken({ disk }: Env, file: string | undefined): string | un
   return disk.readFile(file).toString().trim();
 }
 
-export interface ToldConsole {
+export interface ConsoleAnnouncement {
   /** Where a token lies that was made at random. */
   readonly tokenFile: string | undefined;
   readonly lines: readonly string[];
 }
 
 /** Writes a token that was `made` into `directory`, or into one that goes with the process. */
-export function tellConsole(
+export function announceConsole(
   env: Env,
   url: string,
-  made: string | undefined,
+  generated: string | undefined,
   directory?: string,
-): ToldConsole {
-  if (made === undefined) return { tokenFile: undefined, lines: [`Console    ${url}`] };
+): ConsoleAnnouncement {
+  if (generated === undefined) return { tokenFile: undefined, lines: [`Console    ${url}`] };
   const tokenFile = join(directory ?? makeScratchDirectory('streamkeeper-'), 'console.token');
-  replaceFile(env.disk, tokenFile, Buffer.from(`${made}\n`), 0o600);
-  const address = process.stdout.isTTY ? `${url}#token=${made}` : url;
+  replaceFile(env.disk, tokenFile, Buffer.from(`${generated}\n`), 0o600);
+  const address = process.stdout.isTTY ? `${url}#token=${generated}` : url;
   return { tokenFile, lines: [`Console    ${address}`, `Token      in ${tokenFile}`] };
 }

@@ -1,16 +1,16 @@
 import { isLoopback } from '../../base/loopback.ts';
 import { parseAdminConfig } from '../../clients/kafka/node-config.ts';
+import { generateToken } from '../../console/server/access-control.ts';
 import type { ClusterAddresses } from '../../console/server/common/clusters.ts';
 import { startConsole } from '../../console/server/console-server.ts';
-import { makeToken } from '../../console/server/guard.ts';
 import { closeOnSignal } from '../../env/node/processes.ts';
 import { CliError } from '../common/failure.ts';
 import { providedSettings } from '../common/provided-settings.ts';
-import { securityOfVerb } from '../common/zookeeper-access.ts';
+import { securityOfSubcommand } from '../common/zookeeper-access.ts';
 import { kafkaOpts } from '../tool/client-settings.ts';
-import { type ConnectionFlags, clientProperties, tellNotes } from './connection.ts';
+import { type ConnectionFlags, clientProperties, printConfigNotes } from './connection.ts';
 import { takeRegistry, withRegistryTrustStore } from './console-registry.ts';
-import { givenToken, tellConsole } from './console-token.ts';
+import { announceConsole, givenToken } from './console-token.ts';
 import { registeredBrokers } from './registered-brokers.ts';
 import { EXIT, type VerbContext } from './verb.ts';
 
@@ -31,8 +31,8 @@ export async function serveConsole(context: VerbContext<ConsoleFlags>): Promise<
   const given = givenToken(env, flags.tokenFile);
   const { isSecured, ...clusters } = await clustersOf(context);
   // The other users of this machine must not get by the console what they have no credentials for.
-  const made = given === undefined && (isSecured || !isLoopback(host)) ? makeToken(env) : undefined;
-  const token = given ?? made;
+  const generated = given === undefined && (isSecured || !isLoopback(host)) ? generateToken(env) : undefined;
+  const token = given ?? generated;
   const { url, close } = await startConsole(env, { host, port, token, isReadOnly, ...clusters }).catch(
     (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE') throw new CliError(error.message);
@@ -42,7 +42,7 @@ export async function serveConsole(context: VerbContext<ConsoleFlags>): Promise<
     },
   );
   closeOnSignal(close, (error) => output.error('FATAL', String(error)));
-  const { tokenFile, lines } = tellConsole(env, url, made);
+  const { tokenFile, lines } = announceConsole(env, url, generated);
   output.result({ url, tokenFile }, () => output.line(lines.join('\n')));
   return EXIT.ok;
 }
@@ -56,7 +56,7 @@ async function clustersOf({
   const zookeeper =
     connectString === undefined
       ? undefined
-      : { connectString, security: await securityOfVerb(env, flags.zookeeperConfig) };
+      : { connectString, security: await securityOfSubcommand(env, flags.zookeeperConfig) };
   const properties = clientProperties(env, flags, zookeeper && '');
   const schemaRegistry = await withRegistryTrustStore(env, takeRegistry(flags.schemaRegistry, properties));
   const protocol =
@@ -77,7 +77,7 @@ async function clustersOf({
     properties.set('bootstrap.servers', brokers.join(','));
   }
   const { options, notes } = parseAdminConfig(properties, kafkaOpts());
-  tellNotes(output, notes);
+  printConfigNotes(output, notes);
   // The minute of Apache's admin client is too long for a page: unless somebody has chosen a time, the console's own holds.
   const { apiTimeoutMs: ofFile, ...others } = options;
   const apiTimeoutMs = flags.timeout ?? (properties.has('default.api.timeout.ms') ? ofFile : undefined);

@@ -12,8 +12,8 @@ import {
   clientEnv,
   clientProperties,
   connectAdmin,
-  tellingTrouble,
-  tellNotes,
+  connectionWarnings,
+  printConfigNotes,
 } from './connection.ts';
 import { jsonText } from './output.ts';
 import { recordFormat } from './record-format.ts';
@@ -51,7 +51,7 @@ export async function consume(given: Context): Promise<number> {
   const print = printer(context);
   const consumer = new Consumer(clientEnv(context), {
     ...consumerOptions(context, begin),
-    ...tellingTrouble(context.output, flags),
+    ...connectionWarnings(context.output, flags),
   });
   try {
     const ends = flags.group === undefined ? await assign(context, consumer, begin) : undefined;
@@ -86,7 +86,7 @@ function consumerOptions({ env, flags, output }: Context, begin: Begin) {
   if (flags.isolation !== undefined) properties.set('isolation.level', flags.isolation);
   if (begin === 'beginning') properties.set('auto.offset.reset', 'earliest');
   const { options, notes } = parseConsumerConfig(properties, kafkaOpts());
-  tellNotes(output, notes);
+  printConfigNotes(output, notes);
   return options;
 }
 
@@ -153,7 +153,7 @@ async function readAll(
       print(record, buffer);
       if (--left > 0) continue;
       // What was fetched and not printed is not to be committed.
-      giveBack(consumer, records.slice(index + 1));
+      rewind(consumer, records.slice(index + 1));
       break;
     }
     output.raw(buffer.take());
@@ -183,7 +183,7 @@ function isBeyond({ topic, partition, offset }: ConsumerRecord, ends: Ends | und
   return false;
 }
 
-function giveBack(consumer: Consumer, records: readonly ConsumerRecord[]): void {
+function rewind(consumer: Consumer, records: readonly ConsumerRecord[]): void {
   const seen = new Set<string>();
   for (const { topic, partition, offset } of records) {
     if (!seen.has(`${topic}-${partition}`)) consumer.seek({ topic, partition }, offset);

@@ -8,7 +8,7 @@ import { parseConnectString } from '../../clients/zookeeper/core/connect-string.
 import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import { ZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
-import { securityOfVerb } from '../common/zookeeper-access.ts';
+import { securityOfSubcommand } from '../common/zookeeper-access.ts';
 import { checkAddresses } from '../doctor/addresses.ts';
 import { checkBrokers, checkController, checkVersions } from '../doctor/brokers.ts';
 import { type Finding, VERDICTS, type Verdict } from '../doctor/finding.ts';
@@ -16,11 +16,11 @@ import { checkGroups } from '../doctor/groups.ts';
 import { checkInternalTopics } from '../doctor/internal-topics.ts';
 import { checkLogDirectories } from '../doctor/log-directories.ts';
 import { checkPartitions } from '../doctor/partitions.ts';
-import { askServers, judgeQuorum } from '../doctor/quorum.ts';
+import { checkQuorum, queryServers } from '../doctor/quorum.ts';
 import { checkSecurity } from '../doctor/security.ts';
 import { compareBrokerClocks, compareOwnClock, compareWithZooKeeper } from '../doctor/zookeeper-view.ts';
 import { kafkaOpts } from '../tool/client-settings.ts';
-import { type ConnectionFlags, clientProperties, tellNotes } from './connection.ts';
+import { type ConnectionFlags, clientProperties, printConfigNotes } from './connection.ts';
 import { EXIT, type VerbContext } from './verb.ts';
 
 interface DoctorFlags extends ConnectionFlags {
@@ -39,7 +39,7 @@ const SESSION_MS = 10_000;
 export async function examine(context: Context): Promise<number> {
   const { env, flags, output } = context;
   const { options, notes } = parseAdminConfig(clientProperties(env, flags), kafkaOpts());
-  tellNotes(output, notes);
+  printConfigNotes(output, notes);
   const settings = { ...options, apiTimeoutMs: flags.timeout ?? CALL_LIMIT_MS };
   const findings = await checkAddresses(env, clusterSettings(settings).bootstrap);
   const security = await checkSecurity(env, settings);
@@ -48,13 +48,13 @@ export async function examine(context: Context): Promise<number> {
   const isShutOut = security.some(({ verdict }) => verdict === 'problem');
   const metadata = isShutOut ? undefined : await metadataOf(context, settings);
   const known = metadata instanceof KafkaError ? undefined : metadata;
-  if (metadata instanceof KafkaError) findings.push(silence(metadata));
+  if (metadata instanceof KafkaError) findings.push(noResponseFinding(metadata));
   if (known !== undefined) findings.push(...(await examineKafka(context, settings, known)));
   findings.push(...(await examineZooKeeper(context, known)));
   return report(context, findings);
 }
 
-function silence(error: KafkaError): Finding {
+function noResponseFinding(error: KafkaError): Finding {
   return {
     check: 'brokers',
     verdict: 'problem',
@@ -116,10 +116,10 @@ async function examineZooKeeper(context: Context, metadata: ClusterMetadata | un
     return [{ check: 'quorum', verdict: 'unknown', message, remedy: 'give --zookeeper host:port,...' }];
   }
   const { servers } = parseConnectString(connectString);
-  const security = await securityOfVerb(env, flags.zookeeperConfig);
-  const answers = await askServers(env, servers, security);
-  const findings = judgeQuorum(answers);
-  if (answers.every(({ facts, trouble }) => facts === undefined && trouble?.verdict === 'problem'))
+  const security = await securityOfSubcommand(env, flags.zookeeperConfig);
+  const statuses = await queryServers(env, servers, security);
+  const findings = checkQuorum(statuses);
+  if (statuses.every(({ facts, trouble }) => facts === undefined && trouble?.verdict === 'problem'))
     return findings;
   const connectedAtMs = env.clock.nowMs();
   let client: ZooKeeperClient | undefined;

@@ -9,8 +9,8 @@ import {
   type ConnectionFlags,
   clientEnv,
   clientProperties,
-  tellingTrouble,
-  tellNotes,
+  connectionWarnings,
+  printConfigNotes,
 } from './connection.ts';
 import { jsonText } from './output.ts';
 import { Progress } from './progress.ts';
@@ -37,11 +37,11 @@ export async function produce(context: Context): Promise<number> {
   const recordOf = recordMaker(topic, flags);
   const producer = new Producer<Sendable, Sendable>(clientEnv(context), {
     ...producerOptions(context),
-    ...tellingTrouble(context.output, flags),
+    ...connectionWarnings(context.output, flags),
   });
   const progress = new Progress(output, env.clock, 'records');
   const counts = { sent: 0, failed: 0 };
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const send = async (record: Line): Promise<void> => {
     producer.send(record).then(
       (metadata) => {
@@ -53,8 +53,8 @@ export async function produce(context: Context): Promise<number> {
         counts.failed++;
         const text = failureText(error);
         // For people one word on each reason is enough, however many records it met.
-        if (output.json || !told.has(text)) output.error(failureCode(error), text);
-        told.add(text);
+        if (output.json || !reported.has(text)) output.error(failureCode(error), text);
+        reported.add(text);
       },
     );
     if (!producer.hasRoom) await orAborted(producer.room(), signal);
@@ -78,7 +78,7 @@ function producerOptions({ env, output, flags }: Context) {
   if (flags.compression !== undefined) properties.set('compression.type', flags.compression);
   if (flags.acks !== undefined) properties.set('acks', flags.acks);
   const { options, notes } = parseProducerConfig(properties, kafkaOpts());
-  tellNotes(output, notes);
+  printConfigNotes(output, notes);
   return options;
 }
 

@@ -5,7 +5,7 @@ import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.t
 import type { Env } from '../../env/env.ts';
 import { brokerIdPath, brokerIdsPath, decodeBrokerId } from '../../kafka/zk/znodes/broker-id.ts';
 
-const PATIENCE_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 
 /** `host:port` of each broker in ZooKeeper that has a listener of `protocol`. */
 export async function registeredBrokers(
@@ -14,7 +14,7 @@ export async function registeredBrokers(
   protocol: string,
 ): Promise<string[]> {
   await using client = await ZooKeeperClient.connect(env, {
-    connectTimeoutMs: PATIENCE_MS,
+    connectTimeoutMs: CONNECT_TIMEOUT_MS,
     readOnly: true,
     ...options,
   });

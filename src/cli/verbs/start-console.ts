@@ -2,7 +2,7 @@
 import type { ConsoleStartOptions, Servers } from '../../embedded/index.ts';
 import type { Env } from '../../env/env.ts';
 import { takeRegistry, withRegistryTrustStore } from './console-registry.ts';
-import { givenToken, tellConsole } from './console-token.ts';
+import { announceConsole, givenToken } from './console-token.ts';
 
 export interface StartConsoleFlags {
   readonly console: boolean;
@@ -28,7 +28,7 @@ export async function consoleOfFlags(
 export function consoleReport(env: Env, servers: Servers, asked: ConsoleStartOptions | false) {
   const { consoleUrl, directory } = servers;
   if (asked === false || consoleUrl === undefined) return { facts: {}, lines: [] };
-  const made = asked.token === undefined ? servers.consoleToken?.() : undefined;
-  const { tokenFile, lines } = tellConsole(env, consoleUrl, made, directory);
+  const generated = asked.token === undefined ? servers.consoleToken?.() : undefined;
+  const { tokenFile, lines } = announceConsole(env, consoleUrl, generated, directory);
   return { facts: { consoleUrl, consoleTokenFile: tokenFile }, lines };
 }

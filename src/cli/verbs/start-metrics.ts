@@ -1,5 +1,5 @@
 import type { StartOptions } from '../../embedded/index.ts';
-import { portOfFurther } from './broker-settings.ts';
+import { additionalBrokerPort } from './broker-settings.ts';
 
 export interface MetricsFlags {
   readonly metrics: boolean;
@@ -19,7 +19,9 @@ export function metricsArguments(
 ): string[] {
   if (!metrics) return ['--no-metrics'];
   return [
-    ...(metricsPort === undefined ? [] : ['--metrics-port', String(portOfFurther(index, metricsPort))]),
+    ...(metricsPort === undefined
+      ? []
+      : ['--metrics-port', String(additionalBrokerPort(index, metricsPort))]),
     ...(metricsHost === undefined ? [] : ['--metrics-host', metricsHost]),
   ];
 }

@@ -3,9 +3,9 @@ import { closeAsCompanion } from '../../env/node/companions.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
 import { reportSlowWait } from '../../env/slow-wait.ts';
-import { reportStandstills } from '../process/pause-monitor.ts';
-import { settingsForSeveral } from './broker-settings.ts';
-import { FurtherBrokers } from './further-brokers.ts';
+import { startPauseMonitor } from '../process/pause-monitor.ts';
+import { AdditionalBrokers } from './additional-brokers.ts';
+import { multiBrokerSettings } from './broker-settings.ts';
 import type { Output } from './output.ts';
 import { consoleOfFlags, consoleReport, type StartConsoleFlags } from './start-console.ts';
 import { type MetricsFlags, metricsOfFlags } from './start-metrics.ts';
@@ -27,7 +27,7 @@ interface StartFlags extends CommonFlags, SecureFlags, MetricsFlags, StartConsol
 /** `start`: ZooKeeper and a broker in this process, until it is told to end; further brokers in processes of their own. */
 export async function startServers({ env, output, flags }: VerbContext<StartFlags>): Promise<number> {
   tuneEngineForServer();
-  const config = { ...settingsForSeveral(flags.brokers), ...flags.override };
+  const config = { ...multiBrokerSettings(flags.brokers), ...flags.override };
   const ofConsole = await consoleOfFlags(env, flags);
   const servers: Servers = await start({
     zookeeper:
@@ -46,14 +46,14 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
       process.exit(EXIT.failed);
     },
   });
-  const further = await startFurther(servers, config, { output, flags });
+  const additional = await startAdditionalBrokers(servers, config, { output, flags });
   const serverEnv = createNodeEnv({ logLevel: flags.logLevel });
   const close = async (): Promise<void> => {
     const progress = reportSlowWait(serverEnv.timers, () =>
       serverEnv.log.warn('waiting for the servers to move leaders, flush their logs and stop'),
     );
     try {
-      await further?.close();
+      await additional?.close();
       await servers.close();
     } finally {
       progress.cancel();
@@ -61,12 +61,12 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
   };
   closeOnSignal(close, (error) => output.error('FATAL', String(error)));
   closeAsCompanion(close);
-  reportStandstills(serverEnv);
+  startPauseMonitor(serverEnv);
   const { zookeeperConnect, directory, security } = servers;
-  const bootstrapServers = [servers.bootstrapServers, ...(further?.bootstrapServers ?? [])].join(',');
-  const told = consoleReport(env, servers, ofConsole);
+  const bootstrapServers = [servers.bootstrapServers, ...(additional?.bootstrapServers ?? [])].join(',');
+  const consoleInfo = consoleReport(env, servers, ofConsole);
   const readyAfterMs = Math.round(env.clock.monotonicMs());
-  const metricsUrls = [servers.metricsUrl ?? [], further?.metricsUrls ?? []].flat();
+  const metricsUrls = [servers.metricsUrl ?? [], additional?.metricsUrls ?? []].flat();
   const metrics = flags.metrics ? { metricsUrl: servers.metricsUrl, metricsUrls } : {};
   const facts = {
     zookeeperConnect,
@@ -75,24 +75,27 @@ export async function startServers({ env, output, flags }: VerbContext<StartFlag
     directory: directory ?? null,
     readyAfterMs,
   };
-  output.result({ ...facts, ...told.facts, ...(security && { security: securityFacts(security) }) }, () => {
-    output.line(`ZooKeeper  ${zookeeperConnect}`);
-    output.line(`Kafka      ${bootstrapServers}`);
-    output.line(`Data       ${directory ?? 'in memory'}`);
-    if (flags.metrics) output.line(`Metrics    ${metricsUrls.join(' ')}`);
-    const addresses = { kafka: servers.bootstrapServers, zookeeper: zookeeperConnect };
-    for (const line of security ? securityLines(security, addresses) : []) output.line(line);
-    for (const line of told.lines) output.line(line);
-    output.line(`Ready in ${(readyAfterMs / 1000).toFixed(2)} s`);
-  });
+  output.result(
+    { ...facts, ...consoleInfo.facts, ...(security && { security: securityFacts(security) }) },
+    () => {
+      output.line(`ZooKeeper  ${zookeeperConnect}`);
+      output.line(`Kafka      ${bootstrapServers}`);
+      output.line(`Data       ${directory ?? 'in memory'}`);
+      if (flags.metrics) output.line(`Metrics    ${metricsUrls.join(' ')}`);
+      const addresses = { kafka: servers.bootstrapServers, zookeeper: zookeeperConnect };
+      for (const line of security ? securityLines(security, addresses) : []) output.line(line);
+      for (const line of consoleInfo.lines) output.line(line);
+      output.line(`Ready in ${(readyAfterMs / 1000).toFixed(2)} s`);
+    },
+  );
   return EXIT.ok;
 }
 
-async function startFurther(
+async function startAdditionalBrokers(
   servers: Servers,
   config: Readonly<Record<string, string>>,
   { output, flags }: { readonly output: Output; readonly flags: StartFlags },
-): Promise<FurtherBrokers | undefined> {
+): Promise<AdditionalBrokers | undefined> {
   const { brokers, host, kafkaPort: port, logLevel } = flags;
   if (brokers === 1) return undefined;
   const { zookeeperConnect, directory } = servers;
@@ -101,7 +104,7 @@ async function startFurther(
   const files = servers.security?.directory;
   const secured = files === undefined ? undefined : { directory: files, hosts: flags.certificateHost ?? [] };
   try {
-    return await FurtherBrokers.start({
+    return await AdditionalBrokers.start({
       ...{ brokers, zookeeperConnect, host, directory, logLevel, port, settings, secured },
       metrics: flags,
       onEnd: (broker, how, again) =>

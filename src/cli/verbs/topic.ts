@@ -59,7 +59,7 @@ export async function createTopics(context: Context): Promise<number> {
   return reportItems(
     output,
     'topics',
-    forgiving(outcomes, flags.ifNotExists === true ? 'TOPIC_ALREADY_EXISTS' : undefined),
+    ignoringError(outcomes, flags.ifNotExists === true ? 'TOPIC_ALREADY_EXISTS' : undefined),
     (name, created) => {
       if (created === undefined) return `topic ${name} is there already`;
       return validateOnly ? `topic ${name} could be created` : `created topic ${name}`;
@@ -71,15 +71,15 @@ export async function deleteTopics(context: Context): Promise<number> {
   const { output, flags, args, signal } = context;
   await using admin = connectAdmin(context);
   const outcomes = await admin.deleteTopics(args, { signal }).settled();
-  const forgiven = flags.ifExists === true ? 'UNKNOWN_TOPIC_OR_PARTITION' : undefined;
+  const ignored = flags.ifExists === true ? 'UNKNOWN_TOPIC_OR_PARTITION' : undefined;
   const deleted = new Map([...outcomes].map(([name, outcome]) => [name, outcome ?? true]));
-  return reportItems(output, 'topics', forgiving(deleted, forgiven), (name, isDeleted) =>
+  return reportItems(output, 'topics', ignoringError(deleted, ignored), (name, isDeleted) =>
     isDeleted === undefined ? `there is no topic ${name}` : `deleted topic ${name}`,
   );
 }
 
 /** Outcomes with one error made into `undefined`. */
-function forgiving<V>(
+function ignoringError<V>(
   outcomes: ReadonlyMap<string, V | KafkaError>,
   code: 'TOPIC_ALREADY_EXISTS' | 'UNKNOWN_TOPIC_OR_PARTITION' | undefined,
 ): Map<string, V | KafkaError | undefined> {

@@ -142,11 +142,11 @@ function lackingProtocols(error: unknown): string | undefined {
 }
 
 /** An option's parser for whole numbers from `least` on. */
-export function wholeNumber(least: number): (text: string) => number {
+export function wholeNumber(min: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
-    if (/^[+-]?\d+$/.test(text) && Number.isSafeInteger(value) && value >= least) return value;
-    throw new InvalidArgumentError(`Give a whole number from ${least} on.`);
+    if (/^[+-]?\d+$/.test(text) && Number.isSafeInteger(value) && value >= min) return value;
+    throw new InvalidArgumentError(`Give a whole number from ${min} on.`);
   };
 }
 

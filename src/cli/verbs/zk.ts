@@ -1,10 +1,10 @@
 import { parseConnectString } from '../../clients/zookeeper/core/connect-string.ts';
 import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
-import { parseMonitor, parseServer } from '../../clients/zookeeper/four-letter-answers.ts';
+import { parseMonitor, parseServer } from '../../clients/zookeeper/four-letter-responses.ts';
 import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import { deleteSubtree, visitSubtree } from '../../clients/zookeeper/subtree.ts';
-import { securityOfVerb } from '../common/zookeeper-access.ts';
+import { securityOfSubcommand } from '../common/zookeeper-access.ts';
 import { clientEnv } from './connection.ts';
 import { type CommonFlags, EXIT, UsageError, type VerbContext } from './verb.ts';
 
@@ -40,7 +40,7 @@ async function inSession(
     sessionTimeoutMs,
     connectTimeoutMs: sessionTimeoutMs,
     readOnly: true,
-    security: await securityOfVerb(context.env, flags.zookeeperConfig),
+    security: await securityOfSubcommand(context.env, flags.zookeeperConfig),
   });
   try {
     return await work(client);
@@ -202,15 +202,15 @@ export function remove(context: Context): Promise<number> {
 export async function status(context: Context): Promise<number> {
   const { env, output } = context;
   const { servers } = parseConnectString(connectStringOf(context));
-  const security = await securityOfVerb(env, context.flags.zookeeperConfig);
+  const security = await securityOfSubcommand(env, context.flags.zookeeperConfig);
   const shown = await Promise.all(
     servers.map(async ({ host, port }) => {
       let silence = 'no answer';
-      const answer = await fourLetterWord(env, host, port, 'srvr', security, ({ message }) => {
+      const response = await fourLetterWord(env, host, port, 'srvr', security, ({ message }) => {
         silence = `no TLS: ${message}`;
       });
       const monitor = parseMonitor(await fourLetterWord(env, host, port, 'mntr', security));
-      const server = answer === undefined ? undefined : parseServer(answer);
+      const server = response === undefined ? undefined : parseServer(response);
       return {
         address: `${host}:${port}`,
         mode: server?.mode ?? null,
@@ -219,7 +219,7 @@ export async function status(context: Context): Promise<number> {
         nodes: server?.nodes ?? null,
         connections: server?.connections ?? null,
         syncedFollowers: numberOf(monitor.get('zk_synced_followers')),
-        error: answer === undefined ? silence : server === undefined ? answer.trim() : null,
+        error: response === undefined ? silence : server === undefined ? response.trim() : null,
       };
     }),
   );

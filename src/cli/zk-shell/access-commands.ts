@@ -143,7 +143,7 @@ const setquota: Command = {
   },
 };
 
-function limitsOf(line: CommandLine, tell: (problem: string) => void): QuotaLimits | undefined {
+function limitsOf(line: CommandLine, report: (problem: string) => void): QuotaLimits | undefined {
   const limits: QuotaLimits = {};
   for (const [option, limit] of Object.entries(LIMITS)) {
     if (!line.has(option)) continue;
@@ -155,11 +155,11 @@ function limitsOf(line: CommandLine, tell: (problem: string) => void): QuotaLimi
         ? Number(text)
         : undefined;
     if (value === undefined) {
-      tell('NumberFormatException happens when parsing the option value');
+      report('NumberFormatException happens when parsing the option value');
       return undefined;
     }
     if (value < (isCount ? 1 : 0)) {
-      tell(
+      report(
         isCount
           ? 'the num quota must be greater than zero'
           : 'the bytes quota must be greater than or equal to zero',
@@ -173,15 +173,15 @@ function limitsOf(line: CommandLine, tell: (problem: string) => void): QuotaLimi
 
 function warnIfExceeded(
   quota: { limits: StatsTrack; usage: StatsTrack },
-  tell: (text: string) => void,
+  report: (text: string) => void,
 ): void {
   const { limits, usage } = quota;
   const exceeds = (limit: number, used: number) => limit > -1 && limit < used;
   if (exceeds(limits.count, usage.count) || exceeds(limits.countHardLimit, usage.count)) {
-    tell(`[Warning]: the count quota you create is less than the existing count:${usage.count}`);
+    report(`[Warning]: the count quota you create is less than the existing count:${usage.count}`);
   }
   if (exceeds(limits.bytes, usage.bytes) || exceeds(limits.byteHardLimit, usage.bytes)) {
-    tell(`[Warning]: the bytes quota you create is less than the existing bytes:${usage.bytes}`);
+    report(`[Warning]: the bytes quota you create is less than the existing bytes:${usage.bytes}`);
   }
 }
 

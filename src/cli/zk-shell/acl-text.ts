@@ -20,19 +20,19 @@ export function permissionText(perms: number): string {
  * Reads `scheme:id:perms,...` (AclParser). As in Apache, an entry of another form is told and left out, and so is
  * a letter that means nothing. Throws ShellError when nothing is left.
  */
-export function parseAcl(text: string, tell: (problem: string) => void): NodeAcl[] {
+export function parseAcl(text: string, report: (problem: string) => void): NodeAcl[] {
   const acl: NodeAcl[] = [];
   for (const entry of text.replace(/,+$/, '').split(',')) {
     const first = entry.indexOf(':');
     const last = entry.lastIndexOf(':');
     if (first === last) {
-      tell(`${entry} does not have the form scheme:id:perm`);
+      report(`${entry} does not have the form scheme:id:perm`);
       continue;
     }
     let perms = 0;
     for (const char of entry.slice(last + 1)) {
       const bit = LETTERS.find(([letter]) => letter === char)?.[1];
-      if (bit === undefined) tell(`Unknown perm type: ${char}`);
+      if (bit === undefined) report(`Unknown perm type: ${char}`);
       else perms |= bit;
     }
     acl.push({ perms, id: { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) } });

@@ -15,7 +15,7 @@ export class ShellError extends Error {
 }
 
 /** How CliWrapperException says the usual errors. */
-const TOLD: Readonly<Record<string, (path: string) => string>> = {
+const MESSAGES: Readonly<Record<string, (path: string) => string>> = {
   NONODE: (path) => `Node does not exist: ${path}`,
   NOCHILDRENFOREPHEMERALS: (path) => `Ephemerals cannot have children: ${path}`,
   NODEEXISTS: (path) => `Node already exists: ${path}`,
@@ -77,5 +77,5 @@ export function keeperMessage(code: string, path: string): string {
 export function toShellError(error: unknown): unknown {
   if (!(error instanceof ZooKeeperError)) return error;
   const { code, path } = error;
-  return new ShellError(TOLD[code]?.(path) ?? keeperMessage(code, path), { code });
+  return new ShellError(MESSAGES[code]?.(path) ?? keeperMessage(code, path), { code });
 }

@@ -73,7 +73,7 @@ export class Shell {
   private server: string;
   private zk: ZooKeeperClient | undefined;
   private printsWatches = true;
-  private toldTrouble: string | undefined;
+  private reportedProblem: string | undefined;
   private readonly watch = (event: WatchEvent): void => this.watchFired(event);
 
   constructor(options: ShellOptions) {
@@ -123,16 +123,18 @@ export class Shell {
       // Whoever leaves takes along what the last command came to.
       if (!this.hasQuit) this.exitCode = 0;
     } catch (error) {
-      const told = toShellError(error);
-      if (!(told instanceof Error)) throw error;
+      const shellError = toShellError(error);
+      if (!(shellError instanceof Error)) throw error;
       const isExpected =
-        told instanceof ShellError || told instanceof CommandLineError || told.name === 'ConnectStringError';
+        shellError instanceof ShellError ||
+        shellError instanceof CommandLineError ||
+        shellError.name === 'ConnectStringError';
       if (!isExpected) throw error;
-      this.exitCode = told instanceof ShellError ? told.exitCode : 1;
-      this.tellTrouble();
-      this.options.output.err(told.message);
-      const code = told instanceof ShellError ? told.code : undefined;
-      this.options.output.result({ error: { code: code ?? 'COMMAND', message: told.message } });
+      this.exitCode = shellError instanceof ShellError ? shellError.exitCode : 1;
+      this.reportProblem();
+      this.options.output.err(shellError.message);
+      const code = shellError instanceof ShellError ? shellError.code : undefined;
+      this.options.output.result({ error: { code: code ?? 'COMMAND', message: shellError.message } });
     }
   }
 
@@ -280,14 +282,14 @@ export class Shell {
     const hasLoggedIn = event.startsWith('connected') && this.options.security?.logIn !== undefined;
     for (const state of [SESSION_STATES[event], ...(hasLoggedIn ? ['SaslAuthenticated'] : [])])
       this.printEvent(`WatchedEvent state:${state} type:None path:null zxid: -1`);
-    this.tellTrouble();
+    this.reportProblem();
   }
 
   /** Apache's errors name no reason: that stands in its log. */
-  private tellTrouble(): void {
+  private reportProblem(): void {
     const trouble = this.zk?.trouble;
-    if (trouble !== undefined && trouble !== this.toldTrouble) this.options.output.err(trouble);
-    this.toldTrouble = trouble;
+    if (trouble !== undefined && trouble !== this.reportedProblem) this.options.output.err(trouble);
+    this.reportedProblem = trouble;
   }
 
   private watchFired({ type, path, zxid }: WatchEvent): void {

@@ -5,7 +5,7 @@ import type { DeadLetters } from './handlers/handler-types.ts';
 import { Producer } from './producer/producer.ts';
 
 /** Whatever could be read is to be written: the topic has the last word on sizes. */
-const MOST_BYTES = 100 * 1024 * 1024;
+const MAX_BYTES = 100 * 1024 * 1024;
 
 /**
  * For the option `then`: records that have failed for good are written to another topic of the same cluster, as they
@@ -24,8 +24,8 @@ export function deadLetters(
       return new Producer(env, {
         ...Object.fromEntries(common),
         bootstrapServers: options.bootstrapServers,
-        maxRequestBytes: MOST_BYTES,
-        bufferBytes: MOST_BYTES,
+        maxRequestBytes: MAX_BYTES,
+        bufferBytes: MAX_BYTES,
       });
     },
   };

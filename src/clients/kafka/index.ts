@@ -269,7 +269,6 @@ export type { AcknowledgementResult, ShareConsumerOptions } from './share/share-
 export type { AcknowledgeTrace, AcquireTrace, ShareTraceAttributes } from './share/share-traces.ts';
 export { type Tracing, traceWithOpenTelemetry } from './tracing/open-telemetry.ts';
 export type { OpenTelemetryApi } from './tracing/open-telemetry-api.ts';
-export type { ClassicSessionOptions } from './zookeeper-based/classic-session.ts';
 export type { ClassicMessage, MessageStream } from './zookeeper-based/message-stream.ts';
 export type { ZooKeeperConsumerOptions } from './zookeeper-based/zookeeper-consumer.ts';
 export { ZooKeeperConsumer } from './zookeeper-based/zookeeper-consumer.ts';
@@ -279,6 +278,7 @@ export type {
   ZooKeeperProducerOptions,
 } from './zookeeper-based/zookeeper-producer.ts';
 export { ZooKeeperProducer } from './zookeeper-based/zookeeper-producer.ts';
+export type { ClassicSessionOptions } from './zookeeper-based/zookeeper-session.ts';
 
 /** An admin client of this process. It connects with its first call. */
 export function createAdmin(options: AdminOptions): Admin {

@@ -60,15 +60,16 @@ function loginOf(env: Env, sasl: GivenSasl, rootLogger: Logger): LeadingLogin {
   return {
     mechanism,
     async lead(exchange, { host, port }) {
-      const told: SaslExchange = (bytes) =>
+      const exchangeWithKafkaJSErrors: SaslExchange = (bytes) =>
         exchange(bytes).catch((error: unknown) => Promise.reject(toKafkaJSError(error)));
       if (sasl.authenticationProvider !== undefined) {
-        const saslAuthenticate = <T>(args: SaslAuthenticateArgs<T>) => exchangeFramed(told, args);
+        const saslAuthenticate = <T>(args: SaslAuthenticateArgs<T>) =>
+          exchangeFramed(exchangeWithKafkaJSErrors, args);
         return sasl.authenticationProvider({ host, port, logger, saslAuthenticate }).authenticate();
       }
       const { name, run } = await prepare();
       try {
-        await run(told);
+        await run(exchangeWithKafkaJSErrors);
       } catch (cause) {
         const error = refused(`SASL ${name} authentication failed: ${toKafkaJSError(cause).message}`);
         logger.error(error.message, { broker: `${host}:${port}` });

@@ -44,7 +44,7 @@ const DEFAULTS = {
   maxValues: 1_000_000,
 };
 const MAY_BE_ZERO = ['retries', 'retryBackoffMs', 'latestTtlMs', 'failureTtlMs'];
-const MOST = 2 ** 31 - 1;
+const MAX_VALUE = 2 ** 31 - 1;
 
 const NAMES: OptionNames<SchemaRegistryOptions> = {
   url: true,
@@ -98,9 +98,9 @@ export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
   const numbers = { ...DEFAULTS };
   for (const name of Object.keys(DEFAULTS) as (keyof typeof DEFAULTS)[]) {
     const value = options[name] ?? DEFAULTS[name];
-    const least = MAY_BE_ZERO.includes(name) ? 0 : 1;
-    if (!Number.isInteger(value) || value < least || value > MOST)
-      throw invalid(`${name} is a whole number from ${least} to ${MOST}`);
+    const min = MAY_BE_ZERO.includes(name) ? 0 : 1;
+    if (!Number.isInteger(value) || value < min || value > MAX_VALUE)
+      throw invalid(`${name} is a whole number from ${min} to ${MAX_VALUE}`);
     numbers[name] = value;
   }
   return { url: url.origin + url.pathname.replace(/\/+$/, ''), auth, headers, ssl, ...numbers };

@@ -5,17 +5,17 @@ import { pause } from '../../base/pause.ts';
 import { unlessAborted } from '../../base/unless-aborted.ts';
 import type { Env } from '../../env/env.ts';
 import { TlsError, tlsContext } from '../../env/tls.ts';
-import type { HttpAnswer } from '../../http/http-answer.ts';
 import { exchange, type Route } from '../../http/http-client.ts';
+import type { IncomingResponse } from '../../http/http-response-reader.ts';
 import { isObject } from './common/definitions.ts';
 import { reasonOf, SchemaRegistryError, type SchemaRegistryErrorCode } from './common/registry-error.ts';
 import { fitsHeader, invalid, type Settings } from './options.ts';
 
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
 /** Records that name a thousand ids must not open a thousand connections. */
-const MOST_AT_ONCE = 8;
-const MOST_REDIRECTS = 5;
-const MOST_BACKOFF_MS = 20_000;
+const MAX_CONCURRENT_REQUESTS = 8;
+const MAX_REDIRECTS = 5;
+const MAX_BACKOFF_MS = 20_000;
 
 function codeOf(status: number): SchemaRegistryErrorCode {
   if (status === 401 || status === 403) return 'UNAUTHORIZED';
@@ -24,7 +24,7 @@ function codeOf(status: number): SchemaRegistryErrorCode {
   return status === 408 || status === 429 || status >= 500 ? 'UNAVAILABLE' : 'REFUSED';
 }
 
-function jsonIn({ body }: HttpAnswer): unknown {
+function jsonIn({ body }: IncomingResponse): unknown {
   try {
     return parseJson(body.toString());
   } catch {
@@ -40,7 +40,7 @@ export class Rest {
   readonly #route: Route;
   private readonly closing = new AbortController();
   private readonly waiting: (() => void)[] = [];
-  private underWay = 0;
+  private inFlight = 0;
 
   constructor(env: Env, settings: Settings) {
     const { url, ssl, timeoutMs, maxAnswerBytes } = settings;
@@ -52,13 +52,13 @@ export class Rest {
       readTimeoutMs: timeoutMs,
       mostAnswerBytes: maxAnswerBytes,
     };
-    setMaxListeners(2 * MOST_AT_ONCE, this.closing.signal);
+    setMaxListeners(2 * MAX_CONCURRENT_REQUESTS, this.closing.signal);
   }
 
   /** GET, or POST where there is a body. `read` gives undefined for an answer of another shape. */
-  async ask<T>(path: string, read: (answer: unknown) => T | undefined, body?: object): Promise<T> {
+  async request<T>(path: string, read: (response: unknown) => T | undefined, body?: object): Promise<T> {
     const text = body && JSON.stringify(body);
-    if (this.underWay < MOST_AT_ONCE) this.underWay++;
+    if (this.inFlight < MAX_CONCURRENT_REQUESTS) this.inFlight++;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));
     try {
       const value = read(await this.withRetries(path, text));
@@ -70,7 +70,7 @@ export class Rest {
       );
     } finally {
       const next = this.waiting.shift();
-      if (next === undefined) this.underWay--;
+      if (next === undefined) this.inFlight--;
       else next();
     }
   }
@@ -87,10 +87,10 @@ export class Rest {
         return await this.once(path, body);
       } catch (error) {
         signal.throwIfAborted();
-        const mayPass = error instanceof SchemaRegistryError && error.code === 'UNAVAILABLE';
-        if (!mayPass || tries === retries) throw error;
+        const isTransient = error instanceof SchemaRegistryError && error.code === 'UNAVAILABLE';
+        if (!isTransient || tries === retries) throw error;
       }
-      const waitMs = Math.min(retryBackoffMs * 2 ** Math.min(tries, 20), MOST_BACKOFF_MS);
+      const waitMs = Math.min(retryBackoffMs * 2 ** Math.min(tries, 20), MAX_BACKOFF_MS);
       await pause(this.env.timers, waitMs, signal);
     }
   }
@@ -103,18 +103,18 @@ export class Rest {
       ...(authorization === undefined ? {} : { Authorization: authorization }),
       ...this.#settings.headers,
     };
-    const answer = await this.follow(path, headers, body);
-    const { status } = answer;
-    const said = jsonIn(answer);
-    if (status < 300) return said;
-    const { message, error_code: number } = isObject(said) ? said : {};
+    const response = await this.follow(path, headers, body);
+    const { status } = response;
+    const json = jsonIn(response);
+    if (status < 300) return json;
+    const { message, error_code: number } = isObject(json) ? json : {};
     // Gateways repeat what they were sent.
-    const told = [...secrets, ...Object.values(this.#settings.headers)]
+    const redacted = [...secrets, ...Object.values(this.#settings.headers)]
       .filter((secret) => secret !== '')
       .reduce((text, secret) => text.replaceAll(secret, '***'), typeof message === 'string' ? message : '');
     const code = codeOf(status);
     const remedy = code === 'UNAUTHORIZED' ? ': check the credentials' : '';
-    const text = `status ${status}${told === '' ? '' : ` (${reasonOf(told)})`}${remedy}`;
+    const text = `status ${status}${redacted === '' ? '' : ` (${reasonOf(redacted)})`}${remedy}`;
     throw this.error(code, path, text, status, typeof number === 'number' ? number : undefined);
   }
 
@@ -122,11 +122,11 @@ export class Rest {
     path: string,
     headers: Record<string, string>,
     body: string | undefined,
-  ): Promise<HttpAnswer> {
+  ): Promise<IncomingResponse> {
     const method = body === undefined ? 'GET' : 'POST';
     let url = new URL(this.#settings.url + path);
     for (let redirects = 0; ; redirects++) {
-      const answer = await exchange(
+      const response = await exchange(
         this.env,
         { method, url, headers, body },
         this.#route,
@@ -140,14 +140,14 @@ export class Rest {
           reasonOf(error),
         );
       });
-      const { status } = answer;
-      const location = status >= 300 && status < 400 ? answer.headers.get('location') : undefined;
-      if (location === undefined) return answer;
+      const { status } = response;
+      const location = status >= 300 && status < 400 ? response.headers.get('location') : undefined;
+      if (location === undefined) return response;
       const next = URL.canParse(location, url.href) ? new URL(location, url) : undefined;
       // Credentials, headers and the client's certificate are for the server that was named, and for no other.
       if (next?.origin !== url.origin)
         throw this.error('REFUSED', path, "it redirects to another server: give that one's URL", status);
-      if (redirects === MOST_REDIRECTS) throw this.error('REFUSED', path, 'it redirects without end', status);
+      if (redirects === MAX_REDIRECTS) throw this.error('REFUSED', path, 'it redirects without end', status);
       url = next;
     }
   }

@@ -1,6 +1,5 @@
 import { lazyImport } from '../../base/lazy-import.ts';
 import type { Env } from '../../env/env.ts';
-import { AnswerCache } from './answer-cache.ts';
 import {
   isId,
   isObject,
@@ -16,6 +15,7 @@ import {
 import type { Compile, Format, Source } from './common/format.ts';
 import { failure } from './common/registry-error.ts';
 import { invalid, type SchemaRegistryOptions, settingsOf } from './options.ts';
+import { ResponseCache } from './response-cache.ts';
 import { Rest } from './rest.ts';
 import { type Decoded, type DecodedJson, type DecodeOptions, type EncodeOptions, Schema } from './schema.ts';
 import { idNamedBy } from './wire-format.ts';
@@ -25,7 +25,7 @@ export type SchemaChoice =
   | { readonly id: number }
   | { readonly subject: string; readonly version?: number | 'latest' | undefined };
 
-const MOST_REFERENCES = 500;
+const MAX_REFERENCES = 500;
 
 /** Each with its library, when the first schema of its kind comes. */
 const COMPILERS: Readonly<Record<SchemaType, () => Promise<Compile>>> = {
@@ -65,9 +65,9 @@ export class SchemaRegistry {
   readonly url: string;
   private readonly limits: { latestTtlMs: number; maxAnswerBytes: number; maxValues: number };
   private readonly rest: Rest;
-  private readonly schemas: AnswerCache<{ schema: Schema; characters: number }>;
-  private readonly subjectVersions: AnswerCache<SubjectVersion>;
-  private readonly registered: AnswerCache<number>;
+  private readonly schemas: ResponseCache<{ schema: Schema; characters: number }>;
+  private readonly subjectVersions: ResponseCache<SubjectVersion>;
+  private readonly registered: ResponseCache<number>;
 
   constructor(env: Env, options: SchemaRegistryOptions) {
     const settings = settingsOf(options, env.log);
@@ -75,9 +75,9 @@ export class SchemaRegistry {
     this.url = settings.url;
     this.limits = { latestTtlMs, maxAnswerBytes, maxValues };
     this.rest = new Rest(env, settings);
-    this.schemas = new AnswerCache(env.clock, settings, ({ characters }) => characters);
-    this.subjectVersions = new AnswerCache(env.clock, settings, ({ schema }) => schema.length);
-    this.registered = new AnswerCache(env.clock, { cacheSize, failureTtlMs: 0 }, () => 0);
+    this.schemas = new ResponseCache(env.clock, settings, ({ characters }) => characters);
+    this.subjectVersions = new ResponseCache(env.clock, settings, ({ schema }) => schema.length);
+    this.registered = new ResponseCache(env.clock, { cacheSize, failureTtlMs: 0 }, () => 0);
   }
 
   /** A key or value in Confluent's wire format, by the schema that it names. */
@@ -106,7 +106,7 @@ export class SchemaRegistry {
     const id = 'id' in choice ? choice.id : found?.id;
     if (!isId(id)) throw invalid('the id of a schema is a whole number from 0 to 2147483647');
     const load = async () => {
-      const stored = found ?? (await this.rest.ask(`/schemas/ids/${id}`, schemaIn));
+      const stored = found ?? (await this.rest.request(`/schemas/ids/${id}`, schemaIn));
       const { format, characters } = await this.compile(stored, `schema ${id} cannot be used`);
       return { schema: new Schema(id, stored, format), characters };
     };
@@ -114,14 +114,14 @@ export class SchemaRegistry {
   }
 
   subjects(): Promise<string[]> {
-    return this.rest.ask('/subjects', (answer) =>
-      listIn(answer, (one) => (typeof one === 'string' ? one : undefined)),
+    return this.rest.request('/subjects', (response) =>
+      listIn(response, (one) => (typeof one === 'string' ? one : undefined)),
     );
   }
 
   async versions(subject: string): Promise<number[]> {
-    return this.rest.ask(`${subjectPath(subject)}/versions`, (answer) =>
-      listIn(answer, (one) => (isId(one) ? one : undefined)),
+    return this.rest.request(`${subjectPath(subject)}/versions`, (response) =>
+      listIn(response, (one) => (isId(one) ? one : undefined)),
     );
   }
 
@@ -134,7 +134,7 @@ export class SchemaRegistry {
   async register(subject: string, definition: SchemaDefinition): Promise<number> {
     const [path, body] = [`${subjectPath(subject)}/versions`, bodyOf(definition)];
     return this.registered.get(`${path} ${JSON.stringify(body)}`, async () => {
-      const id = await this.rest.ask(
+      const id = await this.rest.request(
         path,
         (said) => (isObject(said) && isId(said.id) ? said.id : undefined),
         body,
@@ -148,7 +148,7 @@ export class SchemaRegistry {
   async lookUp(subject: string, definition: SchemaDefinition): Promise<SubjectVersion> {
     const [path, body] = [subjectPath(subject), bodyOf(definition)];
     return this.subjectVersions.get(`${path} ${JSON.stringify(body)}`, () =>
-      this.rest.ask(path, versionIn, body),
+      this.rest.request(path, versionIn, body),
     );
   }
 
@@ -156,7 +156,7 @@ export class SchemaRegistry {
   async isCompatible(subject: string, definition: SchemaDefinition): Promise<boolean> {
     const read = (said: unknown) =>
       isObject(said) && typeof said.is_compatible === 'boolean' ? said.is_compatible : undefined;
-    return this.rest.ask(`/compatibility${versionPath(subject, 'latest')}`, read, bodyOf(definition));
+    return this.rest.request(`/compatibility${versionPath(subject, 'latest')}`, read, bodyOf(definition));
   }
 
   /** @internal As `names` of a {@link Schema}, for one that need not be registered. */
@@ -171,7 +171,7 @@ export class SchemaRegistry {
   }
 
   private versionAt(path: string, ttlMs: number): Promise<SubjectVersion> {
-    return this.subjectVersions.get(path, () => this.rest.ask(path, versionIn), ttlMs);
+    return this.subjectVersions.get(path, () => this.rest.request(path, versionIn), ttlMs);
   }
 
   private schemaOf(bytes: Uint8Array): Promise<Schema> {
@@ -186,8 +186,8 @@ export class SchemaRegistry {
     const gather = async ({ references }: StoredSchema): Promise<void> => {
       for (const { name, subject, version } of references) {
         if (seen.has(name)) continue;
-        if (seen.add(name).size > MOST_REFERENCES)
-          throw failure('INVALID_SCHEMA', what, `it refers to more than ${MOST_REFERENCES} others`);
+        if (seen.add(name).size > MAX_REFERENCES)
+          throw failure('INVALID_SCHEMA', what, `it refers to more than ${MAX_REFERENCES} others`);
         // Records outlive the versions that their schemas refer to.
         const next = await (version === -1
           ? this.version(subject)

@@ -45,7 +45,7 @@ const OPTIONS: OptionNames<RegistrySerdeOptions<unknown>> = {
 };
 const STRATEGIES: readonly unknown[] = ['topic', 'record', 'topicRecord'];
 /** Schemas that a serde has at hand, for each direction; the client keeps more. */
-const MOST_AT_HAND = 100;
+const MAX_CACHED_SCHEMAS = 100;
 
 /** Keys or values in Avro, in Confluent's wire format. Throws a {@link SchemaRegistryError} of code INVALID_ARGUMENT. */
 export function avroSerde<T = unknown>(
@@ -169,9 +169,9 @@ class RegistrySerde<T> implements AsyncSerde<T> {
   }
 }
 
-function keep<K>(atHand: Map<K, Schema>, key: K, schema: Schema): Schema {
-  if (atHand.size >= MOST_AT_HAND) atHand.clear();
-  atHand.set(key, schema);
+function keep<K>(cache: Map<K, Schema>, key: K, schema: Schema): Schema {
+  if (cache.size >= MAX_CACHED_SCHEMAS) cache.clear();
+  cache.set(key, schema);
   return schema;
 }
 

@@ -1,6 +1,6 @@
+import { checkedSignal } from '../../base/checked-signal.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { pause } from '../../base/pause.ts';
-import { watchfulSignal } from '../../base/watchful-signal.ts';
 import type { Env } from '../../env/env.ts';
 import type { ZooKeeperClientOptions } from './core/client-options.ts';
 import { isRetriable, withQuorum } from './core/retry.ts';
@@ -22,8 +22,8 @@ export interface SessionsOptions
 /** What is to be done in each session. `signal` is aborted when the session may be lost, and at the end. */
 export type SessionWork = (client: ZooKeeperClient, signal: AbortSignal) => unknown;
 
-const COMPLAIN_EVERY_MS = 30_000;
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const WARN_INTERVAL_MS = 30_000;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
  * Keeps a session, and runs `work` in each new one, never twice at a time:
@@ -37,8 +37,8 @@ const LONGEST_TIMER_MS = 0x7fff_ffff;
 export async function keepSessions(env: Env, options: SessionsOptions, work: SessionWork): Promise<void> {
   const { signal, retryBackoffMs = 100, retryBackoffMaxMs = 10_000, ...ofClient } = options;
   for (const [name, value] of Object.entries({ retryBackoffMs, retryBackoffMaxMs })) {
-    if (!(value >= 1 && value <= LONGEST_TIMER_MS))
-      throw new ConfigError(`${name} is ${value}: give milliseconds from 1 to ${LONGEST_TIMER_MS}`, name);
+    if (!(value >= 1 && value <= MAX_TIMER_MS))
+      throw new ConfigError(`${name} is ${value}: give milliseconds from 1 to ${MAX_TIMER_MS}`, name);
   }
   const isOver = (): boolean => signal?.aborted === true;
   try {
@@ -50,7 +50,7 @@ export async function keepSessions(env: Env, options: SessionsOptions, work: Ses
       if (isOver()) return;
       env.log.warn('the ZooKeeper session is given up, and another is begun', { why });
       if (env.clock.monotonicMs() - startMs > retryBackoffMaxMs) backoffMs = retryBackoffMs;
-      if (client.state !== 'expired') await endForSure(env, { ...ofClient, session }, signal);
+      if (client.state !== 'expired') await ensureSessionClosed(env, { ...ofClient, session }, signal);
       // Clients that have lost their sessions together do not come back together.
       const waitMs = Math.min(backoffMs, retryBackoffMaxMs) * (0.8 + 0.2 * env.random.float());
       await pause(env.timers, Math.ceil(waitMs), signal);
@@ -67,7 +67,7 @@ async function connected(
   signal: AbortSignal | undefined,
 ): Promise<ZooKeeperClient> {
   const client = ZooKeeperClient.open(env, options);
-  const complaints = env.timers.every(COMPLAIN_EVERY_MS, () => {
+  const warnings = env.timers.every(WARN_INTERVAL_MS, () => {
     env.log.warn(`no server of ${options.connectString} has accepted a session yet`, {
       trouble: client.trouble,
     });
@@ -79,7 +79,7 @@ async function connected(
     await client.close();
     throw error;
   } finally {
-    complaints.cancel();
+    warnings.cancel();
   }
 }
 
@@ -96,7 +96,7 @@ async function workIn(
     // What waits for an answer or a connection fails now, whether or not it looks at the signal.
     void client.close();
   });
-  const signal = watchfulSignal(abort, () => trust.askClock());
+  const signal = checkedSignal(abort, () => trust.checkClock());
   const end = (): void => abort.abort(outer?.reason);
   outer?.addEventListener('abort', end);
   try {
@@ -104,7 +104,7 @@ async function workIn(
     await work(client, signal);
     await aborted;
   } catch (error) {
-    if (!comesOfLoss(error, signal)) throw error;
+    if (!isCausedBySessionLoss(error, signal)) throw error;
     abort.abort(error);
   } finally {
     trust.stop();
@@ -115,7 +115,7 @@ async function workIn(
   return signal.reason instanceof Error ? signal.reason.message : String(signal.reason);
 }
 
-function comesOfLoss(error: unknown, signal: AbortSignal): boolean {
+function isCausedBySessionLoss(error: unknown, signal: AbortSignal): boolean {
   if (isRetriable(error) || endsSession(error)) return true;
   if (error instanceof RecipeError && error.code === 'LOST') return true;
   // Node's own functions wrap the reason.
@@ -125,7 +125,7 @@ function comesOfLoss(error: unknown, signal: AbortSignal): boolean {
 }
 
 /** A session that was given up may live on, and its ephemeral nodes would be in the way of the next one's. */
-async function endForSure(
+async function ensureSessionClosed(
   env: Env,
   options: ZooKeeperClientOptions,
   signal: AbortSignal | undefined,

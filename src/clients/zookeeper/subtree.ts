@@ -62,7 +62,7 @@ export async function deleteSubtree(
     for (const each of leavesFirst) await client.delete(each);
     return true;
   }
-  const underWay: Promise<boolean>[] = [];
+  const inFlight: Promise<boolean>[] = [];
   let succeeded = true;
   for (let at = 0; at < leavesFirst.length && succeeded; at += batchSize) {
     const operations = leavesFirst
@@ -72,8 +72,8 @@ export async function deleteSubtree(
       () => true,
       () => false,
     );
-    underWay.push(outcome);
-    if (underWay.length >= PIPELINE) succeeded = (await underWay.shift()) ?? true;
+    inFlight.push(outcome);
+    if (inFlight.length >= PIPELINE) succeeded = (await inFlight.shift()) ?? true;
   }
-  return (await Promise.all(underWay)).every((each) => each) && succeeded;
+  return (await Promise.all(inFlight)).every((each) => each) && succeeded;
 }

@@ -56,7 +56,7 @@ export interface ResetRow {
   readonly lagAfter: number;
 }
 
-export const MOST_RESET_PARTITIONS = 20_000;
+export const MAX_RESET_PARTITIONS = 20_000;
 
 /** Old consumers commit under the empty one. */
 const id = wireText;
@@ -74,7 +74,7 @@ export const groupCalls = {
       id,
       /** Without one, all partitions of the group. */
       topic: v.optional(topicName),
-      partitions: v.optional(v.pipe(v.array(partition), v.nonEmpty(), v.maxLength(MOST_RESET_PARTITIONS))),
+      partitions: v.optional(v.pipe(v.array(partition), v.nonEmpty(), v.maxLength(MAX_RESET_PARTITIONS))),
       target: v.variant('to', [
         v.strictObject({ to: v.picklist(['earliest', 'latest']) }),
         v.strictObject({ to: v.picklist(['time', 'offset']), value: offset }),
@@ -89,7 +89,7 @@ export const groupCalls = {
       rows: v.pipe(
         v.array(v.object({ topic: wireName, partition, before: v.nullable(offset), after: offset })),
         v.nonEmpty(),
-        v.maxLength(MOST_RESET_PARTITIONS),
+        v.maxLength(MAX_RESET_PARTITIONS),
       ),
     }),
   ).gives(),

@@ -2,8 +2,8 @@ import * as v from 'valibot';
 
 export const PAGE_ROWS = 50;
 
-export function whole(least: number, most: number) {
-  return v.pipe(v.number(), v.integer(), v.minValue(least), v.maxValue(most));
+export function whole(min: number, max: number) {
+  return v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
 }
 
 /** What the protocol's strings hold. */

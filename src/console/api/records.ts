@@ -2,8 +2,8 @@ import * as v from 'valibot';
 import { change, download, read, stream } from './call.ts';
 import { whole } from './lists.ts';
 
-const MOST_PARTITIONS = 200_000;
-const MOST_HEADERS = 1000;
+const MAX_PARTITIONS = 200_000;
+const MAX_HEADERS = 1000;
 
 const upTo = (chars: number) => v.pipe(v.string(), v.maxLength(chars));
 const topic = v.pipe(upTo(249), v.nonEmpty());
@@ -11,7 +11,7 @@ const partition = whole(0, 2 ** 31 - 1);
 const offset = whole(0, Number.MAX_SAFE_INTEGER);
 
 /** A line across a topic: partitions, each with the offset of the first record behind the line. */
-const cursor = v.pipe(v.array(v.strictTuple([partition, offset])), v.maxLength(MOST_PARTITIONS));
+const cursor = v.pipe(v.array(v.strictTuple([partition, offset])), v.maxLength(MAX_PARTITIONS));
 export type Cursor = v.InferOutput<typeof cursor>;
 
 /** From `newest` and `before` it goes to older records, from the others to newer ones. */
@@ -158,7 +158,7 @@ export const recordsCalls = {
       key: content,
       value: content,
       headers: v.optional(
-        v.pipe(v.array(v.strictObject({ key: v.string(), value: content })), v.maxLength(MOST_HEADERS)),
+        v.pipe(v.array(v.strictObject({ key: v.string(), value: content })), v.maxLength(MAX_HEADERS)),
         [],
       ),
     }),

@@ -3,8 +3,8 @@ import { change, download, read, stream } from './call.ts';
 import { whole } from './lists.ts';
 
 /** Of a node's data no more is shown; servers take 1 MiB unless they are told otherwise. */
-export const MOST_DATA_BYTES = 4 * 1024 * 1024;
-export const MOST_WATCHED = 256;
+export const MAX_DATA_BYTES = 4 * 1024 * 1024;
+export const MAX_WATCHED = 256;
 
 /** ZooKeeper's own, with its 64-bit numbers in hexadecimal. */
 export interface ZnodeStat {
@@ -106,10 +106,10 @@ export interface SearchProgress {
   readonly end: 'done' | 'limit' | null;
 }
 
-const text = (most: number) => v.pipe(v.string(), v.maxLength(most));
+const text = (max: number) => v.pipe(v.string(), v.maxLength(max));
 const path = text(8192);
 const data = v.nullable(
-  v.pipe(text(Math.ceil(MOST_DATA_BYTES / 3) * 4), v.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'is no Base64')),
+  v.pipe(text(Math.ceil(MAX_DATA_BYTES / 3) * 4), v.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'is no Base64')),
 );
 /** The node as it was seen: one that was deleted and made again begins at version 0 too. */
 const seen = { path, czxid: text(18), version: whole(0, 2 ** 31 - 1) };
@@ -136,7 +136,7 @@ export const znodeCalls = {
   /** Of the brokers that the console looks at: an ensemble may hold the nodes of several clusters. */
   znodesClusterId: read(v.strictObject({})).gives<string | null>(),
   /** First the marks of all paths, then of those that have changed. */
-  watchZnodes: stream(v.strictObject({ paths: v.pipe(v.array(path), v.maxLength(MOST_WATCHED)) })).gives<{
+  watchZnodes: stream(v.strictObject({ paths: v.pipe(v.array(path), v.maxLength(MAX_WATCHED)) })).gives<{
     readonly state: WatchState;
     readonly marks: readonly ZnodeMark[];
   }>(),

@@ -104,7 +104,7 @@ export function Frame({ about, onLanguage }: { about: About; onLanguage(): void 
       </header>
       <main ref={main} tabIndex={-1}>
         {view && isServed(view, about) ? (
-          <Guarded key={view.name} view={view} address={address} />
+          <ErrorBoundary key={view.name} view={view} address={address} />
         ) : (
           <Unknown needs={view?.needs} />
         )}
@@ -137,7 +137,7 @@ function Unknown({ needs }: { needs: View['needs'] }) {
 }
 
 /** A view that throws leaves the menu standing. */
-function Guarded({ view, address }: { view: View; address: Address }) {
+function ErrorBoundary({ view, address }: { view: View; address: Address }) {
   const [error, retry] = useErrorBoundary((thrown) => reportError(thrown));
   useEffect(() => {
     if (error) retry();

@@ -7,9 +7,9 @@ import { overviewHandlers } from './areas/overview.ts';
 import { recordsHandlers } from './areas/records.ts';
 import { topicHandlers } from './areas/topics.ts';
 import { znodeHandlers } from './areas/znodes.ts';
-import type { AreaParts, Handlers } from './common/handlers.ts';
+import type { AreaDependencies, Handlers } from './common/handlers.ts';
 
-export function allHandlers(parts: AreaParts): Handlers<AllCalls> {
+export function allHandlers(parts: AreaDependencies): Handlers<AllCalls> {
   return {
     ...aboutHandlers(parts),
     ...overviewHandlers(parts),

@@ -3,19 +3,19 @@ import { lazyImport } from '../../base/lazy-import.ts';
 import type { Env } from '../../env/env.ts';
 import { readBuilt } from '../../env/node/package-file.ts';
 import { type HttpRequest, type HttpResponse, HttpServer } from '../../http/http-server.ts';
-import { ConsoleError, failureOf, told } from './common/console-error.ts';
+import { admit, checkToken, SAFE_HEADERS } from './access-control.ts';
+import { ConsoleError, failureOf, toFailure } from './common/console-error.ts';
 import type { ConsoleOptions } from './common/console-options.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import { admit, checkToken, SAFE_HEADERS } from './guard.ts';
-import { json } from './json-answer.ts';
+import { json } from './json-response.ts';
 
 /** It imports the clients and every area. */
 const DISPATCHER_FILES = 48;
 const importDispatcher = lazyImport(() => import('./dispatcher.ts'), DISPATCHER_FILES);
 
-const LONGEST_CALL_MS = 120_000;
+const CALL_TIMEOUT_MS = 120_000;
 /** Connections are counted, and whoever has one need not have shown a token. */
-const LONGEST_HEAD_MS = 10_000;
+const HEAD_TIMEOUT_MS = 10_000;
 /** Behind the start of servers in this process, and before a person has opened the address. */
 const LOAD_AFTER_MS = 500;
 
@@ -68,7 +68,7 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
   const answer = async (request: HttpRequest): Promise<HttpResponse> => {
     const response = await route(request).catch((error: unknown) => {
       const failure = failureOf(error);
-      if (failure !== undefined) return json(failure.status, { error: told(failure) });
+      if (failure !== undefined) return json(failure.status, { error: toFailure(failure) });
       // Nobody reads it.
       if (request.signal.aborted) return json(400, null);
       throw error;
@@ -76,7 +76,7 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
     return { ...response, headers: { ...SAFE_HEADERS, ...response.headers } };
   };
 
-  const limits = { idleTimeoutMs: LONGEST_CALL_MS, headTimeoutMs: LONGEST_HEAD_MS };
+  const limits = { idleTimeoutMs: CALL_TIMEOUT_MS, headTimeoutMs: HEAD_TIMEOUT_MS };
   const server = new HttpServer({ env, host, port, answer, ...limits });
   await server.start();
   // Beside a browser that starts on a small machine it would take a quarter of the first page's time. The first call hears of a failure.

@@ -6,25 +6,25 @@ import { allCalls } from '../api/all-calls.ts';
 import type { Call, Calls } from '../api/call.ts';
 import { allHandlers } from './all-handlers.ts';
 import { Clusters } from './common/clusters.ts';
-import { ConsoleError, failureOf, told } from './common/console-error.ts';
+import { ConsoleError, failureOf, toFailure } from './common/console-error.ts';
 import type { ConsoleOptions } from './common/console-options.ts';
-import type { AreaParts, Download } from './common/handlers.ts';
+import type { AreaDependencies, Download } from './common/handlers.ts';
 import { parseInput } from './common/json-input.ts';
 import { Downloads } from './downloads.ts';
-import { json } from './json-answer.ts';
+import { json } from './json-response.ts';
 
 /** A record or a node of some megabytes, in Base64. */
-const MOST_BODY_BYTES = 16 * 1024 * 1024;
-const MOST_BYTES_OF_ALL_BODIES = 4 * MOST_BODY_BYTES;
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+const MAX_TOTAL_BODY_BYTES = 4 * MAX_BODY_BYTES;
 const SMALL_BODY_BYTES = 64 * 1024;
 /** Each may have a consumer of its own, with its buffers. */
-const MOST_STREAMS = 32;
+const MAX_STREAMS = 32;
 
 type AnyHandler = (input: unknown, signal: AbortSignal) => unknown;
 
 /** Checks a call, has its area carry it out, and makes an answer of what comes of it. */
 export class Dispatcher {
-  private readonly parts: AreaParts;
+  private readonly parts: AreaDependencies;
   private readonly calls = new Map(Object.entries(allCalls as Calls));
   private readonly handlers: ReadonlyMap<string, AnyHandler>;
   private readonly downloads: Downloads;
@@ -81,8 +81,8 @@ export class Dispatcher {
     signal.throwIfAborted();
     const bytes = Number(headers.get('content-length'));
     // Small calls go on whatever others do; what is too large is refused when it is read.
-    if (!(bytes > SMALL_BODY_BYTES && bytes <= MOST_BODY_BYTES)) return;
-    if (this.bodyBytes + bytes > MOST_BYTES_OF_ALL_BODIES)
+    if (!(bytes > SMALL_BODY_BYTES && bytes <= MAX_BODY_BYTES)) return;
+    if (this.bodyBytes + bytes > MAX_TOTAL_BODY_BYTES)
       throw new ConsoleError('BUSY', 'too many large requests are under way: try again', 429);
     this.bodyBytes += bytes;
     signal.addEventListener('abort', () => (this.bodyBytes -= bytes), { once: true });
@@ -90,8 +90,8 @@ export class Dispatcher {
 
   private countStream(signal: AbortSignal): void {
     signal.throwIfAborted();
-    if (this.streams >= MOST_STREAMS)
-      throw new ConsoleError('BUSY', `${MOST_STREAMS} live views and exports are under way: end some`, 429);
+    if (this.streams >= MAX_STREAMS)
+      throw new ConsoleError('BUSY', `${MAX_STREAMS} live views and exports are under way: end some`, 429);
     this.streams += 1;
     signal.addEventListener('abort', () => this.streams--, { once: true });
   }
@@ -103,7 +103,7 @@ export class Dispatcher {
     } catch (error) {
       const failure = failureOf(error);
       if (failure === undefined || signal.aborted) throw error;
-      yield line({ error: told(failure) });
+      yield line({ error: toFailure(failure) });
     }
   }
 }
@@ -113,7 +113,7 @@ async function inputOf(call: Call, request: HttpRequest): Promise<unknown> {
   // Another site's form cannot send this type, and its scripts would have to ask first.
   if (!/^application\/json\s*(?:;|$)/i.test(request.headers.get('content-type') ?? ''))
     throw new ConsoleError('BAD_REQUEST', 'calls need Content-Type: application/json', 415);
-  const input = parseInput('the request', `${await request.readBody(MOST_BODY_BYTES)}`);
+  const input = parseInput('the request', `${await request.readBody(MAX_BODY_BYTES)}`);
   const checked = v.safeParse(call.takes, input, { abortEarly: true });
   if (checked.success) return checked.output;
   const [issue] = checked.issues;

@@ -3,8 +3,8 @@ import type { HttpResponse } from '../../http/http-server.ts';
 import { ConsoleError } from './common/console-error.ts';
 import type { Download } from './common/handlers.ts';
 
-const GOOD_FOR_MS = 60_000;
-const MOST_WAITING = 16;
+const TICKET_LIFETIME_MS = 60_000;
+const MAX_WAITING = 16;
 
 /** A browser saves a file of any size only by following a link, which carries no token: a ticket stands in for it, once. */
 export class Downloads {
@@ -18,9 +18,9 @@ export class Downloads {
   /** Gives its ticket. */
   offer(download: Download): string {
     const [oldest] = this.waiting.keys();
-    if (oldest !== undefined && this.waiting.size >= MOST_WAITING) this.waiting.delete(oldest);
+    if (oldest !== undefined && this.waiting.size >= MAX_WAITING) this.waiting.delete(oldest);
     const ticket = this.env.random.bytes(24).toString('base64url');
-    this.waiting.set(ticket, { download, untilMs: this.env.clock.monotonicMs() + GOOD_FOR_MS });
+    this.waiting.set(ticket, { download, untilMs: this.env.clock.monotonicMs() + TICKET_LIFETIME_MS });
     return ticket;
   }
 

@@ -9,7 +9,7 @@ import { ADMIN, BROKER, MECHANISMS, type Plan, PROTOCOLS, USER_NAME } from './pl
 
 const VERSION = 1;
 const DAY_MS = 86_400_000;
-const AUTHORITY_LIFE_MS = 3650 * DAY_MS;
+const CA_VALIDITY_MS = 3650 * DAY_MS;
 /** So long before its end a certificate is renewed: it has to last until the next start. */
 const RENEWAL_MS = 30 * DAY_MS;
 
@@ -32,7 +32,7 @@ export interface Secrets
   readonly users: readonly UserSecrets[];
 }
 
-type Maker = Pick<Env, 'clock' | 'random' | 'log'>;
+type SecretsEnv = Pick<Env, 'clock' | 'random' | 'log'>;
 
 export const certificateOf = ({ chain }: TlsIdentity): string => chain[0] ?? '';
 
@@ -41,14 +41,14 @@ export function metricsTokenOf({ brokerPassword }: Secrets): string {
   return createHmac('sha256', brokerPassword).update('metrics').digest('hex');
 }
 
-export function secretsFor(env: Maker, plan: Plan, kept: Secrets | undefined): Secrets {
+export function secretsFor(env: SecretsEnv, plan: Plan, kept: Secrets | undefined): Secrets {
   // No shell, JAAS or properties file has to quote it, and it begins with no dash.
   const word = (): string => env.random.bytes(20).toString('hex');
-  const authority = authorityFor(env, kept?.authority);
+  const authority = caFor(env, kept?.authority);
   const users = Array.from(plan.users, ([name, password]) => {
     const before = kept?.users.find((user) => user.name === name);
     const identity =
-      before !== undefined && authority === kept?.authority && lasts(env, before.identity)
+      before !== undefined && authority === kept?.authority && staysValid(env, before.identity)
         ? before.identity
         : makeCertificate(env, { subject: `CN=${name}`, uses: ['client'] }, authority);
     const storePassword = before?.storePassword ?? word();
@@ -68,19 +68,23 @@ export function secretsFor(env: Maker, plan: Plan, kept: Secrets | undefined): S
 }
 
 /** Made for each start and kept nowhere, so that it neither runs out nor lacks a host. */
-export function serverIdentity(env: Maker, { authority }: Secrets, hosts: readonly string[]): TlsIdentity {
+export function serverIdentity(
+  env: SecretsEnv,
+  { authority }: Secrets,
+  hosts: readonly string[],
+): TlsIdentity {
   return makeCertificate(env, { subject: `CN=${BROKER}`, hosts }, authority);
 }
 
-function authorityFor(env: Maker, kept: TlsIdentity | undefined): TlsIdentity {
-  if (kept !== undefined && lasts(env, kept)) return kept;
+function caFor(env: SecretsEnv, kept: TlsIdentity | undefined): TlsIdentity {
+  if (kept !== undefined && staysValid(env, kept)) return kept;
   if (kept !== undefined)
     env.log.warn('the certificate authority has run out and is replaced: give clients the new files');
   const subject = `CN=Streamkeeper ${env.random.bytes(4).toString('hex')},OU=development and tests`;
-  return makeAuthority(env, { subject, validForMs: AUTHORITY_LIFE_MS });
+  return makeAuthority(env, { subject, validForMs: CA_VALIDITY_MS });
 }
 
-function lasts({ clock }: Maker, identity: TlsIdentity): boolean {
+function staysValid({ clock }: SecretsEnv, identity: TlsIdentity): boolean {
   const { validFrom, validTo } = new X509Certificate(certificateOf(identity));
   return Date.parse(validFrom) <= clock.nowMs() && clock.nowMs() + RENEWAL_MS < Date.parse(validTo);
 }

@@ -4,7 +4,11 @@ import { handshakeOf, loginOf } from '../../clients/zookeeper/core/security.ts';
 import type { Env } from '../../env/env.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
 import type { BrokerOptions } from '../../kafka/server/broker.ts';
-import { changeAcls, type ProvisionParts, setScramPassword } from '../../kafka/server/startup/provision.ts';
+import {
+  changeAcls,
+  type ProvisionDependencies,
+  setScramPassword,
+} from '../../kafka/server/startup/provision.ts';
 import type { SecurityConfig } from '../../zookeeper/server/config/security-config.ts';
 import { StartError } from '../common/start-error.ts';
 import { ADMIN, BROKER, listOf, type Plan, planOf, refuseUnknown } from './plan.ts';
@@ -18,7 +22,7 @@ import {
   writeSecrets,
 } from './security-files.ts';
 import type { ClusterSecurity, JoinOptions, SecureProtocol, SecurityOptions } from './security-types.ts';
-import { brokerSettings, hostsIn, KEEPER_SETTINGS, keeperSecurity } from './server-settings.ts';
+import { brokerSettings, hostsIn, keeperSecurity, ZOOKEEPER_SETTINGS } from './server-settings.ts';
 import { userAccess } from './user-access.ts';
 
 export interface SecuringPlace {
@@ -40,7 +44,7 @@ const EVERY_INTERFACE = ['0.0.0.0', '::', ''];
 const secretsOf = new WeakMap<ClusterSecurity, Secrets>();
 
 export class Securing {
-  readonly keeperSettings = KEEPER_SETTINGS;
+  readonly keeperSettings = ZOOKEEPER_SETTINGS;
   /** The first of `hosts`. */
   readonly namedHost: string | undefined;
   readonly #place: SecuringPlace;
@@ -168,7 +172,7 @@ export class Securing {
       makePrivateDirectory(env.disk, path);
   }
 
-  async #provide({ clusterId, configs, acls }: ProvisionParts): Promise<void> {
+  async #provide({ clusterId, configs, acls }: ProvisionDependencies): Promise<void> {
     const plan = this.#plan;
     if (plan === undefined) return;
     const { env, real, directory } = this.#place;

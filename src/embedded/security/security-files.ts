@@ -110,10 +110,10 @@ function writeStoreOf(
   disk: Disk,
   [path, pem]: readonly [string, string],
   store: string,
-  make: () => Buffer,
+  create: () => Buffer,
 ): void {
   const isCurrent = holds(disk, path, Buffer.from(pem)) && disk.stat(store) !== undefined;
-  writePrivateFile(disk, store, isCurrent ? disk.readFile(store) : make());
+  writePrivateFile(disk, store, isCurrent ? disk.readFile(store) : create());
   writePrivateFile(disk, path, pem);
 }
 

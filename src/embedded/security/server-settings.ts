@@ -85,7 +85,7 @@ function jaasSettings({ mechanisms, users, brokerPassword }: Secrets, listener: 
 }
 
 /** Words that are answered without a login, and tell nothing of nodes, sessions or settings. */
-export const KEEPER_SETTINGS: Settings = { '4lw.commands.whitelist': 'ruok,srvr,mntr,isro' };
+export const ZOOKEEPER_SETTINGS: Settings = { '4lw.commands.whitelist': 'ruok,srvr,mntr,isro' };
 
 /**
  * TLS, and a login that only `admin` and the brokers have. Certificates would not do: those of all users are of the same

@@ -4,7 +4,7 @@ import { OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../security/sasl/ja
 import { certificateOf, type Secrets, type UserSecrets } from './secrets.ts';
 import type { Mechanism, UserAccess, UserLogin } from './security-types.ts';
 
-const TOKEN_LIFE_S = 3600;
+const TOKEN_LIFETIME_S = 3600;
 
 export function quoted(text: string): string {
   return `"${text.replace(/["\\]/g, '\\$&')}"`;
@@ -23,13 +23,13 @@ export function jaasEntry(
   return `${mechanism === 'PLAIN' ? PLAIN_MODULE : SCRAM_MODULE} required ${options.join(' ')};`;
 }
 
-export interface Way {
+export interface AccessTarget {
   readonly bootstrapServers: string;
   /** Undefined with SSL. */
   readonly mechanism: Mechanism | undefined;
 }
 
-export function userAccess(clock: Clock, secrets: Secrets, user: UserSecrets, way: Way): UserAccess {
+export function userAccess(clock: Clock, secrets: Secrets, user: UserSecrets, way: AccessTarget): UserAccess {
   const { protocol } = secrets;
   const { name, password } = user;
   const { mechanism } = way;
@@ -80,7 +80,9 @@ function loginOf(clock: Clock, mechanism: Mechanism, { name: username, password 
     mechanism: 'oauthbearer',
     async oauthBearerProvider() {
       const iat = Math.floor(clock.nowMs() / 1000);
-      return { value: `${part({ alg: 'none' })}.${part({ sub: username, iat, exp: iat + TOKEN_LIFE_S })}.` };
+      return {
+        value: `${part({ alg: 'none' })}.${part({ sub: username, iat, exp: iat + TOKEN_LIFETIME_S })}.`,
+      };
     },
   };
 }

@@ -10,13 +10,13 @@ export type { Role };
 type Chain = readonly [X509Certificate, ...X509Certificate[]];
 
 /** As `jdk.tls.maxCertificateChainLength`. */
-export const LONGEST_CHAIN = 10;
-const LONGEST_NAME = 200;
+export const MAX_CHAIN_LENGTH = 10;
+const MAX_NAME_CHARS = 200;
 
 /** Strangers choose these texts, and they end up in logs. */
 export function printable(text: string): string {
   const shown = text.replace(/\p{C}/gu, '?');
-  return shown.length > LONGEST_NAME ? `${shown.slice(0, LONGEST_NAME)}...` : shown;
+  return shown.length > MAX_NAME_CHARS ? `${shown.slice(0, MAX_NAME_CHARS)}...` : shown;
 }
 
 /** Node has a line for each part, the most general first, and nothing at all for an empty name. */
@@ -100,7 +100,7 @@ function pathToTrust(
       anchors.find((anchor) => faultOfDates(anchor, nowMs) === undefined) ??
       anchors[0] ??
       shown.find((other) => !path.includes(other) && top.checkIssued(other));
-    if (signer === undefined || path.length > LONGEST_CHAIN) return undefined;
+    if (signer === undefined || path.length > MAX_CHAIN_LENGTH) return undefined;
     path.unshift(signer);
     top = signer;
   }

@@ -65,16 +65,16 @@ export function alerted(peer: Role, alert: number, isFirst: boolean): TlsError {
   );
 }
 
-function hintAtSilence(peer: Role, isSilent: boolean): string {
+function noResponseHint(peer: Role, isSilent: boolean): string {
   return peer === 'server' && isSilent ? ': check that this port is one for TLS' : '';
 }
 
 export function closedEarly(peer: Role, isSilent: boolean, cause?: Error): TlsError {
-  const message = `the connection to the ${peer} was closed during the TLS handshake${hintAtSilence(peer, isSilent)}`;
+  const message = `the connection to the ${peer} was closed during the TLS handshake${noResponseHint(peer, isSilent)}`;
   return new TlsError('closed', message, cause && { cause });
 }
 
 export function timedOut(peer: Role, timeoutMs: number): TlsError {
-  const message = `the ${peer} has not finished the TLS handshake within ${timeoutMs} ms${hintAtSilence(peer, true)}`;
+  const message = `the ${peer} has not finished the TLS handshake within ${timeoutMs} ms${noResponseHint(peer, true)}`;
   return new TlsError('timeout', message);
 }

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 const MARK = 'STREAMKEEPER_COMPANION';
 const END = 'end';
 /** What a companion may take for its end when nobody is left who could ask for one. */
-const ALONE_MS = 3000;
+const ORPHAN_TIMEOUT_MS = 3000;
 
 /** A program of ours in a process of its own that ends with this one, however this one ends. */
 export interface Companion {
@@ -69,6 +69,6 @@ export function closeAsCompanion(close: () => Promise<void>): void {
   });
   process.once('disconnect', () => {
     end();
-    setTimeout(() => process.exit(1), ALONE_MS).unref();
+    setTimeout(() => process.exit(1), ORPHAN_TIMEOUT_MS).unref();
   });
 }

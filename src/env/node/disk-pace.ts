@@ -15,7 +15,7 @@ const REMEMBERED_MS = 30_000;
 export class DiskPace {
   private readonly now: () => number;
   /** When each of the calls began that another thread makes, the oldest first. */
-  private readonly underWay = new Set<{ readonly beganMs: number }>();
+  private readonly inFlight = new Set<{ readonly beganMs: number }>();
   private slowUntilMs = 0;
 
   constructor(now: () => number = () => performance.now()) {
@@ -26,8 +26,8 @@ export class DiskPace {
     if (bytes > QUICK_BYTES) return false;
     const nowMs = this.now();
     if (nowMs < this.slowUntilMs) return false;
-    if (this.underWay.size === 0) return true;
-    const [oldest] = this.underWay;
+    if (this.inFlight.size === 0) return true;
+    const [oldest] = this.inFlight;
     return oldest === undefined || nowMs - oldest.beganMs < WAITING_MS;
   }
 
@@ -43,8 +43,8 @@ export class DiskPace {
   /** Another thread makes a call that may wait for the device; the function returned ends it. */
   begin(): () => void {
     const call = { beganMs: this.now() };
-    this.underWay.add(call);
-    return () => this.underWay.delete(call);
+    this.inFlight.add(call);
+    return () => this.inFlight.delete(call);
   }
 
   /** Makes a write on the main thread. */

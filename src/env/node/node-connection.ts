@@ -49,14 +49,14 @@ export class NodeConnection extends SocketConnection {
   /** Before `start`: the first byte that comes, which stays to be read. Undefined when the connection closes without any. */
   firstByte(): Promise<number | undefined> {
     return new Promise((resolve) => {
-      const tell = (): void => {
+      const settle = (): void => {
         this.inlet.onWaiting = undefined;
-        this.socket.off('close', tell);
+        this.socket.off('close', settle);
         resolve(this.inlet.waiting[0]?.[0]);
       };
-      if (this.inlet.waiting.length > 0 || this.socket.destroyed) return tell();
-      this.inlet.onWaiting = tell;
-      this.socket.on('close', tell).resume();
+      if (this.inlet.waiting.length > 0 || this.socket.destroyed) return settle();
+      this.inlet.onWaiting = settle;
+      this.socket.on('close', settle).resume();
     });
   }
 

@@ -12,7 +12,7 @@ export class NodeDiskFile implements DiskFile {
   private length: number;
   /** A second descriptor, whose writes are synced. */
   private durable: number | 'unasked' | 'none' = 'unasked';
-  private underWay = 0;
+  private inFlight = 0;
   private closed = false;
 
   private readonly pace: DiskPace;
@@ -57,12 +57,12 @@ export class NodeDiskFile implements DiskFile {
 
   writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    if (!this.pace.isQuick(bytes)) return this.writeAside(chunks, position);
+    if (!this.pace.isQuick(bytes)) return this.writeOffThread(chunks, position);
     this.pace.write(() => this.write(chunks, position));
     return undefined;
   }
 
-  private async writeAside(chunks: readonly Uint8Array[], position: number): Promise<void> {
+  private async writeOffThread(chunks: readonly Uint8Array[], position: number): Promise<void> {
     let rest: readonly Uint8Array[] = chunks.filter((chunk) => chunk.length > 0);
     let at = position;
     while (rest.length > 0) {
@@ -174,7 +174,7 @@ export class NodeDiskFile implements DiskFile {
   close(): void {
     if (this.closed) return;
     this.closed = true;
-    if (this.underWay === 0) this.closeDescriptors();
+    if (this.inFlight === 0) this.closeDescriptors();
   }
 
   private closeDescriptors(): void {
@@ -212,15 +212,15 @@ export class NodeDiskFile implements DiskFile {
     kind?: 'sync',
   ): Promise<T> {
     if (this.closed) return Promise.reject(new AssertionError(`${this.path} is closed`));
-    this.underWay += 1;
+    this.inFlight += 1;
     const end = this.pace.begin();
     return new Promise((resolve, reject) => {
       const settle = (error: unknown, value?: T): void => {
         end();
-        this.underWay -= 1;
+        this.inFlight -= 1;
         if (error === null || error === undefined) resolve(value as T);
         else reject(nameFile(error, this.path));
-        if (this.closed && this.underWay === 0) this.closeDeferred();
+        if (this.closed && this.inFlight === 0) this.closeDeferred();
         this.threads.leave();
         if (kind === 'sync') this.threads.syncs.leave();
       };

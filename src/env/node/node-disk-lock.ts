@@ -97,7 +97,7 @@ function take(
   const isLocal = isOnLocalFileSystem(path, process.platform);
   const found = readText(path) ?? '';
   const holder = parseHolder(found);
-  if (holder !== undefined && !hasLetGo(holder, isKept, isLocal)) {
+  if (holder !== undefined && !isHolderGone(holder, isKept, isLocal)) {
     // Earlier releases do not renew theirs.
     if (holder.scope === '') return undefined;
     log?.warn('waiting for a directory lock to expire: its owner may run on another machine', {
@@ -105,7 +105,7 @@ function take(
       pid: holder.pid,
       waitMs: rules.looks * rules.lookMs,
     });
-    if (!standsStill(path, found, rules)) return undefined;
+    if (!staysUnchanged(path, found, rules)) return undefined;
   }
   const signature = formatHolder(thisProcess(isKept));
   const lock = new HeldLock({
@@ -125,7 +125,7 @@ function take(
 }
 
 /** Whether it is certain that a holder is gone; otherwise it has to be watched. */
-function hasLetGo(holder: Holder, isKept: boolean, isLocal: boolean): boolean {
+function isHolderGone(holder: Holder, isKept: boolean, isLocal: boolean): boolean {
   // Earlier releases neither renewed the lock nor had the kernel keep it.
   if (holder.scope === '') return !isAlive(holder);
   if (holder.isKept && isKept && (isLocal || holder.scope.startsWith(systemRun()))) return true;
@@ -139,8 +139,8 @@ function pause(ms: number): void {
 }
 
 /** Counts looks, not time: this process may stand still itself. */
-function standsStill(path: string, found: string, { looks, lookMs }: LockRules): boolean {
-  for (let look = 0; look < looks; look += 1) {
+function staysUnchanged(path: string, found: string, { looks, lookMs }: LockRules): boolean {
+  for (let poll = 0; poll < looks; poll += 1) {
     pause(lookMs);
     if (readText(path) !== found) return false;
   }
@@ -165,7 +165,7 @@ class HeldLock implements DiskLock {
   private timer: NodeJS.Timeout | undefined;
   private renewals = 0;
   private renewedMs = 0;
-  private isUnderWay = false;
+  private isRenewing = false;
 
   constructor(file: HeldFile) {
     this.identity = file.identity;
@@ -194,7 +194,7 @@ class HeldLock implements DiskLock {
 
   renewNow(): void {
     try {
-      this.judge(readText(this.file.path), this.file.descriptor);
+      this.renewOrLose(readText(this.file.path), this.file.descriptor);
     } catch {
       // The disk does not answer: it is looked at again in a second.
     }
@@ -208,14 +208,14 @@ class HeldLock implements DiskLock {
 
   private tick(): void {
     const lateMs = performance.now() - this.renewedMs;
-    const renewals = this.isUnderWay && this.file.isLocal ? STALLED_RENEWALS : LATE_RENEWALS;
+    const renewals = this.isRenewing && this.file.isLocal ? STALLED_RENEWALS : LATE_RENEWALS;
     if (lateMs > renewals * this.file.renewalMs) this.renewNow();
-    else if (!this.isUnderWay) void this.renew();
+    else if (!this.isRenewing) void this.renew();
   }
 
   /** Reads off the event loop. Closing is what makes a file of another machine's disk be written. */
   private async renew(): Promise<void> {
-    this.isUnderWay = true;
+    this.isRenewing = true;
     let file: fs.promises.FileHandle | undefined;
     try {
       file = await fs.promises.open(this.file.path, 'r+');
@@ -223,17 +223,17 @@ class HeldLock implements DiskLock {
       // thread; only the file's owner may make it.
       if (this.file.isLocal) await file.utimes(new Date(), new Date()).catch(() => undefined);
       const text = await file.readFile('latin1');
-      if (held.get(this.identity) === this) this.judge(text, file.fd);
+      if (held.get(this.identity) === this) this.renewOrLose(text, file.fd);
     } catch {
       // Removed, or as above.
     } finally {
       await file?.close().catch(() => undefined);
-      this.isUnderWay = false;
+      this.isRenewing = false;
     }
   }
 
   /** Somebody else's name in the file means that the lock is lost; no file, that nobody has taken it yet. */
-  private judge(text: string | undefined, descriptor: number): void {
+  private renewOrLose(text: string | undefined, descriptor: number): void {
     if (text !== undefined && !text.startsWith(this.file.signature)) {
       this.end();
       try {

@@ -32,10 +32,10 @@ export class NodeDisk implements Disk {
   }
 
   async openAsync(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
-    return this.fileOf(path, await this.openAside(path, OPEN_FLAGS[mode]));
+    return this.fileOf(path, await this.openOffThread(path, OPEN_FLAGS[mode]));
   }
 
-  private openAside(path: string, flags: number): Promise<number> {
+  private openOffThread(path: string, flags: number): Promise<number> {
     const open = (): Promise<number> =>
       new Promise((resolve, reject) => {
         fs.open(path, flags, FILE_PERMISSIONS, (error, opened) =>
@@ -157,7 +157,7 @@ export class NodeDisk implements Disk {
   async syncDirectoryAsync(path: string): Promise<void> {
     if (process.platform === 'win32') return;
     // Not by a `FileHandle`: the calls on descriptors are those that every other wait for the disk goes through.
-    const descriptor = await this.openAside(path, fs.constants.O_RDONLY);
+    const descriptor = await this.openOffThread(path, fs.constants.O_RDONLY);
     try {
       const end = this.paceOf(fs.fstatSync(descriptor).dev).begin();
       const share = this.threads.of(path);

@@ -2,9 +2,9 @@ import { assert } from '../../base/assert.ts';
 import type { Timer, TimerOptions, Timers } from '../timers.ts';
 
 /** The longest delay that the runtime counts right; a longer one it would take for 1 ms. */
-const LONGEST_DELAY_MS = 0x7fff_ffff;
+const MAX_DELAY_MS = 0x7fff_ffff;
 /** The runtime counts whole milliseconds, so its timers come up to so much early. Those that a test has faked come far earlier. */
-const MOST_EARLY_MS = 2;
+const MAX_EARLY_MS = 2;
 
 /** The functions of the runtime. */
 type Runtime = Pick<
@@ -23,14 +23,14 @@ function after(
   assert(delayMs >= 0, `timer delay ${delayMs} must not be negative`);
   let handle: NodeJS.Timeout;
   const arm = (restMs: number): void => {
-    const stepMs = Math.min(Math.ceil(restMs), LONGEST_DELAY_MS);
-    handle = runtime.setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : come()), stepMs);
+    const stepMs = Math.min(Math.ceil(restMs), MAX_DELAY_MS);
+    handle = runtime.setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : fire()), stepMs);
     if (inBackground === true) handle.unref();
   };
   const dueMs = runtime.performance.now() + delayMs;
-  let earlyMs = Math.min(delayMs, MOST_EARLY_MS);
+  let earlyMs = Math.min(delayMs, MAX_EARLY_MS);
   // Who finds by the clock that it is not time yet would wait for another timer, which nobody has set.
-  const come = (): void => {
+  const fire = (): void => {
     const leftMs = dueMs - runtime.performance.now();
     if (leftMs > 0 && leftMs < earlyMs) {
       earlyMs = leftMs;
@@ -43,7 +43,7 @@ function after(
 
 function every(runtime: Runtime, intervalMs: number, action: () => void, options: TimerOptions = {}): Timer {
   assert(intervalMs > 0, `timer interval ${intervalMs} must be positive`);
-  if (intervalMs <= LONGEST_DELAY_MS) {
+  if (intervalMs <= MAX_DELAY_MS) {
     const handle = runtime.setInterval(action, intervalMs);
     if (options.inBackground === true) handle.unref();
     return { cancel: () => runtime.clearInterval(handle) };

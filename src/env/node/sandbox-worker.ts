@@ -6,13 +6,13 @@ import {
   type QuickJSHandle,
   type QuickJSSyncVariant,
 } from 'quickjs-emscripten-core';
-import type { SandboxAnswer, SandboxRequest } from './sandbox.ts';
+import type { SandboxRequest, SandboxResponse } from './sandbox.ts';
 
 declare const WebAssembly: { Memory: new (pages: { initial: number; maximum: number }) => never };
 
 const PAGES_IN_MIB = 16;
 const STACK_BYTES = 256 * 1024;
-const MOST_ERROR_CHARS = 300;
+const MAX_ERROR_CHARS = 300;
 
 // The engine's own limit does not count all that it allocates; beyond this memory there is nothing.
 const wasmMemory = new WebAssembly.Memory({ initial: 16 * PAGES_IN_MIB, maximum: 128 * PAGES_IN_MIB });
@@ -23,7 +23,7 @@ const context = engine.newContext();
 context.runtime.setMaxStackSize(STACK_BYTES);
 let loaded: QuickJSHandle = context.undefined;
 
-function carryOut(request: SandboxRequest): string {
+function execute(request: SandboxRequest): string {
   if ('program' in request) {
     loaded = context.unwrapResult(context.evalCode(request.program));
     return '';
@@ -34,18 +34,18 @@ function carryOut(request: SandboxRequest): string {
     .consume((output) => context.getString(output));
 }
 
-function answerTo(request: SandboxRequest): SandboxAnswer {
+function responseTo(request: SandboxRequest): SandboxResponse {
   try {
-    return { output: carryOut(request) };
+    return { output: execute(request) };
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error);
     // Without memory for an error the engine throws null.
     return {
-      error: text.slice(0, MOST_ERROR_CHARS),
+      error: text.slice(0, MAX_ERROR_CHARS),
       isOfMemory: /out of memory|too long|^(?:null)?$/.test(text),
     };
   }
 }
 
-parentPort?.on('message', (request: SandboxRequest) => parentPort?.postMessage(answerTo(request)));
-parentPort?.postMessage({ output: '' } satisfies SandboxAnswer);
+parentPort?.on('message', (request: SandboxRequest) => parentPort?.postMessage(responseTo(request)));
+parentPort?.postMessage({ output: '' } satisfies SandboxResponse);

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { builtPath } from './package-file.ts';
 
 export type SandboxRequest = { readonly program: string } | { readonly input: string };
-export type SandboxAnswer =
+export type SandboxResponse =
   | { readonly output: string }
   | { readonly error: string; readonly isOfMemory: boolean };
 
@@ -21,8 +21,8 @@ export class SandboxError extends Error {
  */
 export class Sandbox {
   private readonly worker: Worker;
-  private readonly ready: Promise<SandboxAnswer>;
-  private waiting: { resolve(answer: SandboxAnswer): void; reject(error: unknown): void } | undefined;
+  private readonly ready: Promise<SandboxResponse>;
+  private waiting: { resolve(response: SandboxResponse): void; reject(error: unknown): void } | undefined;
   private ended: { readonly reason: unknown } | undefined;
 
   /** It ends with `signal`. */
@@ -30,9 +30,9 @@ export class Sandbox {
     // What the engine prints when it gives up is not for the output of a server.
     const apart = { env: {}, execArgv: [], stdout: true, stderr: true };
     this.worker = new Worker(builtPath('bundle/sandbox-worker.js'), apart);
-    this.worker.on('message', (answer: SandboxAnswer) => this.waiting?.resolve(answer));
+    this.worker.on('message', (response: SandboxResponse) => this.waiting?.resolve(response));
     this.worker.on('error', (error) => this.end(error));
-    this.ready = this.answer();
+    this.ready = this.response();
     // Whoever loads a program hears of it.
     this.ready.catch(() => undefined);
     if (signal.aborted) this.end(signal.reason);
@@ -54,21 +54,21 @@ export class Sandbox {
     if (this.ended !== undefined) throw this.ended.reason;
     // An answer that has come while this thread was busy is taken first.
     const late = () =>
-      setImmediate(() => isAnswered || this.end(new SandboxError('time', `over ${limitMs} ms`)));
+      setImmediate(() => hasResponse || this.end(new SandboxError('time', `over ${limitMs} ms`)));
     const timer = setTimeout(late, limitMs);
-    let isAnswered = false;
+    let hasResponse = false;
     try {
       this.worker.postMessage(request);
-      const answer = await this.answer();
-      if ('output' in answer) return answer.output;
-      throw new SandboxError(answer.isOfMemory ? 'memory' : 'program', answer.error);
+      const response = await this.response();
+      if ('output' in response) return response.output;
+      throw new SandboxError(response.isOfMemory ? 'memory' : 'program', response.error);
     } finally {
-      isAnswered = true;
+      hasResponse = true;
       clearTimeout(timer);
     }
   }
 
-  private answer(): Promise<SandboxAnswer> {
+  private response(): Promise<SandboxResponse> {
     return new Promise((resolve, reject) => {
       this.waiting = { resolve, reject };
     });

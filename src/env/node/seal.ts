@@ -15,7 +15,7 @@ export type Reach = 'timer' | 'clock' | 'randomness' | 'I/O';
  */
 export type Scrutiny = 'plain' | 'imports' | 'origins';
 
-export interface SealParts {
+export interface SealDependencies {
   readonly scrutiny: Scrutiny;
   /** What `Date` and `performance.now` tell. */
   readonly clock: Clock;
@@ -48,21 +48,21 @@ const resourceOf = (name: string) => RESOURCES.find(([pattern]) => pattern.test(
  * which nothing else has a turn: the globals are replaced for exactly these, and other code of the process never sees that.
  */
 export class Seal {
-  private readonly parts: SealParts;
+  private readonly dependencies: SealDependencies;
   private readonly changes: readonly Change[];
 
-  constructor(parts: SealParts) {
-    this.parts = parts;
-    const speed: Change[] = parts.scrutiny === 'plain' ? [[Error, 'stackTraceLimit', 0]] : [];
+  constructor(dependencies: SealDependencies) {
+    this.dependencies = dependencies;
+    const speed: Change[] = dependencies.scrutiny === 'plain' ? [[Error, 'stackTraceLimit', 0]] : [];
     this.changes = [...this.substitutes(), ...this.refusals(), ...speed];
   }
 
   /** Node runs all reactions, and tells of rejections that nobody handled, between two immediates. */
-  nextRound(goOn: () => void): void {
+  nextRound(resume: () => void): void {
     let open = (): void => {};
     setImmediate(() => {
       open = this.close();
-      goOn();
+      resume();
     });
     setImmediate(() => open());
   }
@@ -73,8 +73,8 @@ export class Seal {
   }
 
   private close(): () => void {
-    const { scrutiny } = this.parts;
-    const undos = [this.watchResources(), this.hearRejections(), ...this.changes.map(apply)];
+    const { scrutiny } = this.dependencies;
+    const undos = [this.watchResources(), this.captureRejections(), ...this.changes.map(apply)];
     if (scrutiny !== 'plain') syncBuiltinESMExports();
     return () => {
       for (const undo of undos.reverse()) undo();
@@ -83,7 +83,7 @@ export class Seal {
   }
 
   private watchResources(): () => void {
-    const { scrutiny, breach } = this.parts;
+    const { scrutiny, breach } = this.dependencies;
     const see = (name: string): void => {
       const [, reach, what] = resourceOf(name) ?? [];
       if (reach !== undefined && what !== undefined) breach(reach, what);
@@ -103,9 +103,9 @@ export class Seal {
     };
   }
 
-  private hearRejections(): () => void {
+  private captureRejections(): () => void {
     const others = process.rawListeners('unhandledRejection') as NodeJS.UnhandledRejectionListener[];
-    const { unhandled } = this.parts;
+    const { unhandled } = this.dependencies;
     process.removeAllListeners('unhandledRejection').on('unhandledRejection', unhandled);
     return () => {
       process.off('unhandledRejection', unhandled);
@@ -115,7 +115,7 @@ export class Seal {
 
   /** What belongs to no process can be the simulation's without more ado. */
   private substitutes(): Change[] {
-    const { clock, random, print } = this.parts;
+    const { clock, random, print } = this.dependencies;
     const date = new Proxy(Date, {
       construct: (real, given, heir) =>
         Reflect.construct(real, given.length === 0 ? [clock.nowMs()] : given, heir),
@@ -133,7 +133,7 @@ export class Seal {
 
   private refusals(): Change[] {
     const refuse = (reach: Reach, what: string) => (): never => {
-      throw this.parts.breach(reach, what);
+      throw this.dependencies.breach(reach, what);
     };
     const all = (reach: Reach, owner: object, prefix: string, keys: readonly string[]): Change[] =>
       keys.map((key) => [owner, key, refuse(reach, `${prefix}${key}`)]);

@@ -34,7 +34,7 @@ export abstract class SocketConnection implements Connection {
   protected ending = false;
   protected error: Error | undefined;
   protected closed = false;
-  protected readonly taken = (): void => this.tellDrained();
+  protected readonly taken = (): void => this.emitDrain();
   private readonly flush = (): void => this.flushQueue();
   private readonly lingerMs: number;
   private handler: ConnectionHandler | undefined;
@@ -128,7 +128,7 @@ export abstract class SocketConnection implements Connection {
   }
 
   /** Keeps the promise of a `write` that returned false, once nothing waits any more. */
-  private tellDrained(): void {
+  private emitDrain(): void {
     if (!this.owesDrain || this.pendingBytes > 0 || this.handler === undefined) return;
     if (this.ending || this.socket.destroyed) return;
     this.owesDrain = false;

@@ -1,7 +1,7 @@
 import { fstatSync } from 'node:fs';
 import { type CLibrary, loadCLibrary } from './c-library.ts';
 
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 const STANDARD_OUTPUT = 1;
 /** `POLLERR | POLLHUP`, which `poll` tells unasked. */
 const CLOSED = 0x08 | 0x10;
@@ -53,7 +53,7 @@ function watch(): void {
     if (!isClosed()) return;
     clearInterval(timer);
     closed.abort();
-  }, LOOK_MS);
+  }, POLL_INTERVAL_MS);
   timer.unref();
 }
 

@@ -1,5 +1,5 @@
 import { resolve, sep } from 'node:path';
-import { Lanes } from '../../base/concurrency-limiter.ts';
+import { ConcurrencyLimiter } from '../../base/concurrency-limiter.ts';
 import { getOrPut } from '../../base/get-or-put.ts';
 
 /** Of libuv's pool, unless `UV_THREADPOOL_SIZE` says otherwise, as the launchers of the servers have it do. */
@@ -9,13 +9,13 @@ const USUAL_THREADS = 4;
  * The threads of one directory. An fsync can take seconds on a healthy disk, so fsyncs leave one thread to the calls that need
  * only the page cache, such as appends.
  */
-export class ThreadShare extends Lanes {
+export class ThreadShare extends ConcurrencyLimiter {
   /** An fsync takes one of these first, and then a thread. */
-  readonly syncs: Lanes;
+  readonly syncs: ConcurrencyLimiter;
 
   constructor(threads: number) {
     super(threads);
-    this.syncs = new Lanes(Math.max(1, threads - 1));
+    this.syncs = new ConcurrencyLimiter(Math.max(1, threads - 1));
   }
 }
 

@@ -4,7 +4,7 @@ import {
   badCertificate,
   faultOfChain,
   faultOfUnverifiedChain,
-  LONGEST_CHAIN,
+  MAX_CHAIN_LENGTH,
   type Role,
 } from '../handshake/certificates.ts';
 import type { CheckedSettings } from '../handshake/checked-settings.ts';
@@ -63,11 +63,11 @@ export function shakeHands(connection: Connection, side: Side): Promise<Connecti
     socket.once(peer === 'client' ? 'secure' : 'secureConnect', () => {
       if (isSettled || socket.destroyed) return;
       isSettled = true;
-      const { certificates, fault } = judge(side, socket);
+      const { certificates, fault } = verifyPeer(side, socket);
       if (fault === undefined) {
         resolve(new TlsConnection(socket, connection, peer, sessionOf(socket, certificates)));
       } else {
-        turnAway(socket, carrier, refusal?.record(alertOnCertificate(certificates.length > 0)));
+        rejectPeer(socket, carrier, refusal?.record(alertOnCertificate(certificates.length > 0)));
         reject(fault);
       }
       refusal?.forget();
@@ -153,7 +153,7 @@ function failureOf(socket: TLSSocket, peer: Role, bytesRead: number, cause: Erro
   return known ?? closedEarly(peer, bytesRead === 0, cause);
 }
 
-function turnAway(socket: TLSSocket, carrier: Carrier, alert: Buffer | undefined): void {
+function rejectPeer(socket: TLSSocket, carrier: Carrier, alert: Buffer | undefined): void {
   if (alert === undefined) {
     socket.destroy();
     return;
@@ -164,7 +164,7 @@ function turnAway(socket: TLSSocket, carrier: Carrier, alert: Buffer | undefined
   destroyAfter(socket, LINGER_MS);
 }
 
-function judge(side: Side, socket: TLSSocket): { certificates: Buffer[]; fault: TlsError | undefined } {
+function verifyPeer(side: Side, socket: TLSSocket): { certificates: Buffer[]; fault: TlsError | undefined } {
   try {
     const certificates = side.asks ? certificatesOf(socket) : [];
     return { certificates, fault: side.faultOf(socket, certificates) };
@@ -187,7 +187,7 @@ function certificatesOf(socket: TLSSocket): Buffer[] {
   const certificates: Buffer[] = [];
   // Without a certificate this is an empty object, and a root is its own issuer.
   let next: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
-  while (next?.raw !== undefined && certificates.length < LONGEST_CHAIN) {
+  while (next?.raw !== undefined && certificates.length < MAX_CHAIN_LENGTH) {
     certificates.push(next.raw);
     next = next.issuerCertificate === next ? undefined : next.issuerCertificate;
   }

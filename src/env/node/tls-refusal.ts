@@ -14,14 +14,14 @@ import { secretIn, TAG_BYTES, trafficKeys } from './tls-key-schedule.ts';
 export class Refusal {
   private readonly socket: TLSSocket;
   private secret: Buffer | undefined;
-  private readonly hear = (line: Buffer): void => {
+  private readonly onKeylog = (line: Buffer): void => {
     this.secret ??= secretIn(line, 'SERVER_TRAFFIC_SECRET_0');
   };
 
   /** Before the handshake of `socket` begins. */
   constructor(socket: TLSSocket) {
     this.socket = socket;
-    socket.on('keylog', this.hear);
+    socket.on('keylog', this.onKeylog);
   }
 
   /** Undefined where it cannot be made. */
@@ -44,7 +44,7 @@ export class Refusal {
   }
 
   forget(): void {
-    this.socket.off('keylog', this.hear);
+    this.socket.off('keylog', this.onKeylog);
     this.secret?.fill(0);
     this.secret = undefined;
   }

@@ -80,7 +80,7 @@ export class SimConnection implements Connection, NetworkEnd {
   }
 
   /** Tells the connecting side that it got through. */
-  answerOpen(): void {
+  acknowledgeOpen(): void {
     this.send({ kind: 'open' });
   }
 
@@ -191,10 +191,10 @@ export class SimConnection implements Connection, NetworkEnd {
   /** The other end's handler has got `bytes` bytes. */
   delivered(bytes: number): void {
     this.undelivered -= bytes;
-    this.tellDrained();
+    this.emitDrain();
   }
 
-  private tellDrained(): void {
+  private emitDrain(): void {
     if (!this.owesDrain || this.pendingBytes > 0 || this.closed) return;
     this.owesDrain = false;
     this.process.after(0, `drain ${this.label}`, () => {
@@ -209,9 +209,9 @@ export class SimConnection implements Connection, NetworkEnd {
     this.queue = [];
     this.queuedBytes = 0;
     this.undelivered += bytes.length;
-    for (const piece of this.network.fragment(bytes)) this.send({ kind: 'data', bytes: piece });
+    for (const fragment of this.network.fragment(bytes)) this.send({ kind: 'data', bytes: fragment });
     // The system may have taken all of it at once, however much that was.
-    this.tellDrained();
+    this.emitDrain();
   }
 
   private send(packet: Packet): void {

@@ -62,7 +62,7 @@ export class SimDiskView implements Disk {
   }
 
   openAsync(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
-    return this.aside(`open ${path}`, () => {
+    return this.offThread(`open ${path}`, () => {
       if (mode !== 'update') return this.openFile(path, mode);
       if (this.stat(path) === undefined) throw new FileSystemError('ENOENT', `no file ${path}`);
       return this.openFile(path, 'write');
@@ -83,7 +83,7 @@ export class SimDiskView implements Disk {
   }
 
   statAsync(path: string): Promise<DiskStat | undefined> {
-    return this.aside(`stat ${path}`, () => this.stat(path));
+    return this.offThread(`stat ${path}`, () => this.stat(path));
   }
 
   list(path: string): string[] {
@@ -92,7 +92,7 @@ export class SimDiskView implements Disk {
   }
 
   listAsync(path: string): Promise<string[]> {
-    return this.aside(`list ${path}`, () => this.list(path));
+    return this.offThread(`list ${path}`, () => this.list(path));
   }
 
   makeDirectory(path: string): void {
@@ -120,7 +120,7 @@ export class SimDiskView implements Disk {
   }
 
   renameAsync(from: string, to: string): Promise<void> {
-    return this.aside(`rename ${from}`, () => this.move(from, to));
+    return this.offThread(`rename ${from}`, () => this.move(from, to));
   }
 
   setModified(path: string, modifiedMs: number): void {
@@ -156,7 +156,7 @@ export class SimDiskView implements Disk {
 
   syncDirectory(path: string): void {
     const finish = this.beginSync(path);
-    this.disk.standStill(this.process);
+    this.disk.blockIfStalled(this.process);
     finish();
   }
 
@@ -193,7 +193,7 @@ export class SimDiskView implements Disk {
     return { totalBytes, usableBytes: Math.max(0, totalBytes - this.disk.usedBytes()) };
   }
 
-  private aside<T>(label: string, call: () => T): Promise<T> {
+  private offThread<T>(label: string, call: () => T): Promise<T> {
     this.process.check();
     return this.disk.inTime(this.process, label, 'write', call);
   }
@@ -276,7 +276,7 @@ class SimDiskFile implements DiskFile {
 
   writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined {
     this.checkOpen();
-    if (this.disk.writesAside(this.trust.isLost)) return this.writeAside(chunks, position);
+    if (this.disk.writesAside(this.trust.isLost)) return this.writeOffThread(chunks, position);
     this.write(chunks, position);
     return undefined;
   }
@@ -286,10 +286,10 @@ class SimDiskFile implements DiskFile {
     this.checkOpen();
     if (!this.trust.isLost || position % 2 === 0) return undefined;
     assert(this.file.isSynced, `${this.path} has changes that this write would not sync`);
-    return this.writeAside([bytes], position).then(() => this.syncChanges());
+    return this.writeOffThread([bytes], position).then(() => this.syncChanges());
   }
 
-  private async writeAside(chunks: readonly Uint8Array[], position: number): Promise<void> {
+  private async writeOffThread(chunks: readonly Uint8Array[], position: number): Promise<void> {
     const write = (part: readonly Uint8Array[]) =>
       this.disk.inTime(this.process, `write ${this.path}`, 'write', () => this.put(part, position));
     // Who is killed meanwhile leaves a part of it, or all of it without having heard so.
@@ -340,15 +340,15 @@ class SimDiskFile implements DiskFile {
 
   truncate(length: number): void {
     this.checkOpen();
-    this.cut(length);
+    this.applyTruncate(length);
   }
 
   truncateAsync(length: number): Promise<void> {
     this.checkOpen();
-    return this.disk.inTime(this.process, `cut ${this.path}`, 'write', () => this.cut(length));
+    return this.disk.inTime(this.process, `cut ${this.path}`, 'write', () => this.applyTruncate(length));
   }
 
-  private cut(length: number): void {
+  private applyTruncate(length: number): void {
     this.beginChange();
     this.file.truncate(length);
     this.file.modifiedMs = this.process.clock.nowMs();
@@ -371,7 +371,7 @@ class SimDiskFile implements DiskFile {
   syncNow(): void {
     this.checkOpen();
     this.countCall();
-    this.disk.standStill(this.process);
+    this.disk.blockIfStalled(this.process);
     this.checkWritable();
     this.file.sync(this.file.changeCount);
   }

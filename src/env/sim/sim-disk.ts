@@ -53,7 +53,7 @@ interface DiskUser extends LockHolder {
 }
 
 /** What ends a process from within one of its calls to the disk. */
-interface Fall {
+interface PlannedCrash {
   callsLeft: number;
   readonly strike: () => void;
 }
@@ -101,7 +101,7 @@ export class SimDisk {
   private durableTree = new FileTree<SimFile>();
   private journal: NameChange[] = [];
   private readonly random: SimRandom;
-  private fall: Fall | undefined;
+  private plannedCrash: PlannedCrash | undefined;
   private stalls = 0;
   private atNextFile: (() => void) | undefined;
   /** Flushes that wait for the end of a stall. */
@@ -145,18 +145,18 @@ export class SimDisk {
    * call does nothing then, and whatever the code tries to do from there on fails. Returns what calls it off.
    */
   fallWithin(calls: number, strike: () => void): () => void {
-    const fall = { callsLeft: calls, strike };
-    this.fall = fall;
+    const plannedCrash = { callsLeft: calls, strike };
+    this.plannedCrash = plannedCrash;
     return () => {
-      if (this.fall === fall) this.fall = undefined;
+      if (this.plannedCrash === plannedCrash) this.plannedCrash = undefined;
     };
   }
 
   /** A call that changes something begins. */
   count(): void {
-    if (this.fall === undefined || this.fall.callsLeft-- > 0) return;
-    const { strike } = this.fall;
-    this.fall = undefined;
+    if (this.plannedCrash === undefined || this.plannedCrash.callsLeft-- > 0) return;
+    const { strike } = this.plannedCrash;
+    this.plannedCrash = undefined;
     strike();
   }
 
@@ -169,7 +169,7 @@ export class SimDisk {
       isOver = true;
       this.stalls--;
       if (this.stalls > 0) return;
-      for (const goOn of this.stalled.splice(0)) goOn();
+      for (const resume of this.stalled.splice(0)) resume();
     };
   }
 
@@ -190,13 +190,13 @@ export class SimDisk {
    * A process waits for a flush within a call. Time cannot pass there: it has what it waits for, and stands still before it
    * can tell anybody.
    */
-  standStill(process: DiskUser): void {
-    if (this.isStalled) this.whenFlowing(process.suspend());
+  blockIfStalled(process: DiskUser): void {
+    if (this.isStalled) this.afterStall(process.suspend());
   }
 
   /** A process changes something within a call. */
   changesInTurn(process: DiskUser): void {
-    if (this.faults.stallsSuddenly) this.standStill(process);
+    if (this.faults.stallsSuddenly) this.blockIfStalled(process);
   }
 
   get isStalled(): boolean {
@@ -204,8 +204,8 @@ export class SimDisk {
   }
 
   /** Calls `goOn` when the stall is over. */
-  whenFlowing(goOn: () => void): void {
-    this.stalled.push(goOn);
+  afterStall(resume: () => void): void {
+    this.stalled.push(resume);
   }
 
   /**
@@ -273,7 +273,7 @@ export class SimDisk {
         const delayMs = kind === 'write' ? this.writeDelayMs() : this.syncDelayMs();
         process.after(delayMs, label, () => {
           if (this.isStalled) {
-            this.whenFlowing(begin);
+            this.afterStall(begin);
             return;
           }
           try {

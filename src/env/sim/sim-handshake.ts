@@ -24,7 +24,7 @@ type Step = (flight: Flight) => Objection | undefined;
 
 /** Type and version as in a record of TLS, then the length of the JSON that follows. */
 const HEAD_BYTES = 7;
-const LONGEST_FLIGHT_BYTES = 256 * 1024;
+const MAX_FLIGHT_BYTES = 256 * 1024;
 
 /** One side of a pretended handshake: flights and alerts in, flights and alerts out, until the stream is its owner's. */
 export class SimHandshake implements Prelude {
@@ -102,7 +102,7 @@ export class SimHandshake implements Prelude {
       return undefined;
     }
     const end = HEAD_BYTES + unread.readUInt32BE(3);
-    const isFlight = unread[0] === RECORD.handshake && end <= LONGEST_FLIGHT_BYTES;
+    const isFlight = unread[0] === RECORD.handshake && end <= MAX_FLIGHT_BYTES;
     if (isFlight && unread.length < end) return undefined;
     const flight = isFlight ? parseFlight(unread.toString('utf8', HEAD_BYTES, end)) : undefined;
     if (flight === undefined) this.fail({ error: speaksNoTls(peer) });

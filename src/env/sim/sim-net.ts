@@ -8,7 +8,7 @@ import type { SimProcess } from './sim-process.ts';
 
 const DEFAULT_CONNECT_TIMEOUT_MS = 60_000;
 /** How long a connection attempt waits before it knocks again. */
-const KNOCK_INTERVAL_MS = 1000;
+const SYN_RETRY_MS = 1000;
 const LOOPBACK_ADDRESS = '127.0.0.1';
 
 /** The network as one process sees it. */
@@ -121,22 +121,22 @@ class ConnectAttempt {
       return;
     }
     this.timeout = this.process.after(timeoutMs, `${label} timeout`, () => this.fail('ETIMEDOUT'));
-    this.knock(target);
+    this.sendSyn(target);
   }
 
-  private knock(target: SimMachine): void {
+  private sendSyn(target: SimMachine): void {
     if (this.over || this.accepted) return;
     const [from, to] = [this.process.host.name, target.name];
     this.process.after(this.network.delayMs(from, to), `knock ${to}:${this.options.port}`, () => {
       if (this.over || this.accepted) return;
       if (this.network.link(from, to).blocked || !target.hasPower) {
-        this.process.after(KNOCK_INTERVAL_MS, `knock again ${to}`, () => this.knock(target));
+        this.process.after(SYN_RETRY_MS, `knock again ${to}`, () => this.sendSyn(target));
         return;
       }
       const listener = this.network
         .listenersOf(target)
         .find((each) => each.port === this.options.port && this.reaches(target, each));
-      if (listener === undefined) this.answerRefused(target);
+      if (listener === undefined) this.sendRefusal(target);
       else this.open(target, listener);
     });
   }
@@ -146,10 +146,10 @@ class ConnectAttempt {
     return listener.host === '0.0.0.0' || listener.host === wanted;
   }
 
-  private answerRefused(target: SimMachine): void {
+  private sendRefusal(target: SimMachine): void {
     const [from, to] = [target.name, this.process.host.name];
     this.process.after(this.network.delayMs(from, to), 'refused', () => {
-      if (this.network.link(from, to).blocked) this.knock(target);
+      if (this.network.link(from, to).blocked) this.sendSyn(target);
       else this.fail('ECONNREFUSED');
     });
   }
@@ -178,7 +178,7 @@ class ConnectAttempt {
     client.join(server);
     server.join(client);
     // By the system; the program gets it in its next turn.
-    server.answerOpen();
+    server.acknowledgeOpen();
     listener.process.after(0, `accept ${server.label}`, () => {
       // Without a descriptor for it, the runtime closes what it accepts.
       if (this.network.listenersOf(target).includes(listener) && !target.disk.faults.outOfDescriptors)

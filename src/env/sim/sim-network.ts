@@ -89,7 +89,7 @@ export interface Pipe {
   isBackingOff: boolean;
 }
 
-export interface NetworkParts {
+export interface NetworkDependencies {
   random: SimRandom;
   nowMs(): number;
   schedule(delayMs: number, label: EventLabel, action: () => void): ReturnType<EventQueue['push']>;
@@ -126,12 +126,12 @@ export class SimNetwork {
   private readonly ends = new Set<NetworkEnd>();
   /** Pipes with packets that met a blocked path. */
   private readonly waitingPipes = new Set<Pipe>();
-  private readonly parts: NetworkParts;
+  private readonly dependencies: NetworkDependencies;
   private readonly backOffs: SimRandom;
 
-  constructor(parts: NetworkParts) {
-    this.parts = parts;
-    this.backOffs = parts.random.branch('back-offs');
+  constructor(dependencies: NetworkDependencies) {
+    this.dependencies = dependencies;
+    this.backOffs = dependencies.random.branch('back-offs');
   }
 
   /** The conditions from one host to another, to read or to set. */
@@ -213,12 +213,13 @@ export class SimNetwork {
 
   delayMs(from: string, to: string): number {
     const link = this.link(from, to);
-    return this.parts.random.between(link.minDelayMs, link.maxDelayMs);
+    return this.dependencies.random.between(link.minDelayMs, link.maxDelayMs);
   }
 
   fragment(bytes: Buffer): Buffer[] {
-    if (bytes.length < 2 || !this.parts.random.chance(this.conditions.fragmentProbability)) return [bytes];
-    const cut = 1 + this.parts.random.below(bytes.length - 1);
+    if (bytes.length < 2 || !this.dependencies.random.chance(this.conditions.fragmentProbability))
+      return [bytes];
+    const cut = 1 + this.dependencies.random.below(bytes.length - 1);
     return [bytes.subarray(0, cut), bytes.subarray(cut)];
   }
 
@@ -230,7 +231,7 @@ export class SimNetwork {
 
   send(pipe: Pipe, packet: Packet): void {
     const link = this.link(pipe.from.process.host.name, pipe.to.process.host.name);
-    if (packet.kind === 'data' && this.parts.random.chance(link.resetProbability)) {
+    if (packet.kind === 'data' && this.dependencies.random.chance(link.resetProbability)) {
       pipe.from.fail('ECONNRESET');
       this.send(pipe, { kind: 'reset', code: 'ECONNRESET' });
       return;
@@ -246,7 +247,7 @@ export class SimNetwork {
     for (const listener of this.listenersOf(process.host)) this.listeners.delete(listener);
     const ends = [...this.ends].filter((end) => end.process === process);
     // The system of a killed process ends its connections in an orderly way or resets them.
-    for (const end of ends) end.abandon(this.parts.random.chance(0.5) ? 'ECONNRESET' : undefined);
+    for (const end of ends) end.abandon(this.dependencies.random.chance(0.5) ? 'ECONNRESET' : undefined);
   }
 
   /** A machine has lost its power, and with it what its system had to send again. */
@@ -275,11 +276,11 @@ export class SimNetwork {
 
   private transmit(pipe: Pipe, packet: Packet): void {
     const [source, target] = [pipe.from.process.host.name, pipe.to.process.host.name];
-    const nowMs = this.parts.nowMs();
+    const nowMs = this.dependencies.nowMs();
     pipe.lastArrivalMs = Math.max(pipe.lastArrivalMs, nowMs + this.delayMs(source, target));
-    if (packet.kind === 'data') this.parts.mark(fingerprint(packet.bytes));
+    if (packet.kind === 'data') this.dependencies.mark(fingerprint(packet.bytes));
     const label = (): string => `${pipe.from.label} -> ${pipe.to.label} ${describe(packet)}`;
-    this.parts.schedule(pipe.lastArrivalMs - nowMs, label, () => {
+    this.dependencies.schedule(pipe.lastArrivalMs - nowMs, label, () => {
       if (pipe.parked > 0 || this.isCut(pipe)) this.park(pipe);
       else this.deliver(pipe);
     });
@@ -305,8 +306,8 @@ export class SimNetwork {
     pipe.parked++;
     this.waitingPipes.add(pipe);
     if (pipe.parked > 1) return;
-    pipe.parkedSinceMs = this.parts.nowMs();
-    this.parts.schedule(
+    pipe.parkedSinceMs = this.dependencies.nowMs();
+    this.dependencies.schedule(
       this.tcp.retransmitTimeoutMs,
       () => `${pipe.from.label} retransmission`,
       () => {
@@ -321,14 +322,14 @@ export class SimNetwork {
   private retransmit(): void {
     for (const pipe of [...this.waitingPipes]) {
       if (pipe.isBackingOff || this.isCut(pipe)) continue;
-      const longestMs = Math.min(this.tcp.maxBackOffMs, this.parts.nowMs() - pipe.parkedSinceMs);
-      if (longestMs <= 0) {
+      const maxMs = Math.min(this.tcp.maxBackOffMs, this.dependencies.nowMs() - pipe.parkedSinceMs);
+      if (maxMs <= 0) {
         this.sendAgain(pipe);
         continue;
       }
       pipe.isBackingOff = true;
-      const backOffMs = this.backOffs.between(0, longestMs);
-      this.parts.schedule(
+      const backOffMs = this.backOffs.between(0, maxMs);
+      this.dependencies.schedule(
         backOffMs,
         () => `${pipe.from.label} sends again`,
         () => {

@@ -77,7 +77,7 @@ class SimTlsContext implements TlsContext {
     const relay = new Relay(connection, timers);
     const outcome = acceptByFirstByte(relay, options, () => {
       const handshake = new SimHandshake(relay, 'client');
-      handshake.expect((offer) => this.answerOffer(handshake, offer, options));
+      handshake.expect((offer) => this.handleOffer(handshake, offer, options));
       relay.readBy(handshake);
       return handshake.outcome;
     });
@@ -89,12 +89,12 @@ class SimTlsContext implements TlsContext {
     const relay = new Relay(connection, timers);
     const handshake = new SimHandshake(relay, 'server');
     handshake.send({ versions: this.settings.versions, ciphers: this.ciphers.map(({ name }) => name) });
-    handshake.expect((choice) => this.answerChoice(handshake, choice, options));
+    handshake.expect((choice) => this.handleChoice(handshake, choice, options));
     relay.readBy(handshake);
     return inTime(timers, relay, { peer: 'server', timeoutMs: options.timeoutMs }, handshake.outcome);
   }
 
-  private answerOffer(
+  private handleOffer(
     handshake: SimHandshake,
     offer: Flight,
     { clientAuth }: TlsAcceptOptions,
@@ -127,7 +127,7 @@ class SimTlsContext implements TlsContext {
     return undefined;
   }
 
-  private answerChoice(
+  private handleChoice(
     handshake: SimHandshake,
     choice: Flight,
     options: TlsConnectOptions,

@@ -11,7 +11,7 @@ const KEPT_LOG_LINES = 10_000;
 /** Events between two rounds of the runtime's own loop. */
 const EVENTS_PER_ROUND = 1000;
 /** More events than this at one instant are a loop that time cannot end. */
-const MOST_EVENTS_AT_ONCE = 1_000_000;
+const MAX_EVENTS_AT_ONCE = 1_000_000;
 
 /** As they were when this was loaded: a test may fake them later. */
 const runtime = { immediate: setImmediate, tick: process.nextTick };
@@ -249,7 +249,7 @@ export class Simulation implements HostWorld {
   private runEvent(event: SimEvent): void {
     this.events++;
     this.eventsAtOnce = event.atMs > this.virtualMs ? 0 : this.eventsAtOnce + 1;
-    if (this.eventsAtOnce > MOST_EVENTS_AT_ONCE) throw this.failure(`time stands still: ${textOf(event)}`);
+    if (this.eventsAtOnce > MAX_EVENTS_AT_ONCE) throw this.failure(`time stands still: ${textOf(event)}`);
     this.virtualMs = event.atMs;
     this.mark(event.sequence);
     this.mark(event.atMs * 1000);

@@ -80,7 +80,7 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
       const entries: Entry[] = [];
       const accepted: Accepted[] = [];
       const producer = transactionalProducer(request);
-      const whole = refusalOfWhole(request, context, producer);
+      const whole = requestError(request, context, producer);
       for (const { name: topic, partitionData } of request.topicData) {
         const denied =
           whole ??
@@ -126,7 +126,7 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
         admit(gate, transaction, accepted, knowsAbortable),
         admitting.get(connection),
       ]);
-      const answer = inOrder.then(([admitted]) => append(admitted));
+      const response = inOrder.then(([admitted]) => append(admitted));
       // A failure is told by the answer.
       admitting.set(
         connection,
@@ -135,7 +135,7 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
           () => undefined,
         ),
       );
-      return answer;
+      return response;
     },
   });
 }
@@ -156,7 +156,7 @@ function transactionalProducer(request: Request): ProducerIdentity | 'several' |
 }
 
 /** Records of a transaction need a transactional id, and are those of one producer in one epoch: the coordinator is asked of no other. */
-function refusalOfWhole(
+function requestError(
   { transactionalId }: Request,
   context: RequestContext,
   producer: ProducerIdentity | 'several' | undefined,

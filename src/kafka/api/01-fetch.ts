@@ -1,7 +1,7 @@
 import { getOrPut } from '../../base/get-or-put.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Steps } from '../../base/steps.ts';
-import { Pace } from '../../base/time-slicer.ts';
+import { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../wire/kafka/messages/01-fetch.ts';
@@ -70,7 +70,7 @@ interface Target {
   readonly refused: ErrorCode | undefined;
 }
 
-interface Answer {
+interface PartitionResult {
   readonly target: Target;
   readonly result: PartitionFetched;
 }
@@ -78,7 +78,7 @@ interface Answer {
 /** Fetch: hands out slices of the logs, for old versions rewritten to what they understand. */
 export function fetchHandler(dependencies: FetchDependencies): Handler {
   const { replicas, metadata, sessions } = dependencies;
-  const pace = new Pace(dependencies.env.timers);
+  const pace = new TimeSlicer(dependencies.env.timers);
   return handler({
     request: FetchRequest,
     response: FetchResponse,
@@ -103,11 +103,11 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       }));
       const params = fetchParams(request, context, replicaId);
       const finish = (results: readonly PartitionFetched[]): Response | Promise<Response> => {
-        const answers = merge(targets, results);
+        const partitionResults = merge(targets, results);
         const magic = magicOf(version);
-        if (magic === 2) return deliver(session, answers, context, replicaId);
+        if (magic === 2) return deliver(session, partitionResults, context, replicaId);
         return pace
-          .run(convertAll(answers, magic), () => true)
+          .run(convertAll(partitionResults, magic), () => true)
           .then((converted = []) => deliver(session, converted, context, replicaId));
       };
       const results = replicas.fetch(params, requests);
@@ -169,36 +169,36 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   /** A consumer that is beyond a quota gets nothing, and its session stays as it was but for the epoch. */
   function deliver(
     session: FetchContext,
-    answers: readonly Answer[],
+    partitionResults: readonly PartitionResult[],
     context: RequestContext,
     replicaId: number,
   ): Response {
     const { meter, apiVersion } = context;
     if (meter !== undefined && replicaId < 0) {
-      const trial = respond(session, answers, context, true);
+      const trial = respond(session, partitionResults, context, true);
       if (!meter.mayDeliver(() => bodyBytes(FetchResponse, apiVersion, trial))) {
         return { ...trial, responses: [], nodeEndpoints: [] };
       }
     }
-    for (const { target, result } of answers) {
+    for (const { target, result } of partitionResults) {
       if (target.refused === undefined) replicas.counts.fetched(target.topic ?? '', result, replicaId >= 0);
     }
-    return respond(session, answers, context, false);
+    return respond(session, partitionResults, context, false);
   }
 
   function respond(
     session: FetchContext,
-    answers: readonly Answer[],
+    partitionResults: readonly PartitionResult[],
     { connection, apiVersion }: RequestContext,
     isTrial: boolean,
   ): Response {
     const hints = new LeaderHints(metadata, connection.listenerName, apiVersion >= LEADER_HINT_VERSION);
     const { sessionId, included, error } = session.finish(
-      answers.map(({ result }) => result),
+      partitionResults.map(({ result }) => result),
       isTrial,
     );
     const responses: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
-    for (const [index, { target, result }] of answers.entries()) {
+    for (const [index, { target, result }] of partitionResults.entries()) {
       if (!included(index)) continue;
       const { topic, topicId } = target.asked;
       let last = responses[responses.length - 1];
@@ -218,9 +218,12 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   }
 
   /** Rewrites records for versions that do not know magic 2 or 1. */
-  function* convertAll(answers: readonly Answer[], magic: LegacyMagic): Steps<Answer[]> {
-    const converted: Answer[] = [];
-    for (const { target, result } of answers)
+  function* convertAll(
+    partitionResults: readonly PartitionResult[],
+    magic: LegacyMagic,
+  ): Steps<PartitionResult[]> {
+    const converted: PartitionResult[] = [];
+    for (const { target, result } of partitionResults)
       converted.push({ target, result: yield* convert(target, result, magic) });
     return converted;
   }

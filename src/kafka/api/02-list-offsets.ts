@@ -55,7 +55,7 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
                 return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST };
               }
               try {
-                return { partitionIndex, ...(await answer(request, apiVersion, name, partition)) };
+                return { partitionIndex, ...(await partitionResponse(request, apiVersion, name, partition)) };
               } catch (error) {
                 if (!(error instanceof LogError)) throw error;
                 return { partitionIndex, errorCode: ErrorCode[error.error] };
@@ -68,7 +68,7 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
     },
   });
 
-  function answer(
+  function partitionResponse(
     request: Request,
     version: number,
     topic: string,

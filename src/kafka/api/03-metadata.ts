@@ -18,7 +18,7 @@ type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
 /** The same whether the topic exists or not. */
 const HIDDEN = { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, isInternal: false, partitions: [] };
 
-export interface MetadataHandlerParts {
+export interface MetadataHandlerDependencies {
   metadata: MetadataCache;
   clusterId: string;
   autoTopicCreation: Pick<AutoTopicCreation, 'create'>;
@@ -27,7 +27,7 @@ export interface MetadataHandlerParts {
 }
 
 /** Metadata: brokers, and topics by name or id, created on the way when the client and the broker want that. */
-export function metadataHandler(parts: MetadataHandlerParts): Handler {
+export function metadataHandler(parts: MetadataHandlerDependencies): Handler {
   return handler({
     request: MetadataRequest,
     response: MetadataResponse,
@@ -36,16 +36,19 @@ export function metadataHandler(parts: MetadataHandlerParts): Handler {
       if (isMalformed(request, context.apiVersion)) return refusal(request);
       const { image } = parts.metadata;
       const { found, missing, refused } = lookUp(image, request, context);
-      const answer = (more: TopicDraft[]) => respond(parts, request, context, [...found, ...more], refused);
+      const responseWith = (more: TopicDraft[]) =>
+        respond(parts, request, context, [...found, ...more], refused);
       const creates = missing.length > 0 && request.allowAutoTopicCreation && parts.autoCreateTopicsEnable();
-      if (!creates) return answer(missing.map(unknownTopic));
+      if (!creates) return responseWith(missing.map(unknownTopic));
       const { allowed, denied } = mayOnCluster(context, 'CREATE', 'allowed')
         ? { allowed: missing, denied: [] }
         : byAccess(context, ['CREATE', 'TOPIC'], missing, (name) => name);
       for (const name of denied) refused.push(withoutPartitions(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
       return parts.autoTopicCreation
         .create(allowed, mutationPermit(context))
-        .then((errors) => answer([...errors].map(([name, errorCode]) => withoutPartitions(name, errorCode))));
+        .then((errors) =>
+          responseWith([...errors].map(([name, errorCode]) => withoutPartitions(name, errorCode))),
+        );
     },
   });
 }
@@ -105,7 +108,7 @@ function lookUp(
 }
 
 function respond(
-  { metadata, clusterId }: MetadataHandlerParts,
+  { metadata, clusterId }: MetadataHandlerDependencies,
   request: Request,
   context: RequestContext,
   topics: TopicDraft[],

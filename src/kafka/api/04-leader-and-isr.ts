@@ -21,13 +21,14 @@ export function leaderAndIsrHandler({
     versions: [0, 7],
     async handle(request, context) {
       const command = decodeLeaderAndIsr(request);
-      const answer = (result: CommandResult) => encodeLeaderAndIsrResult(result, command, context.apiVersion);
+      const respond = (result: CommandResult) =>
+        encodeLeaderAndIsrResult(result, command, context.apiVersion);
       if (!mayOnCluster(context, 'CLUSTER_ACTION'))
-        return answer(refusedCommand(command, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
+        return respond(refusedCommand(command, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       if (order.isLate(command, context)) return closeConnection;
       const result = await commands.leaderAndIsr(command);
       const isStale = result.errorCode === ErrorCode.STALE_BROKER_EPOCH;
-      return answer(isStale ? refusedCommand(command, ErrorCode.STALE_BROKER_EPOCH) : result);
+      return respond(isStale ? refusedCommand(command, ErrorCode.STALE_BROKER_EPOCH) : result);
     },
   });
 }

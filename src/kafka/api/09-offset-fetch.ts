@@ -3,7 +3,7 @@ import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetFetchRequest, OffsetFetchResponse } from '../../wire/kafka/messages/09-offset-fetch.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
-import { type Asker, byAccess, may } from '../authorizer/access.ts';
+import { byAccess, may, type Requester } from '../authorizer/access.ts';
 import type {
   FetchedOffset,
   FetchingMember,
@@ -27,7 +27,7 @@ export interface OffsetFetchApi extends GroupApi {
 type Request = Infer<typeof OffsetFetchRequest>;
 type Response = Draft<typeof OffsetFetchResponse>;
 
-interface AskedTopic {
+interface RequestedTopic {
   readonly name: string;
   readonly partitionIndexes: readonly number[];
 }
@@ -58,10 +58,19 @@ export function offsetFetchHandler(api: OffsetFetchApi): Handler {
   });
 }
 
-function batchResponse(api: OffsetFetchApi, asker: Asker, { groups, requireStable }: Request): Response {
+function batchResponse(
+  api: OffsetFetchApi,
+  requester: Requester,
+  { groups, requireStable }: Request,
+): Response {
   return {
     groups: groups.map(({ groupId, topics, memberId, memberEpoch }) => {
-      const result = fetchGroup(api, asker, { groupId, topics, requireStable }, { memberId, memberEpoch });
+      const result = fetchGroup(
+        api,
+        requester,
+        { groupId, topics, requireStable },
+        { memberId, memberEpoch },
+      );
       return { groupId, errorCode: result.error, topics: result.topics.map(topicDraft) };
     }),
   };
@@ -75,34 +84,34 @@ function singleResponse(api: OffsetFetchApi, context: RequestContext, request: R
   return { topics: refusedWith(error, request.topics ?? []).map(topicDraft) };
 }
 
-function refusedWith(error: number, topics: readonly AskedTopic[]): OffsetFetchResult['topics'] {
+function refusedWith(error: number, topics: readonly RequestedTopic[]): OffsetFetchResult['topics'] {
   return topics.map(({ name, partitionIndexes }) => ({
     topic: name,
     partitions: partitionIndexes.map((partition) => ({ partition, error, ...NOTHING })),
   }));
 }
 
-function asked(topics: readonly AskedTopic[]): TopicPartitions[] {
+function toTopicPartitions(topics: readonly RequestedTopic[]): TopicPartitions[] {
   return topics.map(({ name, partitionIndexes }) => ({ topic: name, partitions: partitionIndexes }));
 }
 
 function fetchGroup(
   { coordinator }: OffsetFetchApi,
-  asker: Asker,
+  requester: Requester,
   { groupId, topics, requireStable }: Pick<Request, 'groupId' | 'topics' | 'requireStable'>,
   member?: FetchingMember,
 ): OffsetFetchResult {
-  if (!may(asker, 'DESCRIBE', 'GROUP', groupId))
+  if (!may(requester, 'DESCRIBE', 'GROUP', groupId))
     return { error: ErrorCode.GROUP_AUTHORIZATION_FAILED, topics: [] };
   if (topics === null) {
     const all = coordinator.fetchOffsets(groupId, null, requireStable, member);
     return {
       error: all.error,
-      topics: all.topics.filter(({ topic }) => may(asker, 'DESCRIBE', 'TOPIC', topic)),
+      topics: all.topics.filter(({ topic }) => may(requester, 'DESCRIBE', 'TOPIC', topic)),
     };
   }
-  const { allowed, denied } = byAccess(asker, ['DESCRIBE', 'TOPIC'], topics, ({ name }) => name);
-  const result = coordinator.fetchOffsets(groupId, asked(allowed), requireStable, member);
+  const { allowed, denied } = byAccess(requester, ['DESCRIBE', 'TOPIC'], topics, ({ name }) => name);
+  const result = coordinator.fetchOffsets(groupId, toTopicPartitions(allowed), requireStable, member);
   if (result.error !== ErrorCode.NONE) return result;
   return {
     error: result.error,
@@ -126,10 +135,10 @@ function topicDraft({ topic, partitions }: OffsetFetchResult['topics'][number]) 
 async function fetchFromZooKeeper(
   api: OffsetFetchApi,
   groupId: string,
-  topics: readonly AskedTopic[],
+  topics: readonly RequestedTopic[],
 ): Promise<OffsetFetchResult['topics']> {
   return Promise.all(
-    asked(topics).map(async ({ topic, partitions }) => ({
+    toTopicPartitions(topics).map(async ({ topic, partitions }) => ({
       topic,
       partitions: await Promise.all(
         partitions.map((partition) => fetchOneFromZooKeeper(api, groupId, topic, partition)),

@@ -3,7 +3,7 @@ import {
   DescribeGroupsRequest,
   DescribeGroupsResponse,
 } from '../../wire/kafka/messages/15-describe-groups.ts';
-import { type Asker, byAccess } from '../authorizer/access.ts';
+import { byAccess, type Requester } from '../authorizer/access.ts';
 import type { DescribedGroup } from '../coordinator/group/state/results.ts';
 import { authorizedOperations } from './common/authorized-operations.ts';
 import type { GroupApi } from './common/group-request.ts';
@@ -33,8 +33,8 @@ function hidden(groupId: string): DescribedGroup {
   };
 }
 
-function draft(asker: Asker, group: DescribedGroup, includeOperations: boolean) {
-  const tell = includeOperations && group.error === ErrorCode.NONE;
+function draft(requester: Requester, group: DescribedGroup, includeOperations: boolean) {
+  const withOperations = includeOperations && group.error === ErrorCode.NONE;
   return {
     errorCode: group.error,
     groupId: group.groupId,
@@ -49,6 +49,8 @@ function draft(asker: Asker, group: DescribedGroup, includeOperations: boolean) 
       memberMetadata: member.metadata,
       memberAssignment: member.assignment,
     })),
-    ...(tell ? { authorizedOperations: authorizedOperations(asker, 'GROUP', group.groupId) } : {}),
+    ...(withOperations
+      ? { authorizedOperations: authorizedOperations(requester, 'GROUP', group.groupId) }
+      : {}),
   };
 }

@@ -16,13 +16,16 @@ const MIN_LEVEL = 1;
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
 /** Also for clients that have not logged in, whose requests reach no handler. */
-export type VersionsAnswer = (
+export type ApiVersionsResponder = (
   request: Infer<typeof ApiVersionsRequest>,
   apiVersion: number,
   connection: ConnectionInfo,
 ) => Draft<typeof ApiVersionsResponse>;
 
-export function versionsAnswer(served: ServedVersions, features: () => FinalizedFeatures): VersionsAnswer {
+export function apiVersionsResponder(
+  served: ServedVersions,
+  features: () => FinalizedFeatures,
+): ApiVersionsResponder {
   return ({ clientSoftwareName: name, clientSoftwareVersion: version }, apiVersion, connection) => {
     if (apiVersion >= 3) {
       if (!SOFTWARE_NAME.test(name) || !SOFTWARE_NAME.test(version)) {
@@ -45,12 +48,12 @@ export function versionsAnswer(served: ServedVersions, features: () => Finalized
 }
 
 /** ApiVersions: answered from the table of handlers. */
-export function apiVersionsHandler(answer: VersionsAnswer): Handler {
+export function apiVersionsHandler(respond: ApiVersionsResponder): Handler {
   return handler({
     request: ApiVersionsRequest,
     response: ApiVersionsResponse,
     versions: [0, MAX_VERSION],
-    handle: (request, { apiVersion, connection }) => answer(request, apiVersion, connection),
+    handle: (request, { apiVersion, connection }) => respond(request, apiVersion, connection),
   });
 }
 

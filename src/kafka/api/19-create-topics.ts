@@ -16,7 +16,7 @@ type RequestedTopic = Infer<typeof CreateTopicsRequest>['topics'][number];
 type TopicResult = Draft<typeof CreateTopicsResponse>['topics'][number];
 type ConfigEntry = NonNullable<TopicResult['configs']>[number];
 
-export interface CreateTopicsParts {
+export interface CreateTopicsDependencies {
   admin: Pick<TopicAdmin, 'create'>;
   metadata: MetadataCache;
   timers: Timers;
@@ -29,7 +29,7 @@ const clusterMetadataTopic = '__cluster_metadata';
 const DENIED = apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.');
 
 /** CreateTopics: answers when every new partition has a leader, or the client's time is up. */
-export function createTopicsHandler(parts: CreateTopicsParts): Handler {
+export function createTopicsHandler(parts: CreateTopicsDependencies): Handler {
   return handler({
     request: CreateTopicsRequest,
     response: CreateTopicsResponse,
@@ -104,7 +104,7 @@ function toNewTopic(topic: RequestedTopic): NewTopic {
 
 /** Returns the created topics that have no leaders when the time is up. */
 async function awaitLeaders(
-  parts: CreateTopicsParts,
+  parts: CreateTopicsDependencies,
   results: ReadonlyMap<string, CreatedTopic | ApiError>,
   timeoutMs: number,
 ): Promise<Set<string>> {
@@ -122,7 +122,7 @@ async function awaitLeaders(
 }
 
 function toResult(
-  parts: CreateTopicsParts,
+  parts: CreateTopicsDependencies,
   name: string,
   {
     result,

@@ -2,7 +2,7 @@ import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteTopicsRequest, DeleteTopicsResponse } from '../../wire/kafka/messages/20-delete-topics.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
-import { type Asker, may } from '../authorizer/access.ts';
+import { may, type Requester } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import { type ApiError, apiError } from './common/api-error.ts';
@@ -13,7 +13,7 @@ import type { TopicAdmin } from './topics/topic-admin.ts';
 
 type TopicResult = Draft<typeof DeleteTopicsResponse>['responses'][number];
 
-export interface DeleteTopicsParts {
+export interface DeleteTopicsDependencies {
   admin: Pick<TopicAdmin, 'delete'>;
   metadata: MetadataCache;
   timers: Timers;
@@ -23,7 +23,7 @@ export interface DeleteTopicsParts {
 }
 
 /** DeleteTopics, by name or id: answers when no broker shows the topics any more, or the client's time is up. */
-export function deleteTopicsHandler(parts: DeleteTopicsParts): Handler {
+export function deleteTopicsHandler(parts: DeleteTopicsDependencies): Handler {
   return handler({
     request: DeleteTopicsRequest,
     response: DeleteTopicsResponse,
@@ -52,15 +52,15 @@ function requested(
   return apiVersion >= 6 ? request.topics : request.topicNames.map((name) => ({ name, topicId: zeroUuid }));
 }
 
-function refusal(parts: DeleteTopicsParts, apiVersion: number): ApiError | null {
+function refusal(parts: DeleteTopicsDependencies, apiVersion: number): ApiError | null {
   if (!parts.isController()) return apiError(ErrorCode.NOT_CONTROLLER);
   if (parts.deleteTopicEnable) return null;
   return apiError(apiVersion < 3 ? ErrorCode.INVALID_REQUEST : ErrorCode.TOPIC_DELETION_DISABLED);
 }
 
 function resolve(
-  { metadata }: DeleteTopicsParts,
-  asker: Asker,
+  { metadata }: DeleteTopicsDependencies,
+  requester: Requester,
   { name, topicId }: { name: string | null; topicId: string },
 ): TopicResult {
   const { image } = metadata;
@@ -75,18 +75,18 @@ function resolve(
   if (topicId !== zeroUuid) {
     const topic = image.topicById(topicId);
     if (topic === undefined) return { name: null, topicId, ...apiError(ErrorCode.UNKNOWN_TOPIC_ID) };
-    if (!may(asker, 'DESCRIBE', 'TOPIC', topic.name)) return denied(null);
-    if (!may(asker, 'DELETE', 'TOPIC', topic.name)) return denied(topic.name);
+    if (!may(requester, 'DESCRIBE', 'TOPIC', topic.name)) return denied(null);
+    if (!may(requester, 'DELETE', 'TOPIC', topic.name)) return denied(topic.name);
     return { name: topic.name, topicId, ...apiError(ErrorCode.NONE) };
   }
-  if (!may(asker, 'DELETE', 'TOPIC', name ?? '')) return denied(name);
+  if (!may(requester, 'DELETE', 'TOPIC', name ?? '')) return denied(name);
   const known = image.topic(name ?? '') !== undefined;
   return { name, topicId, ...apiError(known ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) };
 }
 
 /** What became of the topics that could be resolved, by name. */
 async function deleteAll(
-  parts: DeleteTopicsParts,
+  parts: DeleteTopicsDependencies,
   resolved: readonly TopicResult[],
   timeoutMs: number,
   permit: MutationPermit,

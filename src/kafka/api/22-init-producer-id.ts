@@ -3,7 +3,7 @@ import {
   InitProducerIdRequest,
   InitProducerIdResponse,
 } from '../../wire/kafka/messages/22-init-producer-id.ts';
-import { type Asker, may, mayOnCluster, mayOnSome } from '../authorizer/access.ts';
+import { may, mayOnCluster, mayOnSome, type Requester } from '../authorizer/access.ts';
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts';
 import { fencedAs } from './common/fenced-as.ts';
 import { type Handler, handler } from './common/handler.ts';
@@ -49,13 +49,13 @@ export function initProducerIdHandler(parts: {
   });
 }
 
-function denial(asker: Asker, transactionalId: string | null): ErrorCode | undefined {
+function denial(requester: Requester, transactionalId: string | null): ErrorCode | undefined {
   if (transactionalId !== null)
-    return may(asker, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
+    return may(requester, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
       ? undefined
       : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   // Who may write to any topic may do so idempotently (KIP-679).
-  if (mayOnCluster(asker, 'IDEMPOTENT_WRITE', 'allowed') || mayOnSome(asker, 'WRITE', 'TOPIC'))
+  if (mayOnCluster(requester, 'IDEMPOTENT_WRITE', 'allowed') || mayOnSome(requester, 'WRITE', 'TOPIC'))
     return undefined;
   return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
 }

@@ -4,7 +4,7 @@ import {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from '../../wire/kafka/messages/24-add-partitions-to-txn.ts';
-import { type Asker, may, mayOnCluster } from '../authorizer/access.ts';
+import { may, mayOnCluster, type Requester } from '../authorizer/access.ts';
 import type { ProtocolRequest, TransactionRequest } from '../coordinator/transaction/verdicts.ts';
 import { isInternalTopic } from '../metadata/topic-name.ts';
 import { fencedAs } from './common/fenced-as.ts';
@@ -62,15 +62,15 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
 /** Internal topics are no producer's to add, whatever ACLs say and without any. */
 function denialOf(
   api: TransactionApi,
-  asker: Asker,
+  requester: Requester,
   { transactionalId }: TransactionRequest,
   topics: readonly Topic[],
 ): ErrorOf | undefined {
-  if (!may(asker, 'WRITE', 'TRANSACTIONAL_ID', transactionalId))
+  if (!may(requester, 'WRITE', 'TRANSACTIONAL_ID', transactionalId))
     return () => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   const names = topics.filter(({ partitions }) => partitions.length > 0).map(({ name }) => name);
   const denied = new Set(
-    names.filter((name) => isInternalTopic(name) || !may(asker, 'WRITE', 'TOPIC', name)),
+    names.filter((name) => isInternalTopic(name) || !may(requester, 'WRITE', 'TOPIC', name)),
   );
   if (denied.size === 0) return undefined;
   const otherwise = unknownIn(api, topics) ?? (() => ErrorCode.OPERATION_NOT_ATTEMPTED);

@@ -3,7 +3,7 @@ import { DescribeAclsRequest, DescribeAclsResponse } from '../../wire/kafka/mess
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { AclAdmin } from '../authorizer/acl-admin.ts';
 import { entryFields, filterOf, hasUnknown, patternFields } from './common/acl-request.ts';
-import { type ApiError, apiError, lacksOnCluster } from './common/api-error.ts';
+import { type ApiError, apiError, clusterAuthorizationError } from './common/api-error.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 /** DescribeAcls: those that match a filter. `acls` is undefined without an authorizer. */
@@ -14,7 +14,7 @@ export function describeAclsHandler(acls: Pick<AclAdmin, 'describe'> | undefined
     versions: [0, 3],
     handle(request, context) {
       if (hasUnknown(request)) return closeConnection;
-      if (!mayOnCluster(context, 'DESCRIBE')) return refused(lacksOnCluster('DESCRIBE'));
+      if (!mayOnCluster(context, 'DESCRIBE')) return refused(clusterAuthorizationError('DESCRIBE'));
       if (acls === undefined)
         return refused(apiError(ErrorCode.SECURITY_DISABLED, 'No Authorizer is configured on the broker'));
       const resources = acls

@@ -12,7 +12,7 @@ import type { Infer } from '../../wire/kafka/schema/index.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { AclAdmin } from '../authorizer/acl-admin.ts';
 import { NO_AUTHORIZER, UNKNOWN_CODE } from './common/acl-request.ts';
-import { type ApiError, apiError, lacksOnCluster } from './common/api-error.ts';
+import { type ApiError, apiError, clusterAuthorizationError } from './common/api-error.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 type Creation = Infer<typeof CreateAclsRequest>['creations'][number];
@@ -40,7 +40,7 @@ export function createAclsHandler(acls: Pick<AclAdmin, 'create'> | undefined): H
     async handle({ creations }, context) {
       const refused = (error: ApiError) => ({ throttleTimeMs: 0, results: creations.map(() => error) });
       if (creations.some((creation) => codesOf(creation).includes(UNKNOWN_CODE))) return closeConnection;
-      if (!mayOnCluster(context, 'ALTER')) return refused(lacksOnCluster('ALTER'));
+      if (!mayOnCluster(context, 'ALTER')) return refused(clusterAuthorizationError('ALTER'));
       if (acls === undefined) return refused(NO_AUTHORIZER);
       if (
         creations.some((each) => codesOf(each).includes(ANY_CODE) || each.resourcePatternType === MATCH_CODE)

@@ -2,7 +2,7 @@ import { DeleteAclsRequest, DeleteAclsResponse } from '../../wire/kafka/messages
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { AclAdmin } from '../authorizer/acl-admin.ts';
 import { entryFields, filterOf, hasUnknown, NO_AUTHORIZER, patternFields } from './common/acl-request.ts';
-import { type ApiError, lacksOnCluster, noError } from './common/api-error.ts';
+import { type ApiError, clusterAuthorizationError, noError } from './common/api-error.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 /** DeleteAcls: removes those that match filters, and names them. `acls` is undefined without an authorizer. */
@@ -17,7 +17,7 @@ export function deleteAclsHandler(acls: Pick<AclAdmin, 'delete'> | undefined): H
         filterResults: filters.map(() => ({ matchingAcls: [], ...error })),
       });
       if (filters.some(hasUnknown)) return closeConnection;
-      if (!mayOnCluster(context, 'ALTER')) return refused(lacksOnCluster('ALTER'));
+      if (!mayOnCluster(context, 'ALTER')) return refused(clusterAuthorizationError('ALTER'));
       if (acls === undefined) return refused(NO_AUTHORIZER);
       const filterResults = (await acls.delete(filters.map(filterOf))).map((deleted) => ({
         matchingAcls: deleted.map(({ acl, failure = noError }) => ({

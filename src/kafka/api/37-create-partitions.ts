@@ -5,7 +5,7 @@ import {
   CreatePartitionsResponse,
 } from '../../wire/kafka/messages/37-create-partitions.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
-import { type Asker, may } from '../authorizer/access.ts';
+import { may, type Requester } from '../authorizer/access.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type ApiError, apiError, isApiError, noError } from './common/api-error.ts';
@@ -17,7 +17,7 @@ import type { TopicAdmin } from './topics/topic-admin.ts';
 
 type RequestedTopic = Infer<typeof CreatePartitionsRequest>['topics'][number];
 
-export interface CreatePartitionsParts {
+export interface CreatePartitionsDependencies {
   admin: Pick<TopicAdmin, 'grow'>;
   metadata: MetadataCache;
   timers: Timers;
@@ -26,7 +26,7 @@ export interface CreatePartitionsParts {
 }
 
 /** CreatePartitions: answers when every partition has a leader, or the client's time is up. */
-export function createPartitionsHandler(parts: CreatePartitionsParts): Handler {
+export function createPartitionsHandler(parts: CreatePartitionsDependencies): Handler {
   return handler({
     request: CreatePartitionsRequest,
     response: CreatePartitionsResponse,
@@ -55,17 +55,22 @@ export function createPartitionsHandler(parts: CreatePartitionsParts): Handler {
   });
 }
 
-function refusal(parts: CreatePartitionsParts, asker: Asker, name: string, count: number): ApiError | null {
+function refusal(
+  parts: CreatePartitionsDependencies,
+  requester: Requester,
+  name: string,
+  count: number,
+): ApiError | null {
   if (!parts.isController()) return apiError(ErrorCode.NOT_CONTROLLER);
   if (count > 1) return apiError(ErrorCode.INVALID_REQUEST, 'Duplicate topic in request.');
-  if (!may(asker, 'ALTER', 'TOPIC', name))
+  if (!may(requester, 'ALTER', 'TOPIC', name))
     return apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'The topic authorization is failed.');
   if (!parts.isTopicQueuedForDeletion(name)) return null;
   return apiError(ErrorCode.INVALID_TOPIC_EXCEPTION, 'The topic is queued for deletion.');
 }
 
 function grow(
-  { admin }: CreatePartitionsParts,
+  { admin }: CreatePartitionsDependencies,
   { name, count, assignments }: RequestedTopic,
   validateOnly: boolean,
   permit: MutationPermit,
@@ -81,7 +86,7 @@ function grow(
 
 /** Returns the topics that have no leaders when the time is up. */
 async function awaitLeaders(
-  parts: CreatePartitionsParts,
+  parts: CreatePartitionsDependencies,
   results: ReadonlyMap<string, { partitions: number } | ApiError>,
   timeoutMs: number,
 ): Promise<Set<string>> {

@@ -3,7 +3,7 @@ import {
   CreateDelegationTokenRequest,
   CreateDelegationTokenResponse,
 } from '../../wire/kafka/messages/38-create-delegation-token.ts';
-import { type Asker, may } from '../authorizer/access.ts';
+import { may, type Requester } from '../authorizer/access.ts';
 import { type Handler, handler } from './common/handler.ts';
 import {
   ANONYMOUS,
@@ -31,30 +31,31 @@ export function createDelegationTokenHandler(tokens: Tokens): Handler {
     async handle({ ownerPrincipalType, ownerPrincipalName, renewers, maxLifetimeMs }, context) {
       const requester = context.connection.principal;
       const owner = ownerPrincipalName ? `${ownerPrincipalType}:${ownerPrincipalName}` : requester;
-      const answer = (errorCode: number, who = ownerFields(owner, requester, context.apiVersion)) => ({
+      const respond = (errorCode: number, who = ownerFields(owner, requester, context.apiVersion)) => ({
         errorCode,
         throttleTimeMs: 0,
         ...who,
         ...NO_TOKEN,
       });
       if (ownerPrincipalName && ownerPrincipalType === null)
-        return answer(ErrorCode.UNKNOWN_SERVER_ERROR, ownerFields(ANONYMOUS, ANONYMOUS, context.apiVersion));
-      if (!mayAskForTokens(context.connection)) return answer(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
+        return respond(ErrorCode.UNKNOWN_SERVER_ERROR, ownerFields(ANONYMOUS, ANONYMOUS, context.apiVersion));
+      if (!mayAskForTokens(context.connection))
+        return respond(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
       if (owner !== requester && !mayActAs(context, owner))
-        return answer(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
+        return respond(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
       if (renewers.some(({ principalType }) => principalType !== 'User'))
-        return answer(ErrorCode.INVALID_PRINCIPAL_TYPE);
-      if (tokens === undefined) return answer(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
+        return respond(ErrorCode.INVALID_PRINCIPAL_TYPE);
+      if (tokens === undefined) return respond(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
       const token = await tokens.create({
         owner,
         requester,
         renewers: renewers.map(principalOf),
         maxLifetimeMs,
       });
-      if (token === undefined) return answer(ErrorCode.INVALID_REQUEST);
+      if (token === undefined) return respond(ErrorCode.INVALID_REQUEST);
       const { issueTimestampMs, expiryTimestampMs, maxTimestampMs, tokenId, hmac } = token;
       return {
-        ...answer(ErrorCode.NONE),
+        ...respond(ErrorCode.NONE),
         issueTimestampMs,
         expiryTimestampMs,
         maxTimestampMs,
@@ -66,7 +67,7 @@ export function createDelegationTokenHandler(tokens: Tokens): Handler {
 }
 
 /** A token logs in as the user of its owner's name, whatever the type. `KafkaApis` (3.9) asks for the owner as it is written alone. */
-function mayActAs(asker: Asker, owner: string): boolean {
+function mayActAs(asker: Requester, owner: string): boolean {
   const user = `User:${principalFields(owner).principalName}`;
   return [...new Set([owner, user])].every((name) => may(asker, 'CREATE_TOKENS', 'USER', name));
 }

@@ -15,14 +15,14 @@ import { awaitMetadata } from './topics/await-metadata.ts';
 const PREFERRED = 0;
 const UNCLEAN = 1;
 
-export interface ElectLeadersParts {
+export interface ElectLeadersDependencies {
   readonly controller: Pick<Controller, 'electLeaders'>;
   readonly metadata: MetadataCache;
   readonly timers: Timers;
 }
 
 /** ElectLeaders: answers when this broker knows the new leaders, or the client's time is up. */
-export function electLeadersHandler(parts: ElectLeadersParts): Handler {
+export function electLeadersHandler(parts: ElectLeadersDependencies): Handler {
   return handler({
     request: ElectLeadersRequest,
     response: ElectLeadersResponse,

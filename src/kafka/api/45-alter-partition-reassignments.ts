@@ -6,7 +6,7 @@ import {
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ReassignmentRequest } from '../controller/reassignments.ts';
-import { apiError, lacksOnCluster } from './common/api-error.ts';
+import { apiError, clusterAuthorizationError } from './common/api-error.ts';
 import { byTopic } from './common/by-topic.ts';
 import { type Handler, handler } from './common/handler.ts';
 
@@ -20,7 +20,7 @@ export function alterPartitionReassignmentsHandler(parts: {
     versions: [0, 0],
     async handle({ topics }, context) {
       if (!mayOnCluster(context, 'ALTER')) {
-        const error = lacksOnCluster('ALTER');
+        const error = clusterAuthorizationError('ALTER');
         const responses = topics.map(({ name, partitions }) => ({
           name,
           partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...error })),

@@ -5,7 +5,7 @@ import {
 } from '../../wire/kafka/messages/46-list-partition-reassignments.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
-import { apiError, lacksOnCluster } from './common/api-error.ts';
+import { apiError, clusterAuthorizationError } from './common/api-error.ts';
 import { byTopic } from './common/by-topic.ts';
 import { type Handler, handler } from './common/handler.ts';
 
@@ -25,7 +25,7 @@ export function listPartitionReassignmentsHandler(parts: {
           name,
           partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...NO_MOVE })),
         }));
-        return { throttleTimeMs: 0, topics: named, ...lacksOnCluster('DESCRIBE') };
+        return { throttleTimeMs: 0, topics: named, ...clusterAuthorizationError('DESCRIBE') };
       }
       const asked =
         topics?.flatMap(({ name, partitionIndexes }) =>

@@ -8,7 +8,7 @@ import { apiError } from './common/api-error.ts';
 import { type Handler, handler } from './common/handler.ts';
 import type { ScramAdmin } from './scram/scram-admin.ts';
 
-export interface AlterUserScramCredentialsParts {
+export interface AlterUserScramCredentialsDependencies {
   scram: Pick<ScramAdmin, 'alter'>;
   isController: () => boolean;
 }
@@ -17,7 +17,7 @@ export interface AlterUserScramCredentialsParts {
 export function alterUserScramCredentialsHandler({
   scram,
   isController,
-}: AlterUserScramCredentialsParts): Handler {
+}: AlterUserScramCredentialsDependencies): Handler {
   return handler({
     request: AlterUserScramCredentialsRequest,
     response: AlterUserScramCredentialsResponse,

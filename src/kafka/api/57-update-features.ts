@@ -9,7 +9,7 @@ import type { FeatureChange } from '../controller/feature-updates.ts';
 import { apiError, noError } from './common/api-error.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-export interface UpdateFeaturesParts {
+export interface UpdateFeaturesDependencies {
   readonly controller: Pick<Controller, 'updateFeatures' | 'isActive'>;
   /** Whether `inter.broker.protocol.version` has finalized features at all. */
   readonly isFeatureVersioningSupported: () => boolean;
@@ -19,7 +19,7 @@ export interface UpdateFeaturesParts {
 const changes: readonly FeatureChange[] = ['unknown', 'upgrade', 'safeDowngrade', 'unsafeDowngrade'];
 
 /** UpdateFeatures: changes finalized features (KIP-584). */
-export function updateFeaturesHandler(parts: UpdateFeaturesParts): Handler {
+export function updateFeaturesHandler(parts: UpdateFeaturesDependencies): Handler {
   return handler({
     request: UpdateFeaturesRequest,
     response: UpdateFeaturesResponse,

@@ -4,7 +4,7 @@ import {
   DescribeProducersResponse,
 } from '../../wire/kafka/messages/61-describe-producers.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
-import { type Asker, may } from '../authorizer/access.ts';
+import { may, type Requester } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { topicNameError } from '../metadata/topic-name.ts';
 import { isRefused } from '../replica/partition/partition.ts';
@@ -12,17 +12,17 @@ import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { type ApiError, apiError, noError, withText } from './common/api-error.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-export interface DescribeProducersParts {
+export interface DescribeProducersDependencies {
   metadata: MetadataCache;
   replicas: Pick<ReplicaManager, 'lookup'>;
 }
 
 /** DescribeProducers: what the replicas here, followers included, know of idempotent and transactional producers. */
-export function describeProducersHandler({ metadata, replicas }: DescribeProducersParts): Handler {
-  const topicError = (asker: Asker, topic: string): ApiError => {
+export function describeProducersHandler({ metadata, replicas }: DescribeProducersDependencies): Handler {
+  const topicError = (requester: Requester, topic: string): ApiError => {
     const nameError = topicNameError(topic);
     if (nameError !== null) return apiError(ErrorCode.INVALID_TOPIC_EXCEPTION, nameError);
-    if (!may(asker, 'READ', 'TOPIC', topic)) return withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    if (!may(requester, 'READ', 'TOPIC', topic)) return withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     if (metadata.image.topic(topic) !== undefined) return noError;
     return withText(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   };

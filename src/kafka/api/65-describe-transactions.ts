@@ -3,7 +3,7 @@ import {
   DescribeTransactionsRequest,
   DescribeTransactionsResponse,
 } from '../../wire/kafka/messages/65-describe-transactions.ts';
-import { type Asker, may } from '../authorizer/access.ts';
+import { may, type Requester } from '../authorizer/access.ts';
 import type { DescribedTransaction } from '../coordinator/transaction/transaction-coordinator.ts';
 import { type Handler, handler } from './common/handler.ts';
 import type { TransactionApi } from './common/transaction-api.ts';
@@ -32,7 +32,7 @@ export function describeTransactionsHandler({ coordinator }: Pick<TransactionApi
   });
 }
 
-function draft(asker: Asker, { error, transactionalId, transaction }: DescribedTransaction) {
+function draft(requester: Requester, { error, transactionalId, transaction }: DescribedTransaction) {
   return {
     errorCode: error,
     transactionalId,
@@ -44,6 +44,6 @@ function draft(asker: Asker, { error, transactionalId, transaction }: DescribedT
     topics: Array.from(transaction?.partitions ?? [], ([topic, partitions]) => ({
       topic,
       partitions: [...partitions],
-    })).filter(({ topic }) => may(asker, 'DESCRIBE', 'TOPIC', topic)),
+    })).filter(({ topic }) => may(requester, 'DESCRIBE', 'TOPIC', topic)),
   };
 }

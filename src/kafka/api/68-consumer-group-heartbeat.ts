@@ -3,11 +3,11 @@ import {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
 } from '../../wire/kafka/messages/68-consumer-group-heartbeat.ts';
-import { type Asker, may } from '../authorizer/access.ts';
-import { Refusal, type Sight } from '../coordinator/group/modern/requests.ts';
-import { heartbeatDenial, heartbeatResponse, senderOf } from './common/epoch-groups.ts';
+import { may, type Requester } from '../authorizer/access.ts';
+import { Refusal, type TopicVisibility } from '../coordinator/group/modern/requests.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
+import { heartbeatDenial, heartbeatResponse, senderOf } from './common/modern-groups.ts';
 
 /** ConsumerGroupHeartbeat (KIP-848). Where such groups are switched off: version 0, refused, as Apache 3.9 in ZooKeeper mode. */
 export function consumerGroupHeartbeatHandler({ coordinator: { epochs } }: GroupApi): Handler {
@@ -35,8 +35,8 @@ export function consumerGroupHeartbeatHandler({ coordinator: { epochs } }: Group
   });
 }
 
-function sightOf(asker: Asker): Sight | undefined {
-  if (asker.authorizer === undefined) return undefined;
-  const { revision } = asker.authorizer;
-  return { revision, shows: (topic) => may(asker, 'DESCRIBE', 'TOPIC', topic, 'allowed') };
+function sightOf(requester: Requester): TopicVisibility | undefined {
+  if (requester.authorizer === undefined) return undefined;
+  const { revision } = requester.authorizer;
+  return { revision, shows: (topic) => may(requester, 'DESCRIBE', 'TOPIC', topic, 'allowed') };
 }

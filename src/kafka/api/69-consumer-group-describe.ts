@@ -2,9 +2,9 @@ import {
   ConsumerGroupDescribeRequest,
   ConsumerGroupDescribeResponse,
 } from '../../wire/kafka/messages/69-consumer-group-describe.ts';
-import { describeEpochGroups, namedPartitions } from './common/epoch-groups.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
+import { describeModernGroups, namedPartitions } from './common/modern-groups.ts';
 
 const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;
@@ -16,7 +16,7 @@ export function consumerGroupDescribeHandler(api: GroupApi): Handler {
     response: ConsumerGroupDescribeResponse,
     versions: [0, api.coordinator.epochs.serves('consumer') ? 1 : 0],
     handle: (request, context) =>
-      describeEpochGroups(
+      describeModernGroups(
         api,
         'consumer',
         { asker: context, ...request },

@@ -8,13 +8,13 @@ import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { ResourceType } from './configs/config-rules.ts';
 
-interface Parts {
+interface Dependencies {
   readonly metadata: MetadataCache;
   readonly configuredGroups: () => readonly string[];
 }
 
 /** ListConfigResources: topics, brokers, and the groups that have a configuration of their own (KIP-1142). */
-export function listConfigResourcesHandler(parts: Parts): Handler {
+export function listConfigResourcesHandler(parts: Dependencies): Handler {
   return handler({
     request: ListConfigResourcesRequest,
     response: ListConfigResourcesResponse,
@@ -35,7 +35,10 @@ export function listConfigResourcesHandler(parts: Parts): Handler {
   });
 }
 
-function namesByType({ metadata: { image }, configuredGroups }: Parts): Map<number, readonly string[]> {
+function namesByType({
+  metadata: { image },
+  configuredGroups,
+}: Dependencies): Map<number, readonly string[]> {
   const brokers = Array.from(image.brokers.keys(), String);
   return new Map([
     [ResourceType.group, configuredGroups()],

@@ -2,9 +2,9 @@ import {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
 } from '../../wire/kafka/messages/76-share-group-heartbeat.ts';
-import { heartbeatDenial, heartbeatResponse, senderOf } from './common/epoch-groups.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
+import { heartbeatDenial, heartbeatResponse, senderOf } from './common/modern-groups.ts';
 
 /** ShareGroupHeartbeat (KIP-932). Version 0 was an unstable one of 3.9. */
 export function shareGroupHeartbeatHandler({ coordinator: { epochs } }: GroupApi): Handler {

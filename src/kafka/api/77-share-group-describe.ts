@@ -2,9 +2,9 @@ import {
   ShareGroupDescribeRequest,
   ShareGroupDescribeResponse,
 } from '../../wire/kafka/messages/77-share-group-describe.ts';
-import { describeEpochGroups } from './common/epoch-groups.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
+import { describeModernGroups } from './common/modern-groups.ts';
 
 /** ShareGroupDescribe (KIP-932). Version 0 was an unstable one of 3.9. */
 export function shareGroupDescribeHandler(api: GroupApi): Handler {
@@ -13,6 +13,6 @@ export function shareGroupDescribeHandler(api: GroupApi): Handler {
     response: ShareGroupDescribeResponse,
     versions: [1, 1],
     handle: (request, context) =>
-      describeEpochGroups(api, 'share', { asker: context, ...request }, () => ({})),
+      describeModernGroups(api, 'share', { asker: context, ...request }, () => ({})),
   });
 }

@@ -16,19 +16,19 @@ import {
   memberOf,
   partitionsOf,
   refused,
-  ShareAnswer,
   type ShareDeliveryApi,
+  ShareResponseBuilder,
 } from './common/share-request.ts';
 import { bodyBytes } from './quotas/body-bytes.ts';
 
 type Request = Infer<typeof ShareFetchRequest>;
 type Response = Draft<typeof ShareFetchResponse>;
-type PartitionAnswer = Response['responses'][number]['partitions'][number];
+type PartitionResponse = Response['responses'][number]['partitions'][number];
 
 const BATCH_OPTIMIZED = 0;
 const RECORD_LIMIT = 1;
 /** Partitions that do not exist, of which a session may have no more: it would grow without end. */
-const MOST_UNKNOWN_PARTITIONS = 1000;
+const MAX_UNKNOWN_PARTITIONS = 1000;
 
 /** ShareFetch: takes a member's acknowledgements, then acquires records for it in the partitions of its session. */
 export function shareFetchHandler(api: ShareDeliveryApi): Handler {
@@ -73,13 +73,13 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
       const mayFetch = context.meter?.mayDeliver(() => 0) ?? true;
       const fetched = mayFetch ? await fetchIn(api, session, { barrier, ...request }, context) : [];
       const { shareRecordLockDurationMs } = api.settingsOf(member.groupId);
-      const answer = new ShareAnswer<PartitionAnswer>(api.metadata, connection.listenerName);
-      fill(answer, fetched, acknowledged);
+      const builder = new ShareResponseBuilder<PartitionResponse>(api.metadata, connection.listenerName);
+      fill(builder, fetched, acknowledged);
       const response = {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
         acquisitionLockTimeoutMs: shareRecordLockDurationMs,
-        ...answer.body(),
+        ...builder.body(),
       };
       if (mayFetch)
         context.meter?.delivered(() => bodyBytes(ShareFetchResponse, context.apiVersion, response));
@@ -103,7 +103,7 @@ function isContradictory({
 
 function namesTooManyUnknown({ partitions }: ShareDeliveryApi, named: readonly SharePartitionId[]): boolean {
   let unknown = 0;
-  return named.some((id) => partitions.absenceOf(id) !== undefined && ++unknown > MOST_UNKNOWN_PARTITIONS);
+  return named.some((id) => partitions.absenceOf(id) !== undefined && ++unknown > MAX_UNKNOWN_PARTITIONS);
 }
 
 function forgottenIn({ forgottenTopicsData }: Request): SharePartitionId[] {
@@ -124,7 +124,7 @@ async function fetchIn(
     const problem = barrier(of);
     if (problem !== undefined) barred.push({ of, problem, delivery: NO_DELIVERY });
   }
-  if (barred.filter(({ of }) => partitions.absenceOf(of) !== undefined).length > MOST_UNKNOWN_PARTITIONS)
+  if (barred.filter(({ of }) => partitions.absenceOf(of) !== undefined).length > MAX_UNKNOWN_PARTITIONS)
     sessions.close(session);
   const maxBytes = Math.min(
     request.maxBytes,
@@ -151,7 +151,7 @@ async function fetchIn(
 }
 
 function fill(
-  answer: ShareAnswer<PartitionAnswer>,
+  builder: ShareResponseBuilder<PartitionResponse>,
   fetched: readonly Fetched[],
   acknowledged: readonly Acknowledged[],
 ): void {
@@ -164,19 +164,19 @@ function fill(
     errorCode,
     errorMessage,
     acknowledgeErrorCode: ErrorCode.NONE,
-    currentLeader: answer.leaderOf(id, errorCode),
+    currentLeader: builder.leaderOf(id, errorCode),
     records,
     acquiredRecords,
   });
   for (const { of, problem, delivery } of fetched) {
     const hasFailed = problem.errorCode !== ErrorCode.NONE;
-    if (of.isOwed || hasFailed || delivery.records.length > 0) answer.set(of, entry(of, problem, delivery));
+    if (of.isOwed || hasFailed || delivery.records.length > 0) builder.set(of, entry(of, problem, delivery));
     of.isOwed = hasFailed;
   }
   for (const each of acknowledged) {
     const { errorCode: acknowledgeErrorCode, errorMessage: acknowledgeErrorMessage } = each.problem;
-    const told = answer.get(each) ?? entry(each, NO_PROBLEM, NO_DELIVERY);
-    answer.set(each, Object.assign(told, { acknowledgeErrorCode, acknowledgeErrorMessage }));
+    const partitionResponse = builder.get(each) ?? entry(each, NO_PROBLEM, NO_DELIVERY);
+    builder.set(each, Object.assign(partitionResponse, { acknowledgeErrorCode, acknowledgeErrorMessage }));
   }
 }
 

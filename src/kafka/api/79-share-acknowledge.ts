@@ -13,11 +13,11 @@ import {
   memberOf,
   partitionsOf,
   refused,
-  ShareAnswer,
   type ShareDeliveryApi,
+  ShareResponseBuilder,
 } from './common/share-request.ts';
 
-type PartitionAnswer = Draft<typeof ShareAcknowledgeResponse>['responses'][number]['partitions'][number];
+type PartitionResponse = Draft<typeof ShareAcknowledgeResponse>['responses'][number]['partitions'][number];
 
 /** ShareAcknowledge: accepts, releases or rejects records, or renews their locks; may close the session. */
 export function shareAcknowledgeHandler(api: ShareDeliveryApi): Handler {
@@ -38,13 +38,16 @@ export function shareAcknowledgeHandler(api: ShareDeliveryApi): Handler {
         barrier: barrierFor(api, context),
       });
       if (epoch === CLOSING_EPOCH) api.sessions.close(session);
-      const answer = new ShareAnswer<PartitionAnswer>(api.metadata, context.connection.listenerName);
+      const builder = new ShareResponseBuilder<PartitionResponse>(
+        api.metadata,
+        context.connection.listenerName,
+      );
       for (const each of await acknowledged) {
-        const currentLeader = answer.leaderOf(each, each.problem.errorCode);
-        answer.set(each, { partitionIndex: each.partition, currentLeader, ...each.problem });
+        const currentLeader = builder.leaderOf(each, each.problem.errorCode);
+        builder.set(each, { partitionIndex: each.partition, currentLeader, ...each.problem });
       }
       const acquisitionLockTimeoutMs = api.settingsOf(member.groupId).shareRecordLockDurationMs;
-      return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, acquisitionLockTimeoutMs, ...answer.body() };
+      return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, acquisitionLockTimeoutMs, ...builder.body() };
     },
   });
 }

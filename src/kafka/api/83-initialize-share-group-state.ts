@@ -4,7 +4,7 @@ import {
 } from '../../wire/kafka/messages/83-initialize-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
-import { answerEach } from './common/share-state-request.ts';
+import { handleEachPartition } from './common/share-state-request.ts';
 
 /** InitializeShareGroupState: a group's coordinator has share partitions begin anew. */
 export function initializeShareGroupStateHandler(coordinator: StateKeeper): Handler {
@@ -12,6 +12,6 @@ export function initializeShareGroupStateHandler(coordinator: StateKeeper): Hand
     request: InitializeShareGroupStateRequest,
     response: InitializeShareGroupStateResponse,
     versions: [0, 0],
-    handle: (request, context) => answerEach(coordinator, context, 'initialize', request),
+    handle: (request, context) => handleEachPartition(coordinator, context, 'initialize', request),
   });
 }

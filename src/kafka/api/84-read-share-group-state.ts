@@ -4,7 +4,7 @@ import {
 } from '../../wire/kafka/messages/84-read-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
-import { answerEach } from './common/share-state-request.ts';
+import { handleEachPartition } from './common/share-state-request.ts';
 
 /** ReadShareGroupState: a leader takes the state of share partitions over. */
 export function readShareGroupStateHandler(coordinator: StateKeeper): Handler {
@@ -12,6 +12,6 @@ export function readShareGroupStateHandler(coordinator: StateKeeper): Handler {
     request: ReadShareGroupStateRequest,
     response: ReadShareGroupStateResponse,
     versions: [0, 0],
-    handle: (request, context) => answerEach(coordinator, context, 'read', request),
+    handle: (request, context) => handleEachPartition(coordinator, context, 'read', request),
   });
 }

@@ -4,7 +4,7 @@ import {
 } from '../../wire/kafka/messages/85-write-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
-import { answerEach } from './common/share-state-request.ts';
+import { handleEachPartition } from './common/share-state-request.ts';
 
 /** WriteShareGroupState: a leader tells what has become of records. */
 export function writeShareGroupStateHandler(coordinator: StateKeeper): Handler {
@@ -12,6 +12,6 @@ export function writeShareGroupStateHandler(coordinator: StateKeeper): Handler {
     request: WriteShareGroupStateRequest,
     response: WriteShareGroupStateResponse,
     versions: [0, 1],
-    handle: (request, context) => answerEach(coordinator, context, 'write', request),
+    handle: (request, context) => handleEachPartition(coordinator, context, 'write', request),
   });
 }

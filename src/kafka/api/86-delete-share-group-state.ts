@@ -4,7 +4,7 @@ import {
 } from '../../wire/kafka/messages/86-delete-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
-import { answerEach } from './common/share-state-request.ts';
+import { handleEachPartition } from './common/share-state-request.ts';
 
 /** DeleteShareGroupState: a group's coordinator has share partitions forgotten. */
 export function deleteShareGroupStateHandler(coordinator: StateKeeper): Handler {
@@ -12,6 +12,6 @@ export function deleteShareGroupStateHandler(coordinator: StateKeeper): Handler 
     request: DeleteShareGroupStateRequest,
     response: DeleteShareGroupStateResponse,
     versions: [0, 0],
-    handle: (request, context) => answerEach(coordinator, context, 'delete', request),
+    handle: (request, context) => handleEachPartition(coordinator, context, 'delete', request),
   });
 }

@@ -4,7 +4,7 @@ import {
 } from '../../wire/kafka/messages/87-read-share-group-state-summary.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
-import { answerEach } from './common/share-state-request.ts';
+import { handleEachPartition } from './common/share-state-request.ts';
 
 /** ReadShareGroupStateSummary: how far share partitions have come. */
 export function readShareGroupStateSummaryHandler(coordinator: StateKeeper): Handler {
@@ -12,6 +12,6 @@ export function readShareGroupStateSummaryHandler(coordinator: StateKeeper): Han
     request: ReadShareGroupStateSummaryRequest,
     response: ReadShareGroupStateSummaryResponse,
     versions: [0, 1],
-    handle: (request, context) => answerEach(coordinator, context, 'summarize', request),
+    handle: (request, context) => handleEachPartition(coordinator, context, 'summarize', request),
   });
 }

@@ -5,18 +5,18 @@ import {
   DescribeShareGroupOffsetsResponse,
 } from '../../wire/kafka/messages/90-describe-share-group-offsets.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
-import { type Asker, byAccess, may } from '../authorizer/access.ts';
+import { byAccess, may, type Requester } from '../authorizer/access.ts';
 import { Refusal } from '../coordinator/group/modern/requests.ts';
 import type { ShareStateSummary } from '../coordinator/share/share-states.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import { withText } from './common/api-error.ts';
-import { errorFields } from './common/epoch-groups.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
+import { errorFields } from './common/modern-groups.ts';
 
-type AskedGroup = Infer<typeof DescribeShareGroupOffsetsRequest>['groups'][number];
+type RequestedGroup = Infer<typeof DescribeShareGroupOffsetsRequest>['groups'][number];
 
-const NOT_BEGUN = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: ErrorCode.NONE };
+const UNINITIALIZED = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: ErrorCode.NONE };
 
 /** DescribeShareGroupOffsets (KIP-932): of the partitions that are asked for, or with null topics of all that a group reads. */
 export function describeShareGroupOffsetsHandler(api: GroupApi): Handler {
@@ -32,11 +32,11 @@ export function describeShareGroupOffsetsHandler(api: GroupApi): Handler {
   });
 }
 
-async function describeAllowed(api: GroupApi, asker: Asker, { groupId, topics }: AskedGroup) {
-  if (!may(asker, 'DESCRIBE', 'GROUP', groupId))
+async function describeAllowed(api: GroupApi, requester: Requester, { groupId, topics }: RequestedGroup) {
+  if (!may(requester, 'DESCRIBE', 'GROUP', groupId))
     return { groupId, topics: [], errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
   const { allowed, denied } = byAccess(
-    asker,
+    requester,
     ['DESCRIBE', 'TOPIC'],
     topics ?? [],
     ({ topicName }) => topicName,
@@ -46,18 +46,18 @@ async function describeAllowed(api: GroupApi, asker: Asker, { groupId, topics }:
   if (topics === null)
     return {
       ...group,
-      topics: group.topics.filter(({ topicName }) => may(asker, 'DESCRIBE', 'TOPIC', topicName)),
+      topics: group.topics.filter(({ topicName }) => may(requester, 'DESCRIBE', 'TOPIC', topicName)),
     };
   const error = withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   const hidden = denied.map(({ topicName, partitions }) => ({
     topicName,
     topicId: zeroUuid,
-    partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...NOT_BEGUN, ...error })),
+    partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...UNINITIALIZED, ...error })),
   }));
   return { ...group, topics: [...group.topics, ...hidden] };
 }
 
-async function describeGroup({ coordinator, image }: GroupApi, { groupId, topics }: AskedGroup) {
+async function describeGroup({ coordinator, image }: GroupApi, { groupId, topics }: RequestedGroup) {
   const cluster = image();
   const idOf = (name: string) => cluster.topic(name)?.id ?? zeroUuid;
   const asked = topics?.flatMap(({ topicName, partitions }) =>
@@ -80,7 +80,7 @@ async function describeGroup({ coordinator, image }: GroupApi, { groupId, topics
     .map(({ topicName, partitions }) => ({
       topicName,
       topicId: zeroUuid,
-      partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...NOT_BEGUN })),
+      partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...UNINITIALIZED })),
     }));
   return { groupId, topics: [...known, ...unknown], errorCode: ErrorCode.NONE };
 }
@@ -90,5 +90,5 @@ function partitionDraft(summary: ShareStateSummary) {
   const { partition: partitionIndex, error, startOffset, leaderEpoch, lag } = summary;
   if (error === ErrorCode.NONE) return { partitionIndex, startOffset, leaderEpoch, lag, errorCode: error };
   const isAbsent = error === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || error === ErrorCode.INVALID_REQUEST;
-  return { partitionIndex, ...NOT_BEGUN, ...(isAbsent ? {} : errorFields(summary)) };
+  return { partitionIndex, ...UNINITIALIZED, ...(isAbsent ? {} : errorFields(summary)) };
 }

@@ -8,9 +8,9 @@ import { Refusal } from '../coordinator/group/modern/requests.ts';
 import type { ShareStart } from '../coordinator/group/modern/share-offsets.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import { withText } from './common/api-error.ts';
-import { errorFields } from './common/epoch-groups.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
+import { errorFields } from './common/modern-groups.ts';
 
 const NO_SUCH_PARTITION = new Refusal(
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

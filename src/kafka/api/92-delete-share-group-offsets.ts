@@ -7,11 +7,11 @@ import { byAccess, may } from '../authorizer/access.ts';
 import { Refusal } from '../coordinator/group/modern/requests.ts';
 import { zeroUuid } from '../metadata/model.ts';
 import { withText } from './common/api-error.ts';
-import { errorFields } from './common/epoch-groups.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
+import { errorFields } from './common/modern-groups.ts';
 
-const NOTHING_THERE = new Refusal(
+const NO_OFFSETS = new Refusal(
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   'The group has no offsets of such a topic.',
 );
@@ -36,7 +36,7 @@ export function deleteShareGroupOffsetsHandler({ coordinator, image }: GroupApi)
       if (results instanceof Refusal) return { throttleTimeMs: 0, responses: [], ...errorFields(results) };
       const responses = asked.map(({ topicName, topicId }) => {
         const failure = results.get(topicId);
-        if (failure === undefined) return { topicName, topicId: zeroUuid, ...errorFields(NOTHING_THERE) };
+        if (failure === undefined) return { topicName, topicId: zeroUuid, ...errorFields(NO_OFFSETS) };
         return {
           topicName,
           topicId,

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
-import { apiVersionsHandler, type VersionsAnswer, versionsAnswer } from './18-api-versions.ts';
+import { type ApiVersionsResponder, apiVersionsHandler, apiVersionsResponder } from './18-api-versions.ts';
 import { type FinalizedFeatures, noFeatures } from './common/finalized-features.ts';
 import type { Handler } from './common/handler.ts';
 
@@ -13,12 +13,12 @@ const API_KEYS = Object.values(ApiKey);
  */
 export class HandlerTable {
   /** @internal No part of the published declarations, for it drags in the schemas of messages. */
-  readonly apiVersions: VersionsAnswer;
+  readonly apiVersions: ApiVersionsResponder;
   private readonly byKey = new Map<number, Handler>();
 
   constructor(handlers: Iterable<Handler>, features: () => FinalizedFeatures = () => noFeatures) {
     for (const handler of handlers) this.add(handler);
-    this.apiVersions = versionsAnswer(this, features);
+    this.apiVersions = apiVersionsResponder(this, features);
     this.add(apiVersionsHandler(this.apiVersions));
   }
 

@@ -3,24 +3,24 @@ import type { LogFields } from '../../env/log.ts';
 import type { Connection } from '../../env/net.ts';
 import type { Timer } from '../../env/timers.ts';
 import { TlsError } from '../../env/tls.ts';
-import type { Guest, Lobby } from '../../security/pre-auth/lobby.ts';
-import type { VersionsAnswer } from '../api/18-api-versions.ts';
+import type { PreAuthLimiter, UnauthenticatedConnection } from '../../security/pre-auth/pre-auth-limiter.ts';
+import type { ApiVersionsResponder } from '../api/18-api-versions.ts';
 import { type ConnectionInfo, closeConnection } from '../api/common/handler.ts';
 import { type Client, ClientConnection, type ClientConnectionOptions } from '../network/client-connection.ts';
 import { FrameByFrame } from './frame-by-frame.ts';
-import type { ListenerGuard } from './listener-guard.ts';
+import type { ListenerAuthenticator } from './listener-authenticator.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
 import { type LoginFailure, oversized, SaslSession } from './sasl-session.ts';
 
 /** For a client that is refused to take its answer and go. */
-const FAREWELL_MS = 2000;
+const CLOSE_GRACE_MS = 2000;
 
-export interface GuardedClientOptions {
+export interface AuthenticatingConnectionOptions {
   /** For when it has logged in. */
   readonly client: ClientConnectionOptions;
-  readonly guard: Pick<ListenerGuard, 'tls' | 'sasl' | 'userOf'>;
-  readonly lobby: Lobby;
-  readonly apiVersions: VersionsAnswer;
+  readonly guard: Pick<ListenerAuthenticator, 'tls' | 'sasl' | 'userOf'>;
+  readonly lobby: PreAuthLimiter;
+  readonly apiVersions: ApiVersionsResponder;
   /** `streamkeeper.login.timeout.ms` */
   readonly loginTimeoutMs: number;
   /** `connection.failed.authentication.delay.ms` */
@@ -43,9 +43,9 @@ interface Login {
  *
  *     new -> (there is a place for it) TLS handshake -> SASL login -> served;  any -> refused -> closed
  */
-export class GuardedClient implements Client, Guest {
+export class AuthenticatingConnection implements Client, UnauthenticatedConnection {
   readonly info: ConnectionInfo;
-  private readonly options: GuardedClientOptions;
+  private readonly options: AuthenticatingConnectionOptions;
   /** That of TLS, once there is one. */
   private connection: Connection;
   private login: Login | undefined;
@@ -55,7 +55,7 @@ export class GuardedClient implements Client, Guest {
   private isRefused = false;
   private isClosed = false;
 
-  constructor(options: GuardedClientOptions) {
+  constructor(options: AuthenticatingConnectionOptions) {
     this.options = options;
     this.info = options.client.info;
     this.connection = options.client.connection;
@@ -97,10 +97,10 @@ export class GuardedClient implements Client, Guest {
   destroy(): void {
     if (this.served !== undefined) this.served.destroy();
     else this.connection.destroy();
-    this.gone();
+    this.handleClosed();
   }
 
-  makeWay(reason: string): void {
+  evict(reason: string): void {
     this.warn('closing a connection that has not logged in, to make room', { reason });
     this.destroy();
   }
@@ -120,7 +120,7 @@ export class GuardedClient implements Client, Guest {
         copies: true,
         data: (bytes) => (this.served === undefined ? this.receive(bytes) : this.served.data(bytes)),
         drain: () => this.served?.drain(),
-        close: () => (this.served === undefined ? this.gone() : this.served.close()),
+        close: () => (this.served === undefined ? this.handleClosed() : this.served.close()),
       });
     }
   }
@@ -191,7 +191,12 @@ export class GuardedClient implements Client, Guest {
     lobby.loggedIn(this);
     client.env.log.debug('a client has logged in', { principal: this.info.principal, ...this.where() });
     const { connection } = this;
-    const served = new ClientConnection({ ...client, connection, dispatcher, onClose: () => this.gone() });
+    const served = new ClientConnection({
+      ...client,
+      connection,
+      dispatcher,
+      onClose: () => this.handleClosed(),
+    });
     this.served = served;
     feed(served);
     served.admit();
@@ -201,12 +206,12 @@ export class GuardedClient implements Client, Guest {
   /** Each request is judged when its turn has come, as in Apache, which reads no other while it serves one. */
   private dispatcherOf(session: SaslSession): ClientConnectionOptions['dispatcher'] {
     const { dispatcher } = this.options.client;
-    let farewell: Promise<typeof closeConnection> | undefined;
+    let closing: Promise<typeof closeConnection> | undefined;
     return {
       dispatch: (bytes, info, room, trace) => {
         const route = session.route(bytes);
         if (route === 'serve') return dispatcher.dispatch(bytes, info, room, trace);
-        if (farewell !== undefined) return farewell;
+        if (closing !== undefined) return closing;
         if (route === 'expired') {
           this.warn('closing a connection: its session has ended, and the client has not logged in again', {
             principal: info.principal,
@@ -215,9 +220,9 @@ export class GuardedClient implements Client, Guest {
         }
         const step = session.step(bytes);
         if (step.kind === 'answer') return step.answer;
-        farewell = new Promise((resolve) => info.closeListeners.add(() => resolve(closeConnection)));
+        closing = new Promise((resolve) => info.closeListeners.add(() => resolve(closeConnection)));
         this.refuse(step);
-        return farewell;
+        return closing;
       },
     };
   }
@@ -229,7 +234,7 @@ export class GuardedClient implements Client, Guest {
     this.after(isDelayed ? this.options.failureDelayMs : 0, () => {
       if (answer !== undefined) this.connection.write(answer);
       this.connection.end();
-      this.after(FAREWELL_MS, () => this.destroy());
+      this.after(CLOSE_GRACE_MS, () => this.destroy());
     });
   }
 
@@ -241,7 +246,7 @@ export class GuardedClient implements Client, Guest {
       if (error.kind === 'closed') log.debug(error.message, this.where());
       else this.warn('a TLS handshake has failed', { reason: error.message });
       // It is closed already, or will be when its alert has left.
-      this.gone();
+      this.handleClosed();
       return;
     }
     if (error instanceof MalformedError) {
@@ -254,7 +259,7 @@ export class GuardedClient implements Client, Guest {
     this.destroy();
   }
 
-  private gone(): void {
+  private handleClosed(): void {
     if (this.isClosed) return;
     this.isClosed = true;
     this.login = undefined;

@@ -34,7 +34,7 @@ class End implements Connection {
   write(chunks: readonly Buffer[], waits = false): boolean {
     if (this.isClosed) return false;
     const bytes = Buffer.concat(chunks);
-    this.other.tell((handler) => handler.data(bytes));
+    this.other.enqueue((handler) => handler.data(bytes));
     if (waits) this.timers.soon(() => !this.isClosed && this.handler?.drain?.());
     return !waits;
   }
@@ -64,7 +64,7 @@ class End implements Connection {
     this.end();
   }
 
-  private tell(event: (handler: ConnectionHandler) => void): void {
+  private enqueue(event: (handler: ConnectionHandler) => void): void {
     this.events.push(event);
     if (!this.isPaused) this.resume();
   }

@@ -27,14 +27,14 @@ export interface ListenerSasl {
 }
 
 /** What the logins of all listeners of a broker go by. */
-export interface SaslParts {
+export interface SaslDependencies {
   readonly systemProperties: ReadonlyMap<string, string>;
   readonly jaasFile: JaasSections | undefined;
   readonly scramLookup: ScramLookup;
 }
 
 /** Its mechanisms are still to be prepared. Throws ConfigError. */
-export function listenerSasl(env: Env, source: ListenerSource, parts: SaslParts): ListenerSasl {
+export function listenerSasl(env: Env, source: ListenerSource, parts: SaslDependencies): ListenerSasl {
   const { setting, listenerName: listener } = source;
   const names = listOf(settingOf(ENABLED, setting(ENABLED))) ?? [];
   if (names.length === 0 || names.includes('GSSAPI')) {
@@ -64,7 +64,7 @@ export function interBrokerLogin(
   source: ListenerSource,
   { mechanisms }: ListenerSasl,
   mechanism: string,
-  parts: SaslParts,
+  parts: SaslDependencies,
 ): ClientLogin {
   const { setting, listenerName: listener } = source;
   if (!mechanisms.has(mechanism)) {

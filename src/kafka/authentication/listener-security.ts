@@ -1,24 +1,24 @@
 import { assert } from '../../base/assert.ts';
 import { lazyImport } from '../../base/lazy-import.ts';
 import { BrokerConnection } from '../../clients/kafka/network/broker-connection.ts';
-import type { VersionsAnswer } from '../api/18-api-versions.ts';
+import type { ApiVersionsResponder } from '../api/18-api-versions.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { Dial } from '../inter-broker/broker-link.ts';
-import type { Entrance } from '../network/socket-server.ts';
-import type { SecuredListeners, SecurityParts } from './secured-listeners.ts';
+import type { SecureAcceptor } from '../network/socket-server.ts';
+import type { SecuredListeners, SecurityDependencies } from './secured-listeners.ts';
 
 const importSecuredListeners = lazyImport(() => import('./secured-listeners.ts'));
 
 /** TLS and SASL of one broker, coming and going. Their code is loaded with the first listener that has either. */
 export class ListenerSecurity {
-  private readonly parts: SecurityParts;
+  private readonly parts: SecurityDependencies;
   private readonly config: () => BrokerConfig;
   private secured: SecuredListeners | undefined;
   private tail: Promise<unknown> = Promise.resolve();
   private isClosed = false;
 
   /** `config` gives it as it is now. */
-  constructor(parts: SecurityParts, config: () => BrokerConfig) {
+  constructor(parts: SecurityDependencies, config: () => BrokerConfig) {
     this.parts = parts;
     this.config = config;
   }
@@ -44,7 +44,7 @@ export class ListenerSecurity {
     return this.inOrder(config, (secured) => secured.check(config));
   }
 
-  entrance(apiVersions: VersionsAnswer): Entrance {
+  acceptor(apiVersions: ApiVersionsResponder): SecureAcceptor {
     return {
       isReadyFor: (endpoint) => this.secured?.isReadyFor(endpoint) === true,
       receive: (client, onLogin) => this.loaded().receive(client, apiVersions, onLogin),

@@ -121,7 +121,7 @@ export async function digestOfFiles({ disk }: Env, { setting, nameOf }: Listener
  * Whether new stores may take the place of those in use. `SslFactory` (3.9) compares every entry of the two key stores;
  * here it is the certificate that is shown. Throws ConfigError.
  */
-export async function checkExchange(env: Env, old: ListenerTls, next: ListenerTls): Promise<void> {
+export async function checkStoreReplacement(env: Env, old: ListenerTls, next: ListenerTls): Promise<void> {
   const refuse = (problem: string): never => {
     throw new ConfigError(`Validation of dynamic config update of SSLFactory failed: ${problem}`);
   };
@@ -143,7 +143,7 @@ export async function checkExchange(env: Env, old: ListenerTls, next: ListenerTl
       'Cannot add SSL truststore to an existing listener for which no truststore was configured: restart the broker with it',
     );
   }
-  const failure = (await trial(env, old, next)) ?? (await trial(env, next, old));
+  const failure = (await tryHandshake(env, old, next)) ?? (await tryHandshake(env, next, old));
   if (failure === undefined) return;
   refuse(
     `brokers with the old and with the new stores could not connect to each other (${failure}): have the trust stores of all brokers take the new authority first`,
@@ -152,7 +152,7 @@ export async function checkExchange(env: Env, old: ListenerTls, next: ListenerTl
 
 /** Brokers with the same stores have to take each other. Throws ConfigError. */
 export async function checkOwnHandshake(env: Env, tls: ListenerTls): Promise<void> {
-  const failure = await trial(env, tls, tls);
+  const failure = await tryHandshake(env, tls, tls);
   if (failure === undefined) return;
   throw new ConfigError(
     `listener ${tls.source.listenerName} links the brokers, and a client with its settings cannot connect to a server with them (${failure}): let its trust store have the authority of its key store${storeFilesOf(tls.source)}`,
@@ -160,7 +160,7 @@ export async function checkOwnHandshake(env: Env, tls: ListenerTls): Promise<voi
 }
 
 /** Why a broker with the one cannot connect to a broker with the other. Names of hosts are not looked at. */
-async function trial(env: Env, { client }: ListenerTls, to: ListenerTls): Promise<string | undefined> {
+async function tryHandshake(env: Env, { client }: ListenerTls, to: ListenerTls): Promise<string | undefined> {
   if (client === undefined) return undefined;
   const [near, far] = connectionPair(env.timers);
   const timeoutMs = TRIAL_TIMEOUT_MS;

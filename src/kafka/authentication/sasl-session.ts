@@ -21,16 +21,20 @@ import {
   SaslAuthenticateResponse,
 } from '../../wire/kafka/messages/36-sasl-authenticate.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
-import { servesApiVersions, unsupportedApiVersions, type VersionsAnswer } from '../api/18-api-versions.ts';
+import {
+  type ApiVersionsResponder,
+  servesApiVersions,
+  unsupportedApiVersions,
+} from '../api/18-api-versions.ts';
 import type { ConnectionInfo } from '../api/common/handler.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
 
 /** A handshake that comes sooner after the last renewal is none (`KafkaChannel`, 3.9). */
-const LEAST_RENEWAL_GAP_MS = 1000;
+const MIN_REAUTHENTICATION_INTERVAL_MS = 1000;
 /** Of one login; the longest has five. Apache answers a wrong ApiVersions as often as it comes. */
-const MOST_FRAMES = 16;
+const MAX_FRAMES = 16;
 /** Of a Metadata request that is refused topic by topic; its answer, which is longer, is kept for the time of the delay. */
-const MOST_REFUSED_BYTES = 512;
+const MAX_REFUSED_BYTES = 512;
 
 export interface LoginFailure {
   readonly kind: 'failed';
@@ -66,10 +70,10 @@ type State =
   | Exchange
   | { readonly name: 'other mechanism'; readonly mechanism: string };
 
-export interface SaslSessionParts {
+export interface SaslSessionDependencies {
   readonly clock: Clock;
   readonly sasl: ListenerSasl;
-  readonly apiVersions: VersionsAnswer;
+  readonly apiVersions: ApiVersionsResponder;
   /** Gets its principal here. */
   readonly info: ConnectionInfo;
 }
@@ -81,7 +85,7 @@ export interface SaslSessionParts {
  *     greeting --SaslHandshake--> exchange;  handshake --(renewing)--> other mechanism;  any --> failed
  */
 export class SaslSession {
-  private readonly parts: SaslSessionParts;
+  private readonly parts: SaslSessionDependencies;
   private state: State = { name: 'greeting' };
   private frames = 0;
   /** Of the first login: later ones have to be the same. */
@@ -90,7 +94,7 @@ export class SaslSession {
   private endsAtMs: number | undefined;
   private renewedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: SaslSessionParts) {
+  constructor(parts: SaslSessionDependencies) {
     this.parts = parts;
   }
 
@@ -104,7 +108,7 @@ export class SaslSession {
     if (this.endsAtMs === undefined) return 'serve';
     const nowMs = this.parts.clock.monotonicMs();
     const isHandshake = bytes.length >= 2 && bytes.readInt16BE(0) === ApiKey.SaslHandshake;
-    if (!isHandshake || nowMs - this.renewedAtMs < LEAST_RENEWAL_GAP_MS) {
+    if (!isHandshake || nowMs - this.renewedAtMs < MIN_REAUTHENTICATION_INTERVAL_MS) {
       return nowMs < this.endsAtMs ? 'serve' : 'expired';
     }
     this.renewedAtMs = nowMs;
@@ -129,11 +133,11 @@ export class SaslSession {
 
   private advance(state: State, bytes: Buffer): LoginStep {
     if (bytes.length > this.parts.sasl.maxFrameBytes) return oversized(bytes, this.parts.sasl);
-    if (++this.frames > MOST_FRAMES) return failure('it takes too many requests', { isDelayed: false });
+    if (++this.frames > MAX_FRAMES) return failure('it takes too many requests', { isDelayed: false });
     switch (state.name) {
       case 'greeting':
       case 'handshake':
-        return this.greet(state, bytes);
+        return this.handleFirstRequest(state, bytes);
       case 'exchange':
         return state.isBare ? this.exchange(state, bytes) : this.authenticate(state, requestOf(bytes));
       case 'other mechanism':
@@ -145,7 +149,7 @@ export class SaslSession {
     }
   }
 
-  private greet(state: State, bytes: Buffer): LoginStep {
+  private handleFirstRequest(state: State, bytes: Buffer): LoginStep {
     let request: Request;
     try {
       request = requestOf(bytes);
@@ -162,7 +166,7 @@ export class SaslSession {
     const draft = isServed
       ? this.parts.apiVersions(bodyOf(request, ApiVersionsRequest), request.version, this.parts.info)
       : unsupportedApiVersions();
-    const answer = answerTo(isServed ? request : { ...request, version: 0 }, ApiVersionsResponse, draft);
+    const answer = responseTo(isServed ? request : { ...request, version: 0 }, ApiVersionsResponse, draft);
     this.state = draft.errorCode === ErrorCode.NONE ? { name: 'handshake' } : state;
     return { kind: 'answer', answer };
   }
@@ -172,7 +176,7 @@ export class SaslSession {
     const enabled = this.parts.sasl.mechanisms.get(mechanism);
     const mechanisms = [...this.parts.sasl.mechanisms.keys()];
     const errorCode = enabled === undefined ? ErrorCode.UNSUPPORTED_SASL_MECHANISM : ErrorCode.NONE;
-    const answer = answerTo(request, SaslHandshakeResponse, { errorCode, mechanisms });
+    const answer = responseTo(request, SaslHandshakeResponse, { errorCode, mechanisms });
     if (enabled === undefined) {
       const reason = `the mechanism ${shownName(mechanism)} is not in sasl.enabled.mechanisms`;
       return failure(reason, this.first === undefined ? { answer } : { isDelayed: false });
@@ -190,7 +194,7 @@ export class SaslSession {
       return this.exchange(state, bodyOf(request, SaslAuthenticateRequest).authBytes, request);
     }
     return failure(`it asks for ${request.api.name} in the middle of a login`, {
-      answer: outOfTurn(request),
+      answer: illegalStateResponse(request),
     });
   }
 
@@ -199,7 +203,7 @@ export class SaslSession {
     const refuse = (reason: string, errorMessage: string): LoginFailure => {
       const draft = { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage, authBytes: NO_BYTES };
       // Apache closes at once upon a wrong bare token of SCRAM, which spares who guesses passwords the delay.
-      return failure(reason, { answer: request && answerTo(request, SaslAuthenticateResponse, draft) });
+      return failure(reason, { answer: request && responseTo(request, SaslAuthenticateResponse, draft) });
     };
     const { first } = this;
     const step = state.server.step(token);
@@ -214,7 +218,7 @@ export class SaslSession {
     }
     const sessionLifetimeMs = step.kind === 'done' ? this.begin(state, step.identity) : 0;
     const draft = { errorCode: ErrorCode.NONE, errorMessage: '', authBytes: step.bytes, sessionLifetimeMs };
-    const answer = request ? answerTo(request, SaslAuthenticateResponse, draft) : frame([step.bytes]);
+    const answer = request ? responseTo(request, SaslAuthenticateResponse, draft) : frame([step.bytes]);
     this.state = step.kind === 'done' ? { name: 'in' } : state;
     return { kind: 'answer', answer };
   }
@@ -264,7 +268,7 @@ function bodyOf<Q extends Message>({ version, reader }: Request, message: Q): In
   return message.at(version).read(reader) as Infer<Q>;
 }
 
-function answerTo<R extends Message>(request: Request, message: R, draft: Draft<R>): Buffer[] {
+function responseTo<R extends Message>(request: Request, message: R, draft: Draft<R>): Buffer[] {
   const { api, version, correlationId } = request;
   const writer = new ByteWriter();
   ResponseHeader.at(api.responseHeaderVersion(version)).write(writer, { correlationId });
@@ -276,13 +280,13 @@ function answerTo<R extends Message>(request: Request, message: R, draft: Draft<
  * Apache reads any request here, to refuse each of its parts. Of strangers only those of a login are read, and a short Metadata:
  * kafkajs takes the refusal of its OAUTHBEARER token for a yes, and learns better from this answer alone.
  */
-function outOfTurn(request: Request): Buffer[] | undefined {
+function illegalStateResponse(request: Request): Buffer[] | undefined {
   const errorCode = ErrorCode.ILLEGAL_SASL_STATE;
   if (request.api.key === ApiKey.SaslHandshake) {
     bodyOf(request, SaslHandshakeRequest);
-    return answerTo(request, SaslHandshakeResponse, { errorCode, mechanisms: [] });
+    return responseTo(request, SaslHandshakeResponse, { errorCode, mechanisms: [] });
   }
-  if (request.api.key === ApiKey.Metadata && request.reader.remaining <= MOST_REFUSED_BYTES) {
+  if (request.api.key === ApiKey.Metadata && request.reader.remaining <= MAX_REFUSED_BYTES) {
     const asked = bodyOf(request, MetadataRequest).topics ?? [];
     const topics = asked.map(({ name, topicId }) => ({
       errorCode,
@@ -290,8 +294,8 @@ function outOfTurn(request: Request): Buffer[] | undefined {
       topicId,
       partitions: [],
     }));
-    return answerTo(request, MetadataResponse, { brokers: [], topics });
+    return responseTo(request, MetadataResponse, { brokers: [], topics });
   }
   if (request.api.key !== ApiKey.ApiVersions || !servesApiVersions(request.version)) return undefined;
-  return answerTo(request, ApiVersionsResponse, { errorCode, apiKeys: [] });
+  return responseTo(request, ApiVersionsResponse, { errorCode, apiKeys: [] });
 }

@@ -7,22 +7,22 @@ import {
   type BrokerConnectionOptions,
 } from '../../clients/kafka/network/broker-connection.ts';
 import type { Env } from '../../env/env.ts';
-import { Lobby } from '../../security/pre-auth/lobby.ts';
+import { PreAuthLimiter } from '../../security/pre-auth/pre-auth-limiter.ts';
 import { readJaasFile } from '../../security/sasl/jaas/jaas-file.ts';
 import type { ScramAccount } from '../../security/sasl/scram.ts';
 import type { ScramMechanism } from '../../security/sasl/scram-credential.ts';
-import type { VersionsAnswer } from '../api/18-api-versions.ts';
+import type { ApiVersionsResponder } from '../api/18-api-versions.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { listenerPrefix } from '../config/listener-settings.ts';
 import type { Endpoint } from '../config/listeners.ts';
 import type { EntityConfigs } from '../dynamic-config/entity-configs.ts';
 import type { Client, ClientConnectionOptions } from '../network/client-connection.ts';
-import { GuardedClient } from './authenticating-connection.ts';
-import { ListenerGuard } from './listener-guard.ts';
-import type { SaslParts } from './listener-sasl.ts';
+import { AuthenticatingConnection } from './authenticating-connection.ts';
+import { ListenerAuthenticator } from './listener-authenticator.ts';
+import type { SaslDependencies } from './listener-sasl.ts';
 import { ScramUsers } from './scram-users.ts';
 
-export interface SecurityParts {
+export interface SecurityDependencies {
   readonly env: Env;
   /** Java's `-Dname=value`. */
   readonly systemProperties: ReadonlyMap<string, string>;
@@ -35,19 +35,19 @@ export interface SecurityParts {
 
 /** The guards of a broker's listeners. Of the calls that take a configuration one runs at a time. */
 export class SecuredListeners {
-  private readonly parts: SecurityParts;
+  private readonly parts: SecurityDependencies;
   private readonly config: BrokerConfig;
   /** By the name of the listener. */
-  private readonly guards = new Map<string, ListenerGuard>();
-  private readonly lobby: Lobby;
+  private readonly authenticators = new Map<string, ListenerAuthenticator>();
+  private readonly lobby: PreAuthLimiter;
   private readonly refusals: RefusalLog;
-  private sasl: SaslParts | undefined;
+  private sasl: SaslDependencies | undefined;
 
   /** Of `config` it keeps to what cannot change. */
-  constructor(parts: SecurityParts, config: BrokerConfig) {
+  constructor(parts: SecurityDependencies, config: BrokerConfig) {
     this.parts = parts;
     this.config = config;
-    this.lobby = new Lobby(
+    this.lobby = new PreAuthLimiter(
       parts.env,
       config.streamkeeperLoginMaxConnections,
       'more wait to log in than streamkeeper.login.max.connections',
@@ -56,7 +56,7 @@ export class SecuredListeners {
   }
 
   isReadyFor(endpoint: Endpoint): boolean {
-    return this.guardOf(endpoint) !== undefined;
+    return this.authenticatorOf(endpoint) !== undefined;
   }
 
   /** At the start of a broker. Rejects with a ConfigError. */
@@ -67,10 +67,10 @@ export class SecuredListeners {
   /** Takes over what can be used, listener by listener, and logs the rest. */
   async update(config: BrokerConfig): Promise<void> {
     const endpoints = securedEndpoints(config);
-    const kept = new Set(endpoints.map((endpoint) => this.guardOf(endpoint)));
-    for (const [name, guard] of this.guards) {
+    const kept = new Set(endpoints.map((endpoint) => this.authenticatorOf(endpoint)));
+    for (const [name, guard] of this.authenticators) {
       if (kept.has(guard)) continue;
-      this.guards.delete(name);
+      this.authenticators.delete(name);
       guard.close();
     }
     for (const endpoint of endpoints) await this.orKeep(endpoint, this.renew(config, endpoint));
@@ -85,19 +85,19 @@ export class SecuredListeners {
   /** Rejects with a ConfigError where something would be left out. */
   async check(config: BrokerConfig): Promise<void> {
     for (const endpoint of securedEndpoints(config)) {
-      const guard = this.guardOf(endpoint);
-      if (guard !== undefined) await guard.nextTls(config, true);
-      else (await this.openGuard(config, endpoint)).close();
+      const authenticator = this.authenticatorOf(endpoint);
+      if (authenticator !== undefined) await authenticator.nextTls(config, true);
+      else (await this.openAuthenticator(config, endpoint)).close();
     }
   }
 
   /** For a listener that it {@link SecuredListeners.isReadyFor}. */
-  receive(client: ClientConnectionOptions, apiVersions: VersionsAnswer, onLogin: () => void): Client {
-    const guard = this.guards.get(client.info.listenerName);
-    assert(guard !== undefined, 'a secured listener has a guard');
-    return new GuardedClient({
+  receive(client: ClientConnectionOptions, apiVersions: ApiVersionsResponder, onLogin: () => void): Client {
+    const authenticator = this.authenticators.get(client.info.listenerName);
+    assert(authenticator !== undefined, 'a secured listener has a guard');
+    return new AuthenticatingConnection({
       client,
-      guard,
+      guard: authenticator,
       lobby: this.lobby,
       apiVersions,
       loginTimeoutMs: this.config.streamkeeperLoginTimeoutMs,
@@ -108,13 +108,13 @@ export class SecuredListeners {
 
   /** Connects to another broker as a client of the listener has to. Those who link brokers try again in silence. */
   async connect(listenerName: string, options: BrokerConnectionOptions): Promise<BrokerConnection> {
-    const guard = this.guards.get(listenerName);
-    assert(guard !== undefined, 'a secured listener has a guard');
-    let told: unknown;
+    const authenticator = this.authenticators.get(listenerName);
+    assert(authenticator !== undefined, 'a secured listener has a guard');
+    let logged: unknown;
     // A certificate may be refused after the handshake, and a session when it is renewed.
     const onClose = (error: unknown): void => {
-      if (!(error instanceof AuthenticationError) || error === told) return;
-      told = error;
+      if (!(error instanceof AuthenticationError) || error === logged) return;
+      logged = error;
       this.refusals.warn('this broker and another do not accept each other', {
         broker: error.broker,
         listener: listenerName,
@@ -124,7 +124,7 @@ export class SecuredListeners {
     };
     try {
       return await BrokerConnection.connect(this.parts.env, {
-        security: guard.outgoing,
+        security: authenticator.outgoing,
         onClose,
         ...options,
       });
@@ -135,22 +135,22 @@ export class SecuredListeners {
   }
 
   close(): void {
-    for (const guard of this.guards.values()) guard.close();
+    for (const authenticator of this.authenticators.values()) authenticator.close();
   }
 
-  private guardOf({ listenerName, securityProtocol }: Endpoint): ListenerGuard | undefined {
-    const guard = this.guards.get(listenerName);
-    return guard?.role.securityProtocol === securityProtocol ? guard : undefined;
+  private authenticatorOf({ listenerName, securityProtocol }: Endpoint): ListenerAuthenticator | undefined {
+    const authenticator = this.authenticators.get(listenerName);
+    return authenticator?.role.securityProtocol === securityProtocol ? authenticator : undefined;
   }
 
   private async add(config: BrokerConfig, endpoint: Endpoint): Promise<void> {
-    const guard = await this.openGuard(config, endpoint);
-    this.guards.set(endpoint.listenerName, guard);
-    for (const warning of guard.warnings) this.parts.env.log.warn(warning);
+    const authenticator = await this.openAuthenticator(config, endpoint);
+    this.authenticators.set(endpoint.listenerName, authenticator);
+    for (const warning of authenticator.warnings) this.parts.env.log.warn(warning);
   }
 
   private renew(config: BrokerConfig, endpoint: Endpoint): Promise<void> {
-    const keys = this.guardOf(endpoint)?.outdatedKeys(config);
+    const keys = this.authenticatorOf(endpoint)?.outdatedKeys(config);
     if (keys === undefined) return this.add(config, endpoint);
     if (keys.length > 0) {
       const listener = endpoint.listenerName;
@@ -159,11 +159,11 @@ export class SecuredListeners {
     return this.exchange(config, endpoint, false);
   }
 
-  private async exchange(config: BrokerConfig, endpoint: Endpoint, looksAtFiles: boolean): Promise<void> {
-    const guard = this.guardOf(endpoint);
-    const next = await guard?.nextTls(config, looksAtFiles);
-    if (guard === undefined || next === undefined) return;
-    guard.tls = next;
+  private async exchange(config: BrokerConfig, endpoint: Endpoint, comparesFiles: boolean): Promise<void> {
+    const authenticator = this.authenticatorOf(endpoint);
+    const next = await authenticator?.nextTls(config, comparesFiles);
+    if (authenticator === undefined || next === undefined) return;
+    authenticator.tls = next;
     this.parts.env.log.info('new connections get the new key and trust store', {
       listener: endpoint.listenerName,
     });
@@ -179,12 +179,12 @@ export class SecuredListeners {
     });
   }
 
-  private openGuard(config: BrokerConfig, endpoint: Endpoint): Promise<ListenerGuard> {
+  private openAuthenticator(config: BrokerConfig, endpoint: Endpoint): Promise<ListenerAuthenticator> {
     const { env, systemProperties } = this.parts;
-    return ListenerGuard.open(env, config, endpoint, systemProperties, () => this.saslParts());
+    return ListenerAuthenticator.open(env, config, endpoint, systemProperties, () => this.saslParts());
   }
 
-  private saslParts(): SaslParts {
+  private saslParts(): SaslDependencies {
     if (this.sasl !== undefined) return this.sasl;
     const { env, systemProperties, entities, tokenAccount } = this.parts;
     const jaasFile = readJaasFile(env.disk, systemProperties);

@@ -1,4 +1,4 @@
-import { Lanes, mapInLanes } from '../../base/concurrency-limiter.ts';
+import { ConcurrencyLimiter, mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { getOrPut } from '../../base/get-or-put.ts';
 import { shortened } from '../../base/shortened.ts';
 import type { Env } from '../../env/env.ts';
@@ -30,7 +30,7 @@ export interface DeletedAcl {
   readonly failure: AclFailure | undefined;
 }
 
-export interface AclAdminParts {
+export interface AclAdminDependencies {
   readonly env: Pick<Env, 'timers' | 'random' | 'log'>;
   readonly store: AclStore;
   readonly mirror: AclMirror;
@@ -42,7 +42,7 @@ export interface AclAdminParts {
 type Change = (stored: StoredAcls) => readonly AclEntry[] | AclFailure | undefined;
 
 /** Against other brokers that change the same node, as `AclAuthorizer.updateResourceAcls` (3.9). */
-const MOST_RETRIES = 10;
+const MAX_RETRIES = 10;
 const BACKOFF_MS = 100;
 const JITTER_MS = 50;
 
@@ -58,11 +58,11 @@ const failed = (errorMessage: string): AclFailure => ({
 
 /** Lists, adds and removes ACLs. A change holds on this broker before it is answered, on the others a moment later. */
 export class AclAdmin {
-  readonly #parts: AclAdminParts;
+  readonly #parts: AclAdminDependencies;
   /** Requests to this broker do not race each other for a node. */
-  readonly #turn = new Lanes(1);
+  readonly #turn = new ConcurrencyLimiter(1);
 
-  constructor(parts: AclAdminParts) {
+  constructor(parts: AclAdminDependencies) {
     this.#parts = parts;
   }
 
@@ -89,7 +89,7 @@ export class AclAdmin {
       places.push(place);
     }
     await this.#turn.run(() =>
-      mapInLanes([...byPath.values()], LANES, async ({ pattern, entries, places }) => {
+      mapConcurrently([...byPath.values()], LANES, async ({ pattern, entries, places }) => {
         const failure = await this.#update(pattern, (stored) => withAdded(stored, entries));
         for (const place of places) failures[place] = failure;
       }),
@@ -106,7 +106,9 @@ export class AclAdmin {
         for (const pattern of this.#patternsOf(deletion.filter))
           getOrPut(byPath, aclPath(pattern), () => ({ pattern, meant: [] })).meant.push(deletion);
       }
-      await mapInLanes([...byPath.values()], LANES, ({ pattern, meant }) => this.#deleteFrom(pattern, meant));
+      await mapConcurrently([...byPath.values()], LANES, ({ pattern, meant }) =>
+        this.#deleteFrom(pattern, meant),
+      );
       return deletions.map(({ deleted }) => deleted);
     });
   }
@@ -152,7 +154,7 @@ export class AclAdmin {
   async #update(pattern: ResourcePattern, change: Change): Promise<AclFailure | undefined> {
     const { env, mirror } = this.#parts;
     try {
-      for (let retries = 0; retries <= MOST_RETRIES; retries++) {
+      for (let retries = 0; retries <= MAX_RETRIES; retries++) {
         const stored = await mirror.refresh(pattern);
         const wanted = change(stored);
         if (wanted !== undefined && 'errorCode' in wanted) return wanted;

@@ -3,7 +3,7 @@ import { shortened } from '../../base/shortened.ts';
 import type { Env } from '../../env/env.ts';
 import { type AclEntry, type Operation, pascalCase, type ResourceType } from '../../wire/kafka/acl.ts';
 import { apis } from '../../wire/kafka/apis.ts';
-import type { Asker, Audit, Authorizer } from './access.ts';
+import type { Audit, Authorizer, Requester } from './access.ts';
 import { type AclTable, type PatternAcls, WILDCARD } from './acl-table.ts';
 
 export interface AuthorizerSettings {
@@ -21,7 +21,7 @@ const IMPLIED_BY: Partial<Record<Operation, readonly Operation[]>> = {
   DESCRIBE_CONFIGS: ['ALTER_CONFIGS'],
 };
 
-interface Question {
+interface AccessRequest {
   readonly principal: string;
   readonly host: string;
   readonly operation: Operation;
@@ -45,41 +45,44 @@ export class AclAuthorizer implements Authorizer {
     return this.#table.revision;
   }
 
-  allows(asker: Asker, operation: Operation, type: ResourceType, name: string, audit: Audit): boolean {
-    const question = questionOf(asker, operation);
-    const isAllowed = this.#settings.superUsers.has(question.principal) || this.#decide(question, type, name);
+  allows(
+    requester: Requester,
+    operation: Operation,
+    type: ResourceType,
+    name: string,
+    audit: Audit,
+  ): boolean {
+    const access = accessRequestOf(requester, operation);
+    const isAllowed = this.#settings.superUsers.has(access.principal) || this.#decide(access, type, name);
     if (isAllowed ? audit !== 'none' : audit === 'both')
-      this.#audit(asker, question, { type, name }, isAllowed);
+      this.#audit(requester, access, { type, name }, isAllowed);
     return isAllowed;
   }
 
-  allowsSome(asker: Asker, operation: Operation, type: ResourceType): boolean {
-    const question = questionOf(asker, operation);
-    const isAllowed =
-      this.#settings.superUsers.has(question.principal) || this.#decideForSome(question, type);
-    this.#audit(asker, question, { type, name: '(any)' }, isAllowed);
+  allowsSome(requester: Requester, operation: Operation, type: ResourceType): boolean {
+    const access = accessRequestOf(requester, operation);
+    const isAllowed = this.#settings.superUsers.has(access.principal) || this.#decideForSome(access, type);
+    this.#audit(requester, access, { type, name: '(any)' }, isAllowed);
     return isAllowed;
   }
 
-  #decide(question: Question, type: ResourceType, name: string): boolean {
+  #decide(access: AccessRequest, type: ResourceType, name: string): boolean {
     const patterns = this.#table.covering(type, name);
     if (patterns.length === 0) return this.#settings.allowsWithoutAcls;
-    return (
-      !patterns.some((acls) => denies(acls, question)) && patterns.some((acls) => grants(acls, question))
-    );
+    return !patterns.some((acls) => denies(acls, access)) && patterns.some((acls) => grants(acls, access));
   }
 
   /** Whether something is allowed that no denial covers as a whole. */
-  #decideForSome(question: Question, type: ResourceType): boolean {
+  #decideForSome(access: AccessRequest, type: ResourceType): boolean {
     const table = this.#table;
     const ofAll = table.get(type, 'LITERAL', WILDCARD);
-    if (ofAll !== undefined && denies(ofAll, question)) return false;
-    if (this.#settings.allowsWithoutAcls || (ofAll !== undefined && grants(ofAll, question))) return true;
-    for (const principal of [question.principal, EVERYBODY]) {
-      for (const operation of [question.operation, 'ALL'] as const) {
+    if (ofAll !== undefined && denies(ofAll, access)) return false;
+    if (this.#settings.allowsWithoutAcls || (ofAll !== undefined && grants(ofAll, access))) return true;
+    for (const principal of [access.principal, EVERYBODY]) {
+      for (const operation of [access.operation, 'ALL'] as const) {
         for (const acls of table.granting(type, principal, operation)) {
           const around = [acls, ...table.prefixesOf(type, acls.pattern.resourceName)];
-          if (grants(acls, question) && !around.some((each) => denies(each, question))) return true;
+          if (grants(acls, access) && !around.some((each) => denies(each, access))) return true;
         }
       }
     }
@@ -87,8 +90,8 @@ export class AclAuthorizer implements Authorizer {
   }
 
   #audit(
-    { apiKey }: Asker,
-    { principal, host, operation }: Question,
+    { apiKey }: Requester,
+    { principal, host, operation }: AccessRequest,
     { type, name }: { type: ResourceType; name: string },
     isAllowed: boolean,
   ): void {
@@ -102,7 +105,10 @@ export class AclAuthorizer implements Authorizer {
   }
 }
 
-function questionOf({ connection: { principal, clientHost } }: Asker, operation: Operation): Question {
+function accessRequestOf(
+  { connection: { principal, clientHost } }: Requester,
+  operation: Operation,
+): AccessRequest {
   return { principal, host: hostAddress(clientHost), operation };
 }
 
@@ -115,12 +121,12 @@ function hostAddress(host: string): string {
   return [[...head, ...zeros, ...tail].join(':'), ...zone].join('%');
 }
 
-function denies(acls: PatternAcls, question: Question): boolean {
-  return acls.isDamaged || hasEntry(acls, question, isDenial);
+function denies(acls: PatternAcls, access: AccessRequest): boolean {
+  return acls.isDamaged || hasEntry(acls, access, isDenial);
 }
 
-function grants(acls: PatternAcls, question: Question): boolean {
-  return hasEntry(acls, question, isGrant);
+function grants(acls: PatternAcls, access: AccessRequest): boolean {
+  return hasEntry(acls, access, isGrant);
 }
 
 function isDenial({ permissionType, operation }: AclEntry, asked: Operation): boolean {
@@ -134,7 +140,7 @@ function isGrant({ permissionType, operation }: AclEntry, asked: Operation): boo
 
 function hasEntry(
   acls: PatternAcls,
-  { principal, host, operation }: Question,
+  { principal, host, operation }: AccessRequest,
   says: (entry: AclEntry, asked: Operation) => boolean,
 ): boolean {
   const applies = (entry: AclEntry) =>

@@ -3,8 +3,8 @@ import { atLeast, oneOf } from '../../base/config-keys/validators.ts';
 import { shareStart } from './broker-defs/share-start.ts';
 
 /** A number whose default is the broker's key of the same name behind `group.`. */
-function inherited(name: string, byDefault: number, least: number, doc: string) {
-  return int(byDefault, { valid: atLeast(least), synonyms: [{ name: `group.${name}` }], doc });
+function inherited(name: string, byDefault: number, min: number, doc: string) {
+  return int(byDefault, { valid: atLeast(min), synonyms: [{ name: `group.${name}` }], doc });
 }
 
 /** The configuration of one group (`GroupConfig`, 4.3). */

@@ -23,7 +23,7 @@ const MODES: ReadonlyMap<string, 'cbc' | 'gcm' | 'ctr' | 'cfb' | 'ofb'> = new Ma
 const SALT_BYTES = 256;
 const TAG_BITS = 128;
 /** The broker waits for them. */
-const MOST_ITERATIONS = 1_000_000;
+const MAX_ITERATIONS = 1_000_000;
 
 interface Recipe {
   readonly keyFactoryAlgorithm: string;
@@ -104,7 +104,7 @@ function keyOf(recipe: Recipe, secret: string, salt: Buffer): { name: string; ke
     MODES.get(cipherAlgorithm.toUpperCase()) ??
     refuse('cipher.algorithm', cipherAlgorithm, 'AES/CBC/PKCS5Padding or AES/GCM/NoPadding');
   if (![128, 192, 256].includes(keyLength)) refuse('key.length', keyLength, '128, 192 or 256');
-  if (!(iterations <= MOST_ITERATIONS)) refuse('iterations', iterations, `at most ${MOST_ITERATIONS}`);
+  if (!(iterations <= MAX_ITERATIONS)) refuse('iterations', iterations, `at most ${MAX_ITERATIONS}`);
   const key = pbkdf2Sync(secret, salt, iterations, keyLength / 8, digest);
   return { name: `aes-${keyLength}-${mode}`, key, hasTag: mode === 'gcm' };
 }

@@ -2,7 +2,7 @@ import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { BrokerConfig } from './broker-config.ts';
 import { needsListenerPrefix } from './dynamic-keys.ts';
 import { listenerSettings } from './listener-settings.ts';
-import { refuseUnsupportedGuards } from './unsupported-security-settings.ts';
+import { rejectUnsupportedSecuritySettings } from './unsupported-security-settings.ts';
 
 /** Sizes of pools of threads; they may not be changed to less than half or more than double at once. */
 const THREAD_KEYS = [
@@ -26,7 +26,7 @@ export function checkReconfiguration(before: BrokerConfig, after: BrokerConfig):
     throw new ConfigError('producer.id.expiration.ms cannot be less than 0', 'producer.id.expiration.ms');
   }
   checkListeners(before, after);
-  refuseUnsupportedGuards(after);
+  rejectUnsupportedSecuritySettings(after);
 }
 
 function numberOf({ checked }: BrokerConfig, key: string): number {

@@ -6,23 +6,23 @@ import { listenerPrefix, listenerSettings } from './listener-settings.ts';
 
 /** Whether it is to keep anybody out. */
 export function isSecured({ resolvedListeners, authorizerClassName }: BrokerConfig): boolean {
-  const hasGuard = resolvedListeners.endpoints.some(
+  const hasSecureListener = resolvedListeners.endpoints.some(
     ({ securityProtocol }) => securityProtocol !== 'PLAINTEXT',
   );
-  return hasGuard || authorizerClassName !== '';
+  return hasSecureListener || authorizerClassName !== '';
 }
 
 /**
  * Refuses settings that keep somebody out and cannot here. To ignore them would leave a door open that the
  * operator believes shut.
  */
-export function refuseUnsupportedGuards(config: BrokerConfig): void {
+export function rejectUnsupportedSecuritySettings(config: BrokerConfig): void {
   for (const { listenerName, securityProtocol } of config.resolvedListeners.endpoints) {
     // Who a client of PLAINTEXT is matters to an authorizer alone.
     if (securityProtocol !== 'PLAINTEXT' || config.authorizerClassName !== '')
       refuseForeignClasses(config, listenerName);
   }
-  const guards = [
+  const settings = [
     ['create.topic.policy.class.name', config.createTopicPolicyClassName !== null, 'rules for new topics'],
     [
       'alter.config.policy.class.name',
@@ -31,7 +31,7 @@ export function refuseUnsupportedGuards(config: BrokerConfig): void {
     ],
     ['client.quota.callback.class', config.clientQuotaCallbackClass !== null, 'quotas of a class of yours'],
   ] as const;
-  for (const [key, isAskedFor, what] of guards) {
+  for (const [key, isAskedFor, what] of settings) {
     if (isAskedFor)
       throw new ConfigError(`${key} asks for ${what}, which is not supported yet: remove it`, key);
   }
@@ -41,13 +41,16 @@ export function refuseUnsupportedGuards(config: BrokerConfig): void {
  * Refuses to go without a dynamic setting that says who may come in. Apache's `DynamicBrokerConfig` (3.9) logs that it cannot
  * decode it and goes by the file, whose users and authorities it may have been set to shut out.
  */
-export function refuseUndecodedGuards(config: BrokerConfig, stored: ReadonlyMap<string, string>): void {
+export function rejectUndecodableSecuritySettings(
+  config: BrokerConfig,
+  stored: ReadonlyMap<string, string>,
+): void {
   const prefixes = config.resolvedListeners.endpoints
     .filter(({ securityProtocol }) => securityProtocol !== 'PLAINTEXT')
     .map(({ listenerName }) => listenerPrefix(listenerName));
   for (const key of stored.keys()) {
-    const isGuard = /\.(?:sasl\.jaas\.config|ssl\.truststore\.certificates)$/.test(key);
-    if (!isGuard || config.layers.dynamicBroker.has(key)) continue;
+    const isSecuritySetting = /\.(?:sasl\.jaas\.config|ssl\.truststore\.certificates)$/.test(key);
+    if (!isSecuritySetting || config.layers.dynamicBroker.has(key)) continue;
     if (!prefixes.some((prefix) => key.startsWith(prefix))) continue;
     throw new ConfigError(
       `${key} cannot be decoded: start the broker with the password.encoder.secret that it was set with, or take the key out of the broker's znode`,

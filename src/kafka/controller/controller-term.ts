@@ -25,7 +25,7 @@ import { inSlices } from './in-slices.ts';
 import { alterIsrs } from './isr-alterations.ts';
 import { type ElectionOutcome, type ElectionType, LeaderElections } from './leader-elections.ts';
 import type { Machines } from './machines.ts';
-import { type MachineParts, PartitionStates, readStates } from './partition-states.ts';
+import { type MachineDependencies, PartitionStates, readStates } from './partition-states.ts';
 import type {
   BrokerChannel,
   ControllerStore,
@@ -40,7 +40,7 @@ import {
   Reassignments,
 } from './reassignments.ts';
 import { ReplicaStates } from './replica-states.ts';
-import { tellMetadata } from './tell-metadata.ts';
+import { sendUpdateMetadata } from './send-update-metadata.ts';
 import { TopicDeletion } from './topic-deletion.ts';
 import { UnseenRestarts } from './unseen-restarts.ts';
 import { WatchSlot } from './watch-slot.ts';
@@ -65,7 +65,7 @@ export interface ProducerIdAllocation {
   readonly count: number;
 }
 
-export interface TermParts {
+export interface TermDependencies {
   controllerId: number;
   counts: ControllerCounts;
   epoch: number;
@@ -92,7 +92,7 @@ export interface TermParts {
  */
 export class ControllerTerm {
   readonly context: ControllerContext;
-  readonly #parts: TermParts;
+  readonly #parts: TermDependencies;
   readonly #partitions: PartitionStates;
   readonly #replicas: ReplicaStates;
   readonly #deletion: TopicDeletion;
@@ -110,10 +110,10 @@ export class ControllerTerm {
   readonly #brokerWatches = new Map<number, WatchSlot>();
   readonly #topicWatches = new Map<string, WatchSlot>();
 
-  constructor(parts: TermParts) {
+  constructor(parts: TermDependencies) {
     this.#parts = parts;
     this.context = new ControllerContext(parts.epoch, parts.epochZkVersion);
-    const machines: MachineParts = {
+    const machines: MachineDependencies = {
       controllerId: parts.controllerId,
       context: this.context,
       counts: parts.counts,
@@ -167,7 +167,7 @@ export class ControllerTerm {
     await this.#queueDeletions(await store.topics.deletions(this.#deletionsWatch.arm()));
     // The next steps tell of single partitions: a broker that has just started would show clients topics that have no others.
     const staying = [...this.context.partitions()].filter(({ topic }) => topic.deletion === 'none');
-    await tellMetadata(this.#machines, this.context.brokers.keys(), staying);
+    await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), staying);
     await this.#restarts.setAside();
     await this.#replicas.startup();
     await this.#partitions.startup();
@@ -260,19 +260,19 @@ export class ControllerTerm {
   async isrChanges(): Promise<void> {
     const { notifications, topics } = this.#parts.store;
     const events = await notifications.isrChanges(this.#isrWatch.arm());
-    const told: PartitionContext[] = [];
+    const notified: PartitionContext[] = [];
     const changed: PartitionContext[] = [];
     for (const { topic, partition } of events.flatMap((event) => event.value)) {
       const context = this.context.partition(topic, partition);
-      if (context !== undefined) told.push(context);
+      if (context !== undefined) notified.push(context);
       const state = context && (await topics.partitionState(topic, partition));
       if (!context || !state || state.partitionEpoch <= (context.leadership?.partitionEpoch ?? -1)) continue;
       context.leadership = state;
       changed.push(context);
     }
-    if (changed.length > 0) await tellMetadata(this.#machines, this.context.brokers.keys(), changed);
+    if (changed.length > 0) await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), changed);
     // Also of those whose state this controller has met meanwhile, when it changed it: their moves wait for this.
-    await this.#reassignments.isrsChanged(told);
+    await this.#reassignments.isrsChanged(notified);
     await notifications.removeIsrChanges(
       events.map((event) => event.node),
       this.context.epochZkVersion,
@@ -341,9 +341,9 @@ export class ControllerTerm {
       return;
     }
     if (result.partitions.some(({ errorCode }) => errorCode === ErrorCode.KAFKA_STORAGE_ERROR)) {
-      const life = this.context.brokers.get(brokerId)?.epoch;
+      const epochBefore = this.context.brokers.get(brokerId)?.epoch;
       await this.brokersChanged();
-      if (this.context.brokers.get(brokerId)?.epoch !== life) return;
+      if (this.context.brokers.get(brokerId)?.epoch !== epochBefore) return;
     }
     const offline: Replica[] = [];
     let isBack = false;
@@ -373,10 +373,10 @@ export class ControllerTerm {
       context.brokers.set(broker.id, broker);
     }
     const ids = new Set(brokers.map((broker) => broker.id));
-    await tellMetadata(this.#machines, before, []);
+    await sendUpdateMetadata(this.#machines, before, []);
     // A broker that has begun a new session has not heard yet of topics whose deletion has started.
-    const told = [...context.partitions()].filter(({ topic }) => topic.deletion !== 'queued');
-    await tellMetadata(this.#machines, ids, told);
+    const notified = [...context.partitions()].filter(({ topic }) => topic.deletion !== 'queued');
+    await sendUpdateMetadata(this.#machines, ids, notified);
     const replicas = [...context.replicasOn(ids)];
     await this.#replicas.move(replicas, 'online');
     await this.#partitions.electForOffline();
@@ -399,13 +399,13 @@ export class ControllerTerm {
   /** New leaders for what lost its own; then the replicas leave their ISRs. */
   async #replicasFailed(replicas: readonly Replica[]): Promise<void> {
     const { context } = this;
-    const headless = [...context.partitions()].filter(
+    const leaderless = [...context.partitions()].filter(
       (partition) =>
         partition.topic.deletion === 'none' &&
         partition.leadership !== null &&
         !context.isOnline(partition.leadership.leader, partition),
     );
-    this.#partitions.move(headless, 'offline');
+    this.#partitions.move(leaderless, 'offline');
     const elected = await this.#partitions.electForOffline();
     const deleting = replicas.filter(({ partition }) => partition.topic.deletion !== 'none');
     const staying = replicas.filter(({ partition }) => partition.topic.deletion === 'none');
@@ -415,7 +415,7 @@ export class ControllerTerm {
     await this.#replicas.move(inPhase('new', 'online'), 'offline');
     await this.#deletion.fail(inPhase('offline', 'deletionStarted'), 'a replica went offline');
     if (staying.length === 0 && elected.length === 0)
-      await tellMetadata(this.#machines, context.brokers.keys(), []);
+      await sendUpdateMetadata(this.#machines, context.brokers.keys(), []);
   }
 
   async #createPartitions(partitions: readonly PartitionContext[]): Promise<void> {
@@ -471,7 +471,7 @@ export class ControllerTerm {
     if (found === null || known === undefined || found.epoch !== known.epoch) return;
     this.context.brokers.set(id, found);
     this.#parts.channel.setBrokers([...this.context.brokers.values()]);
-    await tellMetadata(this.#machines, this.context.brokers.keys(), []);
+    await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), []);
   }
 
   /** Null for a topic that has gone, or that no one can make sense of. */

@@ -218,20 +218,20 @@ export class Controller {
   #ask<T>(
     name: string,
     run: (term: ControllerTerm) => Promise<T>,
-    answers: { elsewhere: T; failed: T },
+    fallbacks: { elsewhere: T; failed: T },
   ): Promise<T> {
     return new Promise((resolve) => {
       const event = async (): Promise<void> => {
         const term = this.#term;
-        if (term === null) return resolve(answers.elsewhere);
+        if (term === null) return resolve(fallbacks.elsewhere);
         try {
           resolve(await run(term));
         } catch (error) {
-          resolve(this.#options.store.isControllerMoved(error) ? answers.elsewhere : answers.failed);
+          resolve(this.#options.store.isControllerMoved(error) ? fallbacks.elsewhere : fallbacks.failed);
           throw error;
         }
       };
-      this.#queue.put(name, event, () => resolve(answers.elsewhere));
+      this.#queue.put(name, event, () => resolve(fallbacks.elsewhere));
     });
   }
 

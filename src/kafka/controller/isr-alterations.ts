@@ -11,7 +11,7 @@ import { type ControllerContext, type PartitionContext, partitionName } from './
 import { inSlices } from './in-slices.ts';
 import { leadershipOf } from './leader-election.ts';
 import type { Machines } from './machines.ts';
-import { tellMetadata } from './tell-metadata.ts';
+import { sendUpdateMetadata } from './send-update-metadata.ts';
 
 /** A change that passed the rules. */
 interface Accepted {
@@ -38,33 +38,34 @@ export async function alterIsrs(
     });
     return { result: { errorCode: ErrorCode.STALE_BROKER_EPOCH, partitions: [] }, altered: [] };
   }
-  const answers = new Map<PartitionAlteration, AlteredPartition>();
+  const responses = new Map<PartitionAlteration, AlteredPartition>();
   const accepted: Accepted[] = [];
   const known: PartitionContext[] = [];
   await inSlices(machines, command.partitions, (asked) => {
     const partition = findPartition(context, asked);
     if (!('topic' in partition)) {
-      answers.set(asked, answer(asked, partition));
+      responses.set(asked, toResponse(asked, partition));
       return;
     }
     known.push(partition);
-    const verdict = judge(context, partition, brokerId, asked);
+    const verdict = validate(context, partition, brokerId, asked);
     if ('errorCode' in verdict) {
       log.info('refused a change of an ISR', {
         partition: partitionName(partition),
         leader: brokerId,
         errorCode: verdict.errorCode,
       });
-      answers.set(asked, answer(asked, verdict, partition));
-    } else if (verdict.isUnchanged) answers.set(asked, answer(asked, { state: verdict.state }, partition));
+      responses.set(asked, toResponse(asked, verdict, partition));
+    } else if (verdict.isUnchanged)
+      responses.set(asked, toResponse(asked, { state: verdict.state }, partition));
     else accepted.push({ asked, partition, next: verdict.state });
   });
-  const altered = await write(machines, accepted, answers);
-  await tellMetadata(machines, context.brokers.keys(), known);
+  const altered = await write(machines, accepted, responses);
+  await sendUpdateMetadata(machines, context.brokers.keys(), known);
   return {
     result: {
       errorCode: ErrorCode.NONE,
-      partitions: command.partitions.flatMap((asked) => answers.get(asked) ?? []),
+      partitions: command.partitions.flatMap((asked) => responses.get(asked) ?? []),
     },
     altered,
   };
@@ -80,7 +81,7 @@ function findPartition(
   return found?.partitions.get(partition) ?? { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
 }
 
-function judge(
+function validate(
   context: ControllerContext,
   partition: PartitionContext,
   brokerId: number,
@@ -145,7 +146,7 @@ function isEligible(
 async function write(
   machines: Machines,
   accepted: readonly Accepted[],
-  answers: Map<PartitionAlteration, AlteredPartition>,
+  responses: Map<PartitionAlteration, AlteredPartition>,
 ): Promise<PartitionContext[]> {
   const { context, topics, log } = machines;
   const results = await topics.updatePartitionStates(
@@ -168,7 +169,7 @@ async function write(
     if (typeof partitionEpoch === 'number') {
       const state = { ...next, partitionEpoch };
       partition.leadership = leadershipOf(state, context.epoch);
-      answers.set(asked, answer(asked, { state }, partition));
+      responses.set(asked, toResponse(asked, { state }, partition));
       altered.push(partition);
       return;
     }
@@ -177,7 +178,7 @@ async function write(
       partition: partitionName(partition),
       reason: result?.kind === 'failed' ? result.reason : 'its state has another version',
     });
-    answers.set(asked, answer(asked, { errorCode }, partition));
+    responses.set(asked, toResponse(asked, { errorCode }, partition));
   });
   return altered;
 }
@@ -205,7 +206,7 @@ async function refresh(
   return isOurs ? state.partitionEpoch : undefined;
 }
 
-function answer(
+function toResponse(
   asked: PartitionAlteration,
   outcome: { errorCode: ErrorCode } | { state: LeaderAndIsr },
   partition?: PartitionContext,

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { mapInLanes } from '../../base/concurrency-limiter.ts';
+import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
@@ -18,7 +18,7 @@ import { type ElectionStrategy, electLeader, firstLeadership, leadershipOf } fro
 import type { ConfigsPort, StateWrite, TopicsPort } from './ports.ts';
 
 /** What the machines of one controller epoch share. */
-export interface MachineParts {
+export interface MachineDependencies {
   controllerId: number;
   context: ControllerContext;
   topics: TopicsPort;
@@ -35,11 +35,11 @@ export interface MachineParts {
 }
 
 /** As many as a connection to ZooKeeper has under way. */
-const READS_AT_ONCE = 32;
+const MAX_CONCURRENT_READS = 32;
 
 /** What ZooKeeper has of partitions now, in their order. */
 export function readStates(topics: TopicsPort, partitions: readonly PartitionContext[]) {
-  return mapInLanes(partitions, READS_AT_ONCE, ({ topic, partition }) =>
+  return mapConcurrently(partitions, MAX_CONCURRENT_READS, ({ topic, partition }) =>
     topics.partitionState(topic.name, partition),
   );
 }
@@ -58,9 +58,9 @@ type Failures = Map<PartitionContext, string>;
 
 /** Moves partitions through their states (see `PartitionPhase`), writing leaders down and telling brokers. */
 export class PartitionStates {
-  readonly #parts: MachineParts;
+  readonly #parts: MachineDependencies;
 
-  constructor(parts: MachineParts) {
+  constructor(parts: MachineDependencies) {
     this.#parts = parts;
   }
 
@@ -76,7 +76,7 @@ export class PartitionStates {
   }
 
   /** Has leaders elected under a new epoch for partitions that are thought to have one. */
-  electAnew(partitions: readonly PartitionContext[]): Promise<PartitionContext[]> {
+  reelect(partitions: readonly PartitionContext[]): Promise<PartitionContext[]> {
     for (const partition of partitions) partition.phase = 'offline';
     return this.moveOnline(partitions, { kind: 'offline', allowUnclean: false });
   }

@@ -13,7 +13,7 @@ import { CommandBatch } from './command-batch.ts';
 import { type PartitionContext, partitionName, replicaPhase } from './controller-context.ts';
 import type { Machines } from './machines.ts';
 import type { AdminPort, Watch } from './ports.ts';
-import { tellMetadata } from './tell-metadata.ts';
+import { sendUpdateMetadata } from './send-update-metadata.ts';
 
 /** Where one partition's replicas are to go; null cancels what is under way. */
 export interface ReassignmentRequest {
@@ -59,10 +59,10 @@ export class Reassignments {
   #takenUp = -1;
 
   /** `lookAtBrokers` deals with those who have come, gone or restarted by now. */
-  constructor(machines: Machines, admin: AdminPort, lookAtBrokers: () => Promise<void>) {
+  constructor(machines: Machines, admin: AdminPort, refreshBrokers: () => Promise<void>) {
     this.#machines = machines;
     this.#admin = admin;
-    this.#lookAtBrokers = lookAtBrokers;
+    this.#lookAtBrokers = refreshBrokers;
   }
 
   /** Takes up what an earlier controller left, and what was asked for in between. */
@@ -296,7 +296,7 @@ export class Reassignments {
         item.partition === partition.partition &&
         isSameList(item.replicas, final.replicas),
     );
-    await tellMetadata(this.#machines, context.brokers.keys(), [partition]);
+    await sendUpdateMetadata(this.#machines, context.brokers.keys(), [partition]);
     log.info('moved replicas', { partition: partitionName(partition), replicas: final.replicas });
   }
 

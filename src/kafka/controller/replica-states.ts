@@ -11,13 +11,13 @@ import {
 } from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
 import { leadershipOf, withoutReplica } from './leader-election.ts';
-import { type MachineParts, readStates } from './partition-states.ts';
+import { type MachineDependencies, readStates } from './partition-states.ts';
 
 /** Moves replicas through their states (see `ReplicaPhase`), telling their brokers. */
 export class ReplicaStates {
-  readonly #parts: MachineParts;
+  readonly #parts: MachineDependencies;
 
-  constructor(parts: MachineParts) {
+  constructor(parts: MachineDependencies) {
     this.#parts = parts;
   }
 

@@ -1,9 +1,9 @@
 import type { CommandResult } from '../metadata/controller-commands.ts';
 import { type Replica, type ReplicaPhase, replicaPhase, type TopicContext } from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
-import type { MachineParts, PartitionStates } from './partition-states.ts';
+import type { MachineDependencies, PartitionStates } from './partition-states.ts';
 import type { ReplicaStates } from './replica-states.ts';
-import { tellMetadata } from './tell-metadata.ts';
+import { sendUpdateMetadata } from './send-update-metadata.ts';
 
 /**
  * Deletes topics that `/admin/delete_topics` names, as `kafka.controller.TopicDeletionManager` (3.9) does.
@@ -13,11 +13,11 @@ import { tellMetadata } from './tell-metadata.ts';
  * or one that could not be deleted, makes the topic wait (ineligible) until {@link TopicDeletion.resume}.
  */
 export class TopicDeletion {
-  readonly #parts: MachineParts;
+  readonly #parts: MachineDependencies;
   readonly #partitions: PartitionStates;
   readonly #replicas: ReplicaStates;
 
-  constructor(parts: MachineParts, partitions: PartitionStates, replicas: ReplicaStates) {
+  constructor(parts: MachineDependencies, partitions: PartitionStates, replicas: ReplicaStates) {
     this.#parts = parts;
     this.#partitions = partitions;
     this.#replicas = replicas;
@@ -106,7 +106,7 @@ export class TopicDeletion {
     this.#partitions.move(unseenPartitions, 'nonExistent');
     for (const topic of unseen) topic.deletion = 'started';
 
-    await tellMetadata(
+    await sendUpdateMetadata(
       this.#parts,
       context.brokers.keys(),
       topics.flatMap((topic) => [...topic.partitions.values()]),

@@ -50,9 +50,9 @@ export class UnseenRestarts {
     const live = partition.leadership.isr
       .filter((brokerId) => brokers.has(brokerId))
       .map((brokerId) => ({ partition, brokerId, doubt: this.#doubt(brokerId, writtenZxid) }));
-    const least = Math.min(...live.map(({ doubt }) => doubt));
-    const leaving = live.filter(({ doubt }) => doubt > least);
-    const staying = live.filter(({ doubt }) => doubt === least && doubt !== none);
+    const minDoubt = Math.min(...live.map(({ doubt }) => doubt));
+    const leaving = live.filter(({ doubt }) => doubt > minDoubt);
+    const staying = live.filter(({ doubt }) => doubt === minDoubt && doubt !== none);
     if (leaving.length + staying.length > 0) this.#findings.push({ partition, leaving, staying });
   }
 
@@ -66,7 +66,7 @@ export class UnseenRestarts {
     log.info('replicas restarted unseen', { leaving: this.#leaving.length, alone: staying.length });
     for (const { brokerId, partition } of this.#leaving) context.setOnFailedDir(brokerId, partition, true);
     const led = staying.filter(({ brokerId, partition }) => partition.leadership?.leader === brokerId);
-    await partitions.electAnew(led.map(({ partition }) => partition));
+    await partitions.reelect(led.map(({ partition }) => partition));
   }
 
   async rejoin(): Promise<void> {

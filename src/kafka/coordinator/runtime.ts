@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
-import type { Pace } from '../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timer, Timers } from '../../env/timers.ts';
@@ -25,10 +25,10 @@ import { TimerTable } from './timer-table.ts';
 const RECORD_OVERHEAD_BYTES = 21;
 
 /** How long after a failed read the log is read again. */
-const READ_AGAIN_MS = 1000;
+const READ_RETRY_MS = 1000;
 
 /** Writes that are replayed in one go. More are only there when replicas have been late: then all are committed at once. */
-const MOST_REPLAYED = 128;
+const MAX_REPLAYED_PER_TURN = 128;
 
 /** What a timer that is due takes: a session's end, a rebalance. */
 const TIMER_US = 50;
@@ -74,7 +74,7 @@ export interface CoordinatorRuntimeOptions<R, T, S extends CoordinatorShard<R, T
   readonly clock: Clock;
   readonly timers: Timers;
   /** Of what is long: loading, and work on all that a partition keeps. */
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   readonly log: Log;
   readonly partitionLog: CoordinatorLog;
   readonly codec: CoordinatorCodec<R>;
@@ -104,7 +104,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
   private readonly partitions = new Map<number, Partition<R, T, S>>();
   /** The newest leader epoch heard of per partition: older elections and resignations come too late. */
   private readonly epochs = new Map<number, number>();
-  private readonly pace: Pace;
+  private readonly pace: TimeSlicer;
   /** Ends with the last of the partitions that are to be loaded. */
   private loading: Promise<void> = Promise.resolve();
 
@@ -293,7 +293,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
   private loadAgainFrom(partition: Partition<R, T, S>, offset: number | undefined): void {
     const { log, timers } = this.options;
     log.warn('reading a coordinator partition again in a moment', { partition: partition.index, offset });
-    timers.after(READ_AGAIN_MS, () => {
+    timers.after(READ_RETRY_MS, () => {
       if (partition.status === 'loading') void this.loadInOrder(partition, offset);
     });
   }
@@ -477,7 +477,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     for (let count = 0; ; count++) {
       const write = partition.pending[0];
       if (write === undefined || write.nextOffset > partition.highWatermark) return;
-      if (count === MOST_REPLAYED) {
+      if (count === MAX_REPLAYED_PER_TURN) {
         partition.isBehind = true;
         this.pace.later(() => {
           partition.isBehind = false;

@@ -1,4 +1,4 @@
-import type { Pace } from '../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { TimerTable } from './timer-table.ts';
 
 /** Where a record came from, for replaying it. */
@@ -66,7 +66,7 @@ export interface CoordinatorShard<R, T> {
   replay(record: R, position: RecordPosition): void;
   /** A transaction that wrote to this partition has ended. */
   replayEndTransaction(producerId: bigint, committed: boolean): void;
-  /** The log has been replayed to its end: set timers, get ready to serve. In steps, as {@link Pace.run} takes them. */
+  /** The log has been replayed to its end: set timers, get ready to serve. In steps, as {@link TimeSlicer.run} takes them. */
   loaded(): Generator<number, void>;
   /** The leadership is lost: answer everyone who waits. Nothing can be appended any more. */
   unloaded(): void;
@@ -79,5 +79,5 @@ export interface ShardContext<T> {
   readonly partition: number;
   readonly timers: TimerTable<T>;
   /** Counts what a timer has taken beyond the usual: the next ones wait for another turn then. */
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
 }

@@ -4,8 +4,8 @@ import type { Log } from '../../env/log.ts';
 import { type BrokerConfig, withDynamicConfig } from '../config/broker-config.ts';
 import {
   isSecured,
-  refuseUndecodedGuards,
-  refuseUnsupportedGuards,
+  rejectUndecodableSecuritySettings,
+  rejectUnsupportedSecuritySettings,
 } from '../config/unsupported-security-settings.ts';
 
 type Settings = ReadonlyMap<string, string>;
@@ -18,10 +18,10 @@ const KEEP_RECORDS: Settings = new Map([
   ['log.retention.ms', '-1'],
   ['log.retention.bytes', '-1'],
 ]);
-const MEND_ZNODE = "write the znode anew with zookeeper-shell, or delete it to go by the broker's file";
+const ZNODE_REMEDY = "write the znode anew with zookeeper-shell, or delete it to go by the broker's file";
 
 /** Does what a change of the broker's configuration asks for. */
-export type ConfigReaction = (config: BrokerConfig, before: BrokerConfig) => void | Promise<void>;
+export type ConfigChangeListener = (config: BrokerConfig, before: BrokerConfig) => void | Promise<void>;
 
 /**
  * The broker's configuration as it is now, and who has to know when it changes (`DynamicBrokerConfig`, 3.9). What is
@@ -31,7 +31,7 @@ export type ConfigReaction = (config: BrokerConfig, before: BrokerConfig) => voi
  */
 export class DynamicConfig {
   private readonly log: Log;
-  private readonly reactions: ConfigReaction[] = [];
+  private readonly reactions: ConfigChangeListener[] = [];
   private config: BrokerConfig;
   private isStarting = true;
   /** What has been taken over last. */
@@ -47,7 +47,7 @@ export class DynamicConfig {
   }
 
   /** Reactions run in the order in which they were added, one after the other. */
-  react(reaction: ConfigReaction): void {
+  react(reaction: ConfigChangeListener): void {
     this.reactions.push(reaction);
   }
 
@@ -57,20 +57,20 @@ export class DynamicConfig {
     const forThis = this.readable(storedForThis, this.taken.forThis);
     const forAll = this.readable(storedForAll, this.taken.forAll);
     this.isStarting = false;
-    let isAboutGuards = false;
+    let isSecurityError = false;
     try {
       const { config, warnings } = withDynamicConfig(before, forAll, forThis);
-      isAboutGuards = true;
-      refuseUnsupportedGuards(config);
-      refuseUndecodedGuards(config, forThis);
+      isSecurityError = true;
+      rejectUnsupportedSecuritySettings(config);
+      rejectUndecodableSecuritySettings(config, forThis);
       for (const warning of warnings) this.log.warn(warning);
       this.config = config;
       this.taken = { forAll, forThis };
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       // To start without would also drop what else keeps somebody out, such as a dynamic ssl.client.auth.
-      if (isStarting && (isAboutGuards || isSecured(before))) {
-        const remedy = isAboutGuards ? '' : `; correct the file, or ${MEND_ZNODE}`;
+      if (isStarting && (isSecurityError || isSecured(before))) {
+        const remedy = isSecurityError ? '' : `; correct the file, or ${ZNODE_REMEDY}`;
         throw new ConfigError(`in ZooKeeper below /config/brokers: ${error.message}${remedy}`, error.key);
       }
       const instead = isStarting
@@ -89,14 +89,14 @@ export class DynamicConfig {
     const reason = stored.message;
     if (this.isStarting && isSecured(this.config)) {
       throw new ConfigError(
-        `${reason}, and a secured broker does not start without the settings that stood there: ${MEND_ZNODE}`,
+        `${reason}, and a secured broker does not start without the settings that stood there: ${ZNODE_REMEDY}`,
       );
     }
     const text =
       otherwise === KEEP_RECORDS
         ? 'the configuration of brokers cannot be read: nothing is removed by retention until it is written anew'
         : 'the configuration of brokers cannot be read: what was before holds, but not beyond a restart';
-    this.log.error(text, { reason, remedy: MEND_ZNODE });
+    this.log.error(text, { reason, remedy: ZNODE_REMEDY });
     return otherwise;
   }
 }

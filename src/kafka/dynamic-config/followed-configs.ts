@@ -1,4 +1,4 @@
-import { mapInLanes } from '../../base/concurrency-limiter.ts';
+import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Log } from '../../env/log.ts';
 import { type Followed, LANES } from '../zk/change-follower.ts';
@@ -89,7 +89,7 @@ export class FollowedConfigs implements Followed<ConfigChange> {
     const stored = await this.configs.entities(type);
     if (type === 'topics') return stored;
     if (type === 'groups') return [...stored, ...Array.from(groups?.groupIds() ?? [], groupEntity)];
-    const pairs = type === 'users' ? await mapInLanes(stored, LANES, (user) => this.pairsOf(user)) : [];
+    const pairs = type === 'users' ? await mapConcurrently(stored, LANES, (user) => this.pairsOf(user)) : [];
     return [...stored, ...pairs.flat(), ...entities.entities(type)];
   }
 

@@ -15,7 +15,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts';
 /** From controllers of before broker epochs (KIP-380). */
 const NO_BROKER_EPOCH = -1;
 
-export interface BrokerCommandsParts {
+export interface BrokerCommandsDependencies {
   readonly brokerId: number;
   readonly log: Log;
   readonly metadata: MetadataCache;
@@ -40,37 +40,37 @@ export interface BrokerCommandsParts {
  * controller that has been replaced, is refused.
  */
 export class BrokerCommands implements CommandTarget {
-  private readonly parts: BrokerCommandsParts;
+  private readonly parts: BrokerCommandsDependencies;
   private tail: Promise<unknown>;
 
-  constructor(parts: BrokerCommandsParts) {
+  constructor(parts: BrokerCommandsDependencies) {
     this.parts = parts;
     this.tail = parts.registered;
   }
 
   leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
-    return this.inTurn(command, async () => {
+    return this.enqueue(command, async () => {
       const { replicas, loadTopic } = this.parts;
       // A replica's log is made with its topic's own configuration, which nobody has told us of yet.
       const missing = command.partitions.filter((partition) => isRefused(replicas.lookup(partition)));
       await Promise.all([...new Set(missing.map(({ topic }) => topic))].map(loadTopic));
-      this.tell('LeaderAndIsr', command, command.partitions);
+      this.logCommand('LeaderAndIsr', command, command.partitions);
       return replicas.applyLeaderAndIsr(command);
     });
   }
 
   stopReplica(command: StopReplicaCommand): Promise<CommandResult> {
-    return this.inTurn(command, () => {
-      this.tell('StopReplica', command, command.partitions);
+    return this.enqueue(command, () => {
+      this.logCommand('StopReplica', command, command.partitions);
       return this.parts.replicas.applyStopReplica(command);
     });
   }
 
   updateMetadata(command: UpdateMetadataCommand): Promise<CommandResult> {
-    return this.inTurn(command, () => {
+    return this.enqueue(command, () => {
       const { replicas, metadata } = this.parts;
       if (!replicas.accepts(command)) return refused(ErrorCode.STALE_CONTROLLER_EPOCH);
-      this.tell('UpdateMetadata', command, command.change.partitions ?? []);
+      this.logCommand('UpdateMetadata', command, command.change.partitions ?? []);
       metadata.apply(command.change);
       this.abandonReplaced(command);
       return { errorCode: ErrorCode.NONE, partitions: [] };
@@ -94,7 +94,7 @@ export class BrokerCommands implements CommandTarget {
     }
   }
 
-  private tell(
+  private logCommand(
     name: string,
     { controllerId, controllerEpoch }: CommandHeader,
     partitions: readonly object[],
@@ -105,7 +105,7 @@ export class BrokerCommands implements CommandTarget {
     for (const state of partitions) log.trace(`${name} of a partition`, { controllerEpoch, ...state });
   }
 
-  private inTurn(
+  private enqueue(
     { controllerId, controllerEpoch, brokerEpoch }: CommandHeader,
     apply: () => CommandResult | Promise<CommandResult>,
   ): Promise<CommandResult> {

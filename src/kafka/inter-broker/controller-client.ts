@@ -74,7 +74,7 @@ export class ControllerClient {
       const result = await this.tryAlterPartition(command);
       if (this.closed) throw new ControllerClientClosedError('the broker stops');
       if (result !== null && result.errorCode !== ErrorCode.NOT_CONTROLLER) return result;
-      await this.rest(RETRY_MS);
+      await this.sleep(RETRY_MS);
     }
   }
 
@@ -92,7 +92,7 @@ export class ControllerClient {
       const outcome = await this.tryShutdown(brokerEpoch);
       if (outcome.errorCode === ErrorCode.NONE && outcome.remaining === 0) return true;
       this.env.log.info('the controlled shutdown is not complete', { ...outcome, retriesLeft: left - 1 });
-      if (left > 1) await this.rest(retryBackoffMs);
+      if (left > 1) await this.sleep(retryBackoffMs);
     }
     return false;
   }
@@ -118,8 +118,8 @@ export class ControllerClient {
     const version = this.options.versions().alterPartition;
     const messages = { request: AlterPartitionRequest, response: AlterPartitionResponse };
     try {
-      const answer = await this.link.request(messages, version, encodeAlterPartition(command, version));
-      return decodeAlterPartitionResult(answer, command);
+      const response = await this.link.request(messages, version, encodeAlterPartition(command, version));
+      return decodeAlterPartitionResult(response, command);
     } catch (error) {
       this.env.log.info('the controller did not answer AlterPartition; trying again', {
         error: String(error),
@@ -132,8 +132,8 @@ export class ControllerClient {
     const { brokerId, controller, requestTimeoutMs } = this.options;
     const timedOut = { errorCode: ErrorCode.REQUEST_TIMED_OUT, remaining: [] };
     if (this.isHere) {
-      const answer = controller.controlledShutdown(brokerId, brokerEpoch);
-      const { errorCode, remaining } = await this.within(requestTimeoutMs, answer, timedOut);
+      const response = controller.controlledShutdown(brokerId, brokerEpoch);
+      const { errorCode, remaining } = await this.within(requestTimeoutMs, response, timedOut);
       return { errorCode, remaining: remaining.length };
     }
     const version = this.options.versions().controlledShutdown;
@@ -150,19 +150,19 @@ export class ControllerClient {
     }
   }
 
-  private async within<T>(timeoutMs: number, answer: Promise<T>, late: T): Promise<T> {
+  private async within<T>(timeoutMs: number, response: Promise<T>, late: T): Promise<T> {
     let timer: Timer | undefined;
     const timeout = new Promise<T>((resolve) => {
       timer = this.env.timers.after(timeoutMs, () => resolve(late));
     });
     try {
-      return await Promise.race([answer, timeout]);
+      return await Promise.race([response, timeout]);
     } finally {
       timer?.cancel();
     }
   }
 
-  private rest(ms: number): Promise<void> {
+  private sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
         this.pause = undefined;

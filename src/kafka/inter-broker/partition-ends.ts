@@ -11,7 +11,7 @@ import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { BrokerLinks } from './broker-links.ts';
 
-export interface PartitionEndsParts {
+export interface PartitionEndsDependencies {
   readonly log: Log;
   readonly brokerId: number;
   readonly metadata: MetadataCache;
@@ -22,21 +22,26 @@ export interface PartitionEndsParts {
 const LIST_OFFSETS_VERSION = 5;
 const CONSUMER = -1;
 /** So many take either broker a few milliseconds. */
-const MOST_IN_A_REQUEST = 1000;
+const MAX_PARTITIONS_PER_REQUEST = 1000;
 
 /** The high watermarks of partitions, in their order; undefined where the leader does not tell. */
 export async function partitionEnds(
-  parts: PartitionEndsParts,
+  parts: PartitionEndsDependencies,
   ids: readonly SharePartitionId[],
 ): Promise<(number | undefined)[]> {
   const { image } = parts.metadata;
   const partitions = ids.map(({ topicId, partition }) => image.topicById(topicId)?.partitions.get(partition));
-  const ends = await endsElsewhere(parts, new Set(partitions.flatMap((each) => each ?? [])));
-  return partitions.map((each) => each && (ends.get(topicPartitionKey(each)) ?? endHere(parts, each)));
+  const ends = await remoteHighWatermarks(parts, new Set(partitions.flatMap((each) => each ?? [])));
+  return partitions.map(
+    (each) => each && (ends.get(topicPartitionKey(each)) ?? localHighWatermark(parts, each)),
+  );
 }
 
 /** Undefined unless this broker leads the partition. */
-export function endHere({ replicas }: PartitionEndsParts, partition: TopicPartition): number | undefined {
+export function localHighWatermark(
+  { replicas }: PartitionEndsDependencies,
+  partition: TopicPartition,
+): number | undefined {
   const replica = replicas.lookup(partition);
   if (isRefused(replica) || replica.isEndUnknown) return undefined;
   const log = replica.logFor(-1, true);
@@ -44,16 +49,16 @@ export function endHere({ replicas }: PartitionEndsParts, partition: TopicPartit
 }
 
 /** What other brokers tell of the partitions that they lead, by the partitions' keys. */
-export async function endsElsewhere(
-  parts: PartitionEndsParts,
+export async function remoteHighWatermarks(
+  parts: PartitionEndsDependencies,
   partitions: ReadonlySet<PartitionImage>,
 ): Promise<ReadonlyMap<string, number>> {
   const ends = new Map<string, number>();
   const asking = Array.from(parts.metadata.image.brokers.keys(), async (broker) => {
     const led = broker === parts.brokerId ? [] : [...partitions].filter(({ leader }) => leader === broker);
     try {
-      for (let at = 0; at < led.length; at += MOST_IN_A_REQUEST) {
-        await endsAt(parts, broker, led.slice(at, at + MOST_IN_A_REQUEST), ends);
+      for (let at = 0; at < led.length; at += MAX_PARTITIONS_PER_REQUEST) {
+        await endsAt(parts, broker, led.slice(at, at + MAX_PARTITIONS_PER_REQUEST), ends);
       }
     } catch (error) {
       parts.log.info('the lag of a group is not known: a leader does not answer', {
@@ -67,7 +72,7 @@ export async function endsElsewhere(
 }
 
 async function endsAt(
-  { links }: PartitionEndsParts,
+  { links }: PartitionEndsDependencies,
   brokerId: number,
   partitions: Iterable<TopicPartition>,
   ends: Map<string, number>,
@@ -80,10 +85,10 @@ async function endsAt(
     })),
   }));
   const messages = { request: ListOffsetsRequest, response: ListOffsetsResponse };
-  const answer = await links
+  const response = await links
     .to(brokerId)
     .request(messages, LIST_OFFSETS_VERSION, { replicaId: CONSUMER, topics });
-  for (const { name: topic, partitions: told } of answer.topics) {
+  for (const { name: topic, partitions: told } of response.topics) {
     for (const { partitionIndex: partition, errorCode, offset } of told) {
       if (errorCode === ErrorCode.NONE) ends.set(topicPartitionKey({ topic, partition }), offset);
     }

@@ -20,10 +20,10 @@ export class ZooKeeperIsrChanges implements IsrChanges {
   private readonly topics: Pick<TopicStore, 'changeIsr'>;
   private readonly notifications: Pick<NotificationStore, 'isrChanged'>;
   private readonly timer: Timer;
-  private untold = new Map<string, TopicPartition>();
+  private unreported = new Map<string, TopicPartition>();
   private lastChangeMs = Number.NEGATIVE_INFINITY;
-  private lastToldMs: number;
-  private telling = false;
+  private lastReportedMs: number;
+  private isReporting = false;
 
   constructor(
     env: Env,
@@ -33,8 +33,8 @@ export class ZooKeeperIsrChanges implements IsrChanges {
     this.env = env;
     this.topics = topics;
     this.notifications = notifications;
-    this.lastToldMs = env.clock.monotonicMs();
-    this.timer = env.timers.every(CHECK_INTERVAL_MS, () => this.tellWhenDue());
+    this.lastReportedMs = env.clock.monotonicMs();
+    this.timer = env.timers.every(CHECK_INTERVAL_MS, () => this.reportWhenDue());
   }
 
   submit(change: IsrChange, done: (outcome: IsrChangeOutcome) => void): void {
@@ -47,7 +47,7 @@ export class ZooKeeperIsrChanges implements IsrChanges {
           done({ error: ErrorCode.INVALID_UPDATE_VERSION });
           return;
         }
-        this.untold.set(topicPartitionKey(change), { topic, partition });
+        this.unreported.set(topicPartitionKey(change), { topic, partition });
         this.lastChangeMs = this.env.clock.monotonicMs();
         const { leader } = written;
         done({
@@ -65,21 +65,21 @@ export class ZooKeeperIsrChanges implements IsrChanges {
     this.timer.cancel();
   }
 
-  private tellWhenDue(): void {
+  private reportWhenDue(): void {
     const nowMs = this.env.clock.monotonicMs();
-    const isDue = this.lastChangeMs + LINGER_MS < nowMs || this.lastToldMs + MAX_DELAY_MS < nowMs;
-    if (this.telling || this.untold.size === 0 || !isDue) return;
-    const told = this.untold;
-    this.untold = new Map();
-    this.telling = true;
-    this.notifications.isrChanged([...told.values()]).then(
+    const isDue = this.lastChangeMs + LINGER_MS < nowMs || this.lastReportedMs + MAX_DELAY_MS < nowMs;
+    if (this.isReporting || this.unreported.size === 0 || !isDue) return;
+    const reported = this.unreported;
+    this.unreported = new Map();
+    this.isReporting = true;
+    this.notifications.isrChanged([...reported.values()]).then(
       () => {
-        this.telling = false;
-        this.lastToldMs = this.env.clock.monotonicMs();
+        this.isReporting = false;
+        this.lastReportedMs = this.env.clock.monotonicMs();
       },
       (error: unknown) => {
-        this.telling = false;
-        this.untold = new Map([...told, ...this.untold]);
+        this.isReporting = false;
+        this.unreported = new Map([...reported, ...this.unreported]);
         this.env.log.warn('the controller cannot be told of changed ISRs yet', { error });
       },
     );

@@ -13,7 +13,7 @@ import { SegmentGoneError } from './common/segment-errors.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
 const MAX_MAP_BYTES = 0x7fff_ffff;
-const LEAST_CHUNK_BYTES = 4096;
+const MIN_CHUNK_BYTES = 4096;
 
 export interface CleanerPorts {
   readonly logs: () => Iterable<UnifiedLog>;
@@ -187,9 +187,9 @@ export class LogCleaner {
   /** Returns whether there may be more to clean at once. */
   private async cleanDirtiest(worker: Worker, index: number): Promise<boolean> {
     const chosen = await this.choose();
-    const goesOn = chosen !== undefined && (!worker.running || (await this.clean(index, chosen)));
+    const shouldContinue = chosen !== undefined && (!worker.running || (await this.clean(index, chosen)));
     this.deleteOldSegments();
-    return goesOn;
+    return shouldContinue;
   }
 
   private async choose(): Promise<{ log: UnifiedLog; target: LogToClean } | undefined> {
@@ -275,7 +275,7 @@ export class LogCleaner {
         loadFactor: this.config.dedupeBufferLoadFactor,
       },
       mapSeed: random.below(0x7fff_ffff),
-      chunkBytes: Math.max(LEAST_CHUNK_BYTES, Math.floor(this.config.ioBufferBytes / threads / 2)),
+      chunkBytes: Math.max(MIN_CHUNK_BYTES, Math.floor(this.config.ioBufferBytes / threads / 2)),
       nowMs: stats.startedMs,
       stats,
       mapComplete: () => {
@@ -316,16 +316,16 @@ export class LogCleaner {
       const { file, position, length } = step;
       const target = Buffer.allocUnsafe(length);
       const count = await log.whileOpen('clean', () => file.readAsync(target, position));
-      await this.holdBack(progress, count);
+      await this.applyThrottle(progress, count);
       return count === length ? target : target.subarray(0, count);
     }
-    if (step.kind === 'written') await this.holdBack(progress, step.bytes);
+    if (step.kind === 'written') await this.applyThrottle(progress, step.bytes);
     else if (step.kind === 'wait') await log.whileOpen(step.what, step.work);
     else await new Promise<void>((resolve) => this.env.timers.soon(resolve));
     return Buffer.alloc(0);
   }
 
-  private async holdBack(progress: InProgress, bytes: number): Promise<void> {
+  private async applyThrottle(progress: InProgress, bytes: number): Promise<void> {
     const delayMs = this.throttle.delayMs(bytes);
     if (delayMs > 0) await this.sleep(delayMs, progress);
   }

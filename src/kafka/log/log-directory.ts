@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import { Gathered } from '../../base/coalesced-task.ts';
-import { mapInLanes } from '../../base/concurrency-limiter.ts';
+import { CoalescedTask } from '../../base/coalesced-task.ts';
+import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
@@ -67,7 +67,7 @@ export class LogDirectory {
   /** Partitions without a log here which the checkpoints on the disk may still name; in which order their logs went. */
   private readonly leftovers = new Map<string, number>();
   private removals = 0;
-  private readonly names: Gathered;
+  private readonly names: CoalescedTask;
 
   /**
    * Creates the directory if need be and takes it. `logs` tells those that are in it, copies under way included. Throws
@@ -105,8 +105,8 @@ export class LogDirectory {
     this.highWatermarks = checkpoint('replication-offset-checkpoint', (all) =>
       all.map((log) => entry(log, log.highWatermark)),
     );
-    this.cleanedOffsets = checkpoint('cleaner-offset-checkpoint', cleanedOnes);
-    this.names = new Gathered(() => syncDirectoryAsync(disk, path));
+    this.cleanedOffsets = checkpoint('cleaner-offset-checkpoint', cleanedOffsetsOf);
+    this.names = new CoalescedTask(() => syncDirectoryAsync(disk, path));
   }
 
   /** From now on no append is written on the main thread, however quick the disk is. */
@@ -149,7 +149,7 @@ export class LogDirectory {
         progress.expect(`${this.path}/${name}`, cleanShutdown ? undefined : (recoveryPoints.get(key) ?? 0));
       }
       let turnBegan = env.clock.monotonicMs();
-      await mapInLanes(found, Math.max(1, options.concurrency), async ({ name, key, parsed }) => {
+      await mapConcurrently(found, Math.max(1, options.concurrency), async ({ name, key, parsed }) => {
         const { topicPartition } = parsed;
         const loading = openLog(this.context, {
           topicPartition,
@@ -273,7 +273,7 @@ export class LogDirectory {
   /** Resolves when the names of all directories in here are durable as they are now. */
   namesWritten(): Promise<void> {
     const { failures, patience } = this.context;
-    return patience.insist(() =>
+    return patience.run(() =>
       failures.guardRepeatableAsync(this.path, 'rename a log', () => this.names.run()),
     );
   }
@@ -346,7 +346,7 @@ function entry(log: UnifiedLog, offset: number): PartitionOffset {
 }
 
 /** Logs that were never cleaned have no entry. */
-function cleanedOnes(logs: readonly UnifiedLog[]): PartitionOffset[] {
+function cleanedOffsetsOf(logs: readonly UnifiedLog[]): PartitionOffset[] {
   const entries: PartitionOffset[] = [];
   for (const log of logs) {
     const { cleanedOffset } = log.cleanable;

@@ -1,22 +1,22 @@
 import { assert } from '../../base/assert.ts';
-import { Lanes } from '../../base/concurrency-limiter.ts';
+import { ConcurrencyLimiter } from '../../base/concurrency-limiter.ts';
 import { Summary } from '../../base/summary.ts';
 import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import type { CleanerConfig } from './cleaner/cleaner-config.ts';
-import { Removals } from './common/delayed-file-deleter.ts';
-import { Patience } from './common/descriptor-retry.ts';
+import { DelayedFileDeleter } from './common/delayed-file-deleter.ts';
+import { DescriptorRetry } from './common/descriptor-retry.ts';
 import { asideDirectoryName } from './common/directory-names.ts';
 import type { LogConfig } from './common/log-config.ts';
 import { LogDirFailures } from './common/log-dir-failures.ts';
 import { describeDiskError, isDiskError, LogError, storageError } from './common/log-error.ts';
-import { type AskToday, DoubleLogs } from './duplicate-log-resolver.ts';
+import { DuplicateLogResolver, type PartitionStateLookup } from './duplicate-log-resolver.ts';
 import { HotTailBudget } from './local/hot-tail.ts';
 import type { LogContext } from './local/log-context.ts';
 import { type CleanerState, LogCleaner } from './log-cleaner.ts';
 import { LogDirectory, LogDirectoryError } from './log-directory.ts';
-import { LogTasks, type LogTaskTimes, tellFailure } from './log-tasks.ts';
+import { LogTasks, type LogTaskTimes, logTaskFailure } from './log-tasks.ts';
 import type { UnifiedLog } from './unified-log.ts';
 import { UnreadableLogs } from './unreadable-logs.ts';
 
@@ -63,7 +63,7 @@ export class LogManager {
   private readonly logs = new Map<string, UnifiedLog>();
   /** Copies in other log directories, which are to take the places of logs (KIP-113). */
   private readonly futures = new Map<string, UnifiedLog>();
-  private readonly doubles = new DoubleLogs();
+  private readonly duplicates = new DuplicateLogResolver();
   private readonly unreadable: UnreadableLogs;
   /** Where replicas that are not here yet are wanted. */
   private readonly preferredLogDirs = new Map<string, string>();
@@ -82,15 +82,15 @@ export class LogManager {
     this.options = options;
     this.unreadable = new UnreadableLogs(env);
     const failures = new LogDirFailures((logDir, what, error) => this.onFailure(logDir, what, error));
-    const patience = new Patience(env);
-    const lanes = new Map(options.logDirs.map((logDir) => [logDir, new Lanes(SMALL_WRITES)]));
+    const patience = new DescriptorRetry(env);
+    const lanes = new Map(options.logDirs.map((logDir) => [logDir, new ConcurrencyLimiter(SMALL_WRITES)]));
     this.context = {
       env,
       failures,
       patience,
       flushMs: this.flushMs,
       hotTails: new HotTailBudget(options.hotTailBytes),
-      removals: new Removals(env, failures, patience),
+      removals: new DelayedFileDeleter(env, failures, patience),
       smallWrites(logDir) {
         const own = lanes.get(logDir);
         assert(own !== undefined, `${logDir} is one of log.dirs`);
@@ -152,15 +152,17 @@ export class LogManager {
    * Loads every log, recovering where the last shutdown was not clean; then starts the background tasks. `ask` is for
    * partitions that have logs of two topics.
    */
-  async load(ask: AskToday = async () => ({ topicId: null, isInSync: true })): Promise<void> {
+  async load(
+    lookUpPartition: PartitionStateLookup = async () => ({ topicId: null, isInSync: true }),
+  ): Promise<void> {
     const startedMs = this.env.clock.monotonicMs();
     await Promise.all([...this.directories.values()].map((directory) => this.loadDirectory(directory)));
     const { failures } = this.context;
-    const left = await this.doubles.settle(ask, ({ logDir }) => !failures.isOffline(logDir));
+    const left = await this.duplicates.settle(lookUpPartition, ({ logDir }) => !failures.isOffline(logDir));
     for (const directory of this.directories.values()) directory.begin();
-    const lanes = new Lanes(FLUSHES);
+    const lanes = new ConcurrencyLimiter(FLUSHES);
     await Promise.all(Array.from(this.logs.values(), (log) => lanes.run(() => this.flushRecovered(log))));
-    await Promise.all(left.map((log) => this.setDoubleAside(log)));
+    await Promise.all(left.map((log) => this.setDuplicateAside(log)));
     const tookMs = Math.round(this.env.clock.monotonicMs() - startedMs);
     this.env.log.info(`Loaded ${this.logs.size} logs in ${tookMs} ms`);
     if (this.directories.size > 1) this.distrustDisks();
@@ -198,7 +200,7 @@ export class LogManager {
     try {
       await log.flush();
     } catch (error) {
-      tellFailure(this.env.log, 'flush', log, error);
+      logTaskFailure(this.env.log, 'flush', log, error);
     }
   }
 
@@ -206,14 +208,14 @@ export class LogManager {
     const key = topicPartitionKey(log.topicPartition);
     const other = logs.get(key);
     if (other === undefined) logs.set(key, log);
-    else this.doubles.meet(log, other, logs);
+    else this.duplicates.addDuplicate(log, other, logs);
   }
 
-  private async setDoubleAside(log: UnifiedLog): Promise<void> {
+  private async setDuplicateAside(log: UnifiedLog): Promise<void> {
     try {
-      await this.leaveBehind(log);
+      await this.markStray(log);
     } catch (error) {
-      tellFailure(this.env.log, 'set aside the older copy', log, error);
+      logTaskFailure(this.env.log, 'set aside the older copy', log, error);
     }
   }
 
@@ -364,7 +366,7 @@ export class LogManager {
     this.discard(old, () => {}).catch((error) => {
       // It has its name still, and nobody else who would let its files go.
       old.abandon();
-      tellFailure(this.env.log, 'remove the moved log', old, error);
+      logTaskFailure(this.env.log, 'remove the moved log', old, error);
     });
     this.env.log.info(`Moved ${key} to ${future.logDir}`);
     return future;
@@ -395,16 +397,16 @@ export class LogManager {
   async setAside(topicPartition: TopicPartition): Promise<void> {
     const key = topicPartitionKey(topicPartition);
     const log = this.logs.get(key);
-    if (log !== undefined) await this.leaveBehind(log, () => this.logs.delete(key));
+    if (log !== undefined) await this.markStray(log, () => this.logs.delete(key));
   }
 
   /** Renames a log's directory for good: it is not in use any more, and nobody here can say for certain that it may go. */
-  private async leaveBehind(log: UnifiedLog, forget: () => void = () => {}): Promise<void> {
+  private async markStray(log: UnifiedLog, forget: () => void = () => {}): Promise<void> {
     log.rename(asideDirectoryName(log.topicPartition, 'stray', this.env.random));
     forget();
     log.abandon();
     this.env.log.warn(`${log.directory} is not in use any more: remove it when nobody misses its records`);
-    await this.hasLeft(log);
+    await this.afterLogRenamed(log);
   }
 
   private async discard(log: UnifiedLog, forget: () => void): Promise<void> {
@@ -415,13 +417,13 @@ export class LogManager {
     this.env.log.info(
       `Log of ${topicPartitionKey(log.topicPartition)} is ${log.directory} until it is removed`,
     );
-    await this.hasLeft(log);
+    await this.afterLogRenamed(log);
     // Not before: a power failure would bring the log back under its name, without the files that have gone.
     this.directories.get(log.logDir)?.removeLater(log.directory, log.config.fileDeleteDelayMs);
   }
 
   /** A log has another name, and what comes in its place must not find its start, say. Resolves when the name is durable. */
-  private async hasLeft({ topicPartition, logDir }: UnifiedLog): Promise<void> {
+  private async afterLogRenamed({ topicPartition, logDir }: UnifiedLog): Promise<void> {
     const directory = this.directories.get(logDir);
     if (directory === undefined) return;
     directory.logRemoved(topicPartitionKey(topicPartition));
@@ -503,7 +505,7 @@ export class LogManager {
     if (directory === undefined || this.isShutDown) return;
     const { failures, patience } = this.context;
     const what = 'write the checkpoint of the log cleaner';
-    await patience.insist(() =>
+    await patience.run(() =>
       failures.guardRepeatableAsync(logDir, what, () => directory.writeCleanedOffsets()),
     );
   }
@@ -524,7 +526,7 @@ export class LogManager {
       const once = () =>
         failures.guardRepeatableAsync(directory.path, 'write a checkpoint', () => write(directory));
       try {
-        await (tries === 'once' ? once() : patience.insist(once));
+        await (tries === 'once' ? once() : patience.run(once));
       } catch (error) {
         if (!(error instanceof LogError)) throw error;
         this.env.log.error(error.message);
@@ -571,7 +573,7 @@ export class LogManager {
   }
 
   private async closeDirectory(directory: LogDirectory, brokerEpoch: number): Promise<void> {
-    const lanes = new Lanes(FLUSHES);
+    const lanes = new ConcurrencyLimiter(FLUSHES);
     const closings = this.logsIn(directory.path).map((log) => lanes.run(() => log.close()));
     const results = await Promise.allSettled(closings);
     const failed = results.filter((result) => result.status === 'rejected');

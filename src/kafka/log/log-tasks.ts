@@ -1,4 +1,4 @@
-import { Pace } from '../../base/time-slicer.ts';
+import { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Env } from '../../env/env.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timer } from '../../env/timers.ts';
@@ -6,7 +6,7 @@ import { LogError } from './common/log-error.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
 /** What a look at a log takes, in microseconds, and the removal of a segment. */
-const LOOK_US = 10;
+const CHECK_US = 10;
 const SEGMENT_US = 60;
 
 export interface LogTaskTimes {
@@ -38,8 +38,8 @@ export class LogTasks {
   private readonly env: Env;
   private readonly times: LogTaskTimes;
   private readonly ports: LogTaskPorts;
-  private readonly pace: Pace;
-  private readonly underWay = new Set<string>();
+  private readonly pace: TimeSlicer;
+  private readonly inProgress = new Set<string>();
   private timers: Timer[] = [];
   private leaps: Timer | undefined;
 
@@ -47,7 +47,7 @@ export class LogTasks {
     this.env = env;
     this.times = times;
     this.ports = ports;
-    this.pace = new Pace(env.timers);
+    this.pace = new TimeSlicer(env.timers);
   }
 
   start(): void {
@@ -110,8 +110,8 @@ export class LogTasks {
     logDir?: string,
   ): Promise<void> {
     const key = `${what} ${logDir}`;
-    if (this.underWay.has(key)) return;
-    this.underWay.add(key);
+    if (this.inProgress.has(key)) return;
+    this.inProgress.add(key);
     const logs = [...this.ports.logs()].filter((log) => logDir === undefined || log.logDir === logDir);
     for (const log of logs) {
       // It may have gone since the first one had its turn.
@@ -119,17 +119,17 @@ export class LogTasks {
       try {
         await task(log);
       } catch (error) {
-        tellFailure(this.env.log, what, log, error);
+        logTaskFailure(this.env.log, what, log, error);
       }
-      this.pace.spend(LOOK_US);
+      this.pace.spend(CHECK_US);
       if (this.pace.isSpent) await this.pace.nextTurn();
     }
-    this.underWay.delete(key);
+    this.inProgress.delete(key);
   }
 }
 
 /** The failure of a task on one log does not keep it from the others. */
-export function tellFailure(to: Log, what: string, log: UnifiedLog, error: unknown): void {
+export function logTaskFailure(to: Log, what: string, log: UnifiedLog, error: unknown): void {
   if (!(error instanceof LogError)) throw error;
   to.error(`Cannot ${what} of ${log.directory}: ${error.message}`);
 }

@@ -1,4 +1,4 @@
-import { Gathered } from '../../base/coalesced-task.ts';
+import { CoalescedTask } from '../../base/coalesced-task.ts';
 import type { Disk } from '../../env/disk.ts';
 import type { Log } from '../../env/log.ts';
 import {
@@ -37,12 +37,12 @@ const FORMAT: CheckpointFormat<PartitionOffset> = {
  */
 export class OffsetCheckpoint {
   private readonly file: CheckpointFile<PartitionOffset>;
-  private readonly writes: Gathered;
+  private readonly writes: CoalescedTask;
 
   /** `offsets` tells them as they are. */
   constructor(disk: Disk, path: string, offsets: () => readonly PartitionOffset[]) {
     this.file = new CheckpointFile(disk, path, FORMAT, replaceFileAside);
-    this.writes = new Gathered(() => this.file.write(offsets()));
+    this.writes = new CoalescedTask(() => this.file.write(offsets()));
   }
 
   /** By `topic-partition`. A file that cannot be read counts as empty: recovery then begins earlier. */

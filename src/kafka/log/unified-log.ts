@@ -37,16 +37,16 @@ import type { LogWrites } from './local/log-writes.ts';
 import { offsetForTimestamp, segmentStartsBefore } from './local/offset-search.ts';
 import type { TopicIdOfLog } from './local/partition-metadata.ts';
 import { deletableSegments, type RetentionRule, retentionRules } from './local/retention.ts';
-import { CutPlanner } from './local/truncation-planner.ts';
+import { TruncationPlanner } from './local/truncation-planner.ts';
 import { checkProducers } from './producer/producer-check.ts';
 import type { ProducerStateManager } from './producer/producer-state-manager.ts';
 import { Verifications, type Verified } from './producer/verifications.ts';
 import type { LogSegment } from './segment/segment.ts';
 
 /** Each has four or five files to rename. */
-const QUICK_CUT_SEGMENTS = 20;
+const MAX_TRUNCATED_SEGMENTS = 20;
 
-export interface UnifiedLogParts {
+export interface UnifiedLogDependencies {
   readonly context: LogContext;
   readonly topicPartition: TopicPartition;
   /** The log directory (one of `log.dirs`), and the log's own directory in it. */
@@ -80,17 +80,17 @@ export class UnifiedLog {
   private readonly hotTail: HotTail;
   private readonly topic: TopicIdOfLog;
   private epochs: LeaderEpochCache | undefined;
-  private readonly openEpochs: UnifiedLogParts['openEpochs'];
+  private readonly openEpochs: UnifiedLogDependencies['openEpochs'];
   private readonly bounds: LogOffsets;
   private readonly reader: LogReader;
-  private readonly planner: CutPlanner;
+  private readonly planner: TruncationPlanner;
   private closed = false;
   readonly writes: LogWrites;
   readonly verifications: Verifications;
   /** The log as its cleaner sees it. */
   readonly cleanable: CleanableLog;
 
-  constructor(parts: UnifiedLogParts) {
+  constructor(parts: UnifiedLogDependencies) {
     const { context, loaded } = parts;
     this.context = context;
     this.topicPartition = parts.topicPartition;
@@ -105,7 +105,7 @@ export class UnifiedLog {
     this.local = new LocalLog(context, place, parts.config, loaded);
     this.writes = this.local.writes;
     this.bounds = new LogOffsets(this.local, this.producers, loaded.logStartOffset);
-    this.planner = new CutPlanner(this.local, this.producers, this.bounds);
+    this.planner = new TruncationPlanner(this.local, this.producers, this.bounds);
     this.reader = new LogReader(this.local, this.hotTail, this.bounds, (action) =>
       this.guard('read', action, 'guardRepeatable'),
     );
@@ -417,8 +417,8 @@ export class UnifiedLog {
   // --- truncating and removing
 
   /** A truncation to here drops as many segments as a turn has time for; undefined when the log has no more than that. */
-  get deepestQuickCut(): number | undefined {
-    return this.local.segments.all.at(-1 - QUICK_CUT_SEGMENTS)?.baseOffset;
+  get minQuickTruncationOffset(): number | undefined {
+    return this.local.segments.all.at(-1 - MAX_TRUNCATED_SEGMENTS)?.baseOffset;
   }
 
   /**

@@ -16,7 +16,7 @@ interface Arrival {
 }
 
 /** What is held at one listener. */
-interface Line {
+interface ListenerQueue {
   readonly listenerName: string;
   /** The first is counted already, and waits for `timer`. */
   readonly waiting: Arrival[];
@@ -33,7 +33,7 @@ export class AcceptGate {
   private readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   private readonly rates: ConnectionRates;
   private readonly refusals: RefusalLog;
-  private readonly lines = new Map<string, Line>();
+  private readonly queues = new Map<string, ListenerQueue>();
 
   constructor(env: Pick<Env, 'clock' | 'timers' | 'log'>, rates: ConnectionRates) {
     this.env = env;
@@ -43,14 +43,14 @@ export class AcceptGate {
 
   /** Calls `accept`, at once as a rule, or closes the connection. */
   pass(connection: Connection, listenerName: string, accept: () => void): void {
-    const line: Line = this.lines.get(listenerName) ?? {
+    const queue: ListenerQueue = this.queues.get(listenerName) ?? {
       listenerName,
       waiting: [],
       timer: undefined,
       closing: new Map(),
     };
-    this.lines.set(listenerName, line);
-    if (line.waiting.length >= MAX_HELD) {
+    this.queues.set(listenerName, queue);
+    if (queue.waiting.length >= MAX_HELD) {
       this.refusals.warn('refused a connection: too many wait for max.connection.creation.rate already', {
         client: connection.remoteHost,
         listener: listenerName,
@@ -58,40 +58,40 @@ export class AcceptGate {
       connection.destroy();
       return;
     }
-    line.waiting.push({ connection, accept });
-    this.advance(line);
+    queue.waiting.push({ connection, accept });
+    this.advance(queue);
   }
 
   /** Closes what is held at a listener. */
   close(listenerName: string): void {
-    const line = this.lines.get(listenerName);
-    if (line === undefined) return;
-    this.lines.delete(listenerName);
+    const queue = this.queues.get(listenerName);
+    if (queue === undefined) return;
+    this.queues.delete(listenerName);
     this.rates.forgetListener(listenerName);
-    line.timer?.cancel();
-    for (const { connection } of line.waiting.splice(0)) connection.destroy();
-    for (const [connection, timer] of line.closing) {
+    queue.timer?.cancel();
+    for (const { connection } of queue.waiting.splice(0)) connection.destroy();
+    for (const [connection, timer] of queue.closing) {
       timer.cancel();
       connection.destroy();
     }
   }
 
-  private advance(line: Line): void {
-    while (line.timer === undefined && line.waiting.length > 0) {
-      const delayMs = this.rates.listenerDelayMs(line.listenerName, this.nowMs());
+  private advance(queue: ListenerQueue): void {
+    while (queue.timer === undefined && queue.waiting.length > 0) {
+      const delayMs = this.rates.listenerDelayMs(queue.listenerName, this.nowMs());
       if (delayMs === 0) {
-        this.takeFirst(line);
+        this.takeFirst(queue);
         continue;
       }
-      line.timer = this.env.timers.after(delayMs, () => {
-        line.timer = undefined;
-        this.takeFirst(line);
-        this.advance(line);
+      queue.timer = this.env.timers.after(delayMs, () => {
+        queue.timer = undefined;
+        this.takeFirst(queue);
+        this.advance(queue);
       });
     }
   }
 
-  private takeFirst({ listenerName, waiting, closing }: Line): void {
+  private takeFirst({ listenerName, waiting, closing }: ListenerQueue): void {
     const first = waiting.shift();
     if (first === undefined) return;
     const { connection } = first;

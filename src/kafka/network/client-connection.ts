@@ -12,8 +12,8 @@ import { type ConnectionInfo, closeConnection, noResponse } from '../api/common/
 import type { RequestBudget } from './request-budget.ts';
 import { type RequestCounts, RequestTrace } from './request-counts.ts';
 import type { DispatchResult, RequestDispatcher } from './request-dispatcher.ts';
-import { type AnswerBudget, AnswerHold } from './response-memory-pool.ts';
-import { type AnswerPart, LeavingAnswer } from './response-sender.ts';
+import { type ResponseMemoryPool, ResponseReservation } from './response-memory-pool.ts';
+import { type ResponsePart, ResponseSender } from './response-sender.ts';
 
 /** Requests that may wait behind the one under way before the socket is no longer read. */
 const MAX_WAITING_REQUESTS = 64;
@@ -22,7 +22,7 @@ const MAX_WAITING_BYTES = 1024 * 1024;
 /** What is kept of a client that is not served yet; it sends one request as a rule, and waits. */
 const MAX_EARLY_BYTES = 64 * 1024;
 /** Produce requests that may wait for replicas at the same time. */
-const MAX_PRODUCES_UNDER_WAY = 64;
+const MAX_IN_FLIGHT_PRODUCES = 64;
 
 /** A connection as the socket server keeps it. */
 export interface Client {
@@ -42,14 +42,14 @@ export interface ClientConnectionOptions {
   /** `socket.request.max.bytes` */
   readonly maxRequestBytes: number;
   readonly requests: RequestBudget;
-  readonly answers: AnswerBudget;
+  readonly answers: ResponseMemoryPool;
   readonly refusals: RefusalLog;
   readonly counts?: RequestCounts | undefined;
   readonly onClose: () => void;
 }
 
 /** The place of an answer in the order of answers; undefined until it has come. */
-interface Place {
+interface ResponseSlot {
   result: DispatchResult | undefined;
   readonly trace: RequestTrace;
 }
@@ -76,23 +76,23 @@ export class ClientConnection implements Client, ConnectionHandler {
   private lacksMemory = false;
   private readonly reserveAgain = (): void => {
     this.reserve();
-    this.holdBack();
+    this.applyBackpressure();
   };
   /** Requests that wait for their handlers, and answers that wait behind those: in order. */
-  private readonly underWay: Place[] = [];
+  private readonly inFlight: ResponseSlot[] = [];
   /** What is under way is Produce requests alone. */
   private onlyProduces = false;
   private blocked = false;
   /** Runs while a request waits for the end of a throttle time. */
   private muted: Timer | undefined;
   /** Of the Fetch under way: there is never more than one. */
-  private readonly hold: AnswerHold;
-  private leaving: LeavingAnswer | undefined;
+  private readonly hold: ResponseReservation;
+  private sender: ResponseSender | undefined;
   /** Of the request whose answer the socket has not taken yet. */
   private sending: RequestTrace | undefined;
   private readonly spareTraces: RequestTrace[] = [];
   /** When the last answer began to leave. */
-  private answeredMs = 0;
+  private respondedMs = 0;
   private paused = false;
   private closed = false;
   /** What has come from a client that nobody serves yet. */
@@ -105,13 +105,13 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.info = options.info;
     this.connection = options.connection;
     this.splitter = new FrameSplitter(options.maxRequestBytes);
-    this.hold = new AnswerHold(options.answers, options.connection.sendFile !== undefined);
+    this.hold = new ResponseReservation(options.answers, options.connection.sendFile !== undefined);
     this.lastActiveMs = options.env.clock.monotonicMs();
     options.counts?.connected(this);
   }
 
   get queued(): { requests: number; responses: number } {
-    const ready = this.underWay.filter(({ result }) => result !== undefined).length;
+    const ready = this.inFlight.filter(({ result }) => result !== undefined).length;
     return { requests: this.waiting.length, responses: ready + Number(this.blocked) };
   }
 
@@ -127,8 +127,8 @@ export class ClientConnection implements Client, ConnectionHandler {
 
   drain(): void {
     this.lastActiveMs = this.options.env.clock.monotonicMs();
-    if (this.leaving === undefined) this.answerTaken();
-    else this.leaving.drained();
+    if (this.sender === undefined) this.responseSent();
+    else this.sender.drained();
   }
 
   /** There is a place for it: from now on requests are answered, those first that have come already. */
@@ -136,7 +136,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     const { early = [] } = this;
     this.early = undefined;
     for (const bytes of early) this.receive(bytes);
-    this.holdBack();
+    this.applyBackpressure();
   }
 
   /**
@@ -144,14 +144,14 @@ export class ClientConnection implements Client, ConnectionHandler {
    * removed counts as idle from when the answer began, however slowly it is read.
    */
   idleMs(nowMs: number): number {
-    if (this.underWay.length > 0) return 0;
-    return nowMs - (this.hold.hasLeftOvers ? this.answeredMs : this.lastActiveMs);
+    if (this.inFlight.length > 0) return 0;
+    return nowMs - (this.hold.hasLeftOvers ? this.respondedMs : this.lastActiveMs);
   }
 
   /** Closes at once. */
   destroy(): void {
     this.connection.destroy();
-    this.gone();
+    this.handleClosed();
   }
 
   private keep(early: Buffer[], bytes: Buffer): void {
@@ -196,12 +196,12 @@ export class ClientConnection implements Client, ConnectionHandler {
       this.waitingBytes -= request.length;
       this.serve(request);
     }
-    this.holdBack();
+    this.applyBackpressure();
   }
 
   private mayServe(request: Buffer): boolean {
-    if (this.underWay.length === 0) return true;
-    return this.onlyProduces && isProduce(request) && this.underWay.length < MAX_PRODUCES_UNDER_WAY;
+    if (this.inFlight.length === 0) return true;
+    return this.onlyProduces && isProduce(request) && this.inFlight.length < MAX_IN_FLIGHT_PRODUCES;
   }
 
   /** Sees to it that work goes on when the throttle time is over. */
@@ -235,19 +235,19 @@ export class ClientConnection implements Client, ConnectionHandler {
     if (!(result instanceof Promise)) {
       requests.release(request.length);
       trace.readyMs = trace.handledMs;
-      if (this.underWay.length > 0) this.underWay.push({ result, trace });
-      else this.answer(result, trace, trace.readyMs);
+      if (this.inFlight.length > 0) this.inFlight.push({ result, trace });
+      else this.respond(result, trace, trace.readyMs);
       return;
     }
-    const place: Place = { result: undefined, trace };
+    const slot: ResponseSlot = { result: undefined, trace };
     this.onlyProduces = isProduce(request);
-    this.underWay.push(place);
+    this.inFlight.push(slot);
     result.then(
       (later) => {
         requests.release(request.length);
-        place.result = later;
+        slot.result = later;
         trace.readyMs = env.clock.monotonicMs();
-        this.answerInOrder(trace.readyMs);
+        this.respondInOrder(trace.readyMs);
         this.work();
       },
       (error: unknown) => {
@@ -257,17 +257,17 @@ export class ClientConnection implements Client, ConnectionHandler {
     );
   }
 
-  private answerInOrder(nowMs: number): void {
+  private respondInOrder(nowMs: number): void {
     for (;;) {
-      const place = this.underWay[0];
-      if (place?.result === undefined) return;
-      this.underWay.shift();
+      const slot = this.inFlight[0];
+      if (slot?.result === undefined) return;
+      this.inFlight.shift();
       // Only a producer has several requests under way, whose answers may come in one turn.
-      this.answer(place.result, place.trace, nowMs, !this.onlyProduces && this.waiting.length === 0);
+      this.respond(slot.result, slot.trace, nowMs, !this.onlyProduces && this.waiting.length === 0);
     }
   }
 
-  private answer(result: DispatchResult, trace: RequestTrace, nowMs: number, isLast = false): void {
+  private respond(result: DispatchResult, trace: RequestTrace, nowMs: number, isLast = false): void {
     trace.leavingMs = nowMs;
     if (this.closed || result === noResponse || result === closeConnection) {
       this.complete(trace);
@@ -275,7 +275,7 @@ export class ClientConnection implements Client, ConnectionHandler {
       return;
     }
     this.lastActiveMs = nowMs;
-    this.answeredMs = nowMs;
+    this.respondedMs = nowMs;
     // Producers' answers may follow one that the socket has not taken.
     this.completeSending();
     this.sending = trace;
@@ -288,15 +288,15 @@ export class ClientConnection implements Client, ConnectionHandler {
       return;
     }
     this.blocked = true;
-    this.leaving = new LeavingAnswer({
+    this.sender = new ResponseSender({
       parts: result,
       connection,
       budget: this.options.answers,
       hold,
-      onEnd: () => this.answerTaken(),
-      onFailure: (error) => this.failAnswer(error),
+      onEnd: () => this.responseSent(),
+      onFailure: (error) => this.failResponse(error),
     });
-    this.leaving.start();
+    this.sender.start();
   }
 
   private completeSending(): void {
@@ -310,15 +310,15 @@ export class ClientConnection implements Client, ConnectionHandler {
   }
 
   /** The socket has taken a large answer: the client may have the next one. */
-  private answerTaken(): void {
+  private responseSent(): void {
     this.completeSending();
-    this.leaving = undefined;
+    this.sender = undefined;
     this.hold.clear();
     this.blocked = false;
     this.work();
   }
 
-  private failAnswer(error: unknown): void {
+  private failResponse(error: unknown): void {
     if (this.closed) return;
     const { clientHost: client, listenerName: listener } = this.info;
     const reason = error instanceof Error ? error.message : String(error);
@@ -331,7 +331,7 @@ export class ClientConnection implements Client, ConnectionHandler {
   }
 
   /** Stops reading while too many requests wait, so that a client cannot fill the memory. */
-  private holdBack(): void {
+  private applyBackpressure(): void {
     if (this.closed) return;
     const full =
       this.lacksMemory ||
@@ -369,13 +369,13 @@ export class ClientConnection implements Client, ConnectionHandler {
       const request = this.waiting.shift();
       if (request === undefined) break;
       this.waitingBytes -= request.length;
-      if (wantsNoAnswer(request)) this.serve(request);
+      if (expectsNoResponse(request)) this.serve(request);
       else this.options.requests.release(request.length);
     }
-    this.gone();
+    this.handleClosed();
   }
 
-  private gone(): void {
+  private handleClosed(): void {
     if (this.closed) return;
     this.closed = true;
     this.waiting.length = 0;
@@ -385,14 +385,14 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.completeSending();
     this.options.counts?.connections.delete(this);
     this.muted?.cancel();
-    this.leaving?.stop();
+    this.sender?.stop();
     this.hold.close();
     for (const listener of this.info.closeListeners) listener();
     this.options.onClose();
   }
 }
 
-function isInMemory(parts: readonly AnswerPart[]): parts is readonly Buffer[] {
+function isInMemory(parts: readonly ResponsePart[]): parts is readonly Buffer[] {
   return parts.every((part) => Buffer.isBuffer(part));
 }
 
@@ -401,7 +401,7 @@ function isProduce(request: Buffer): boolean {
 }
 
 /** Who waits for an answer in vain sends the records again. False for bytes that are no request. */
-function wantsNoAnswer(request: Buffer): boolean {
+function expectsNoResponse(request: Buffer): boolean {
   if (!isProduce(request)) return false;
   try {
     const reader = new ByteReader(request);

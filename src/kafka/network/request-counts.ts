@@ -166,7 +166,7 @@ export class RequestCounts {
   }
 
   /** An answer has been encoded. */
-  answered(api: Api, response: Message, version: number, draft: unknown): void {
+  countErrors(api: Api, response: Message, version: number, draft: unknown): void {
     if (!this.isScraped) return;
     const kind = this.kindOf(api);
     kind.errorCounters[version] ??= errorCounterOf(response, version);
@@ -180,7 +180,7 @@ export class RequestCounts {
     trace.api = undefined;
     const excusedMs = Math.min(trace.wantedWaitMs, trace.readyMs - trace.handledMs);
     if (this.slowMs >= 0 && trace.readyMs - trace.arrivedMs - excusedMs >= this.slowMs) {
-      this.tellOfSlow(api, trace, connection);
+      this.logSlowRequest(api, trace, connection);
     }
     if (!this.isScraped) return;
     const { clock } = this.env;
@@ -198,7 +198,7 @@ export class RequestCounts {
     return this.byKey[key];
   }
 
-  private tellOfSlow(api: Api, trace: RequestTrace, connection: ConnectionInfo): void {
+  private logSlowRequest(api: Api, trace: RequestTrace, connection: ConnectionInfo): void {
     this.slowRequests += 1;
     this.slowLog.warn('a request was slow', {
       request: api.name,

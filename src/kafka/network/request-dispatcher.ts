@@ -7,11 +7,11 @@ import { beginFrame, endFrame } from '../../wire/kafka/frame.ts';
 import { type RequestHeader, ResponseHeader, readRequestHeader } from '../../wire/kafka/headers.ts';
 import { unsupportedApiVersions } from '../api/18-api-versions.ts';
 import {
-  type Answer,
   type ConnectionInfo,
   closeConnection,
   type Handler,
   type HandlerResult,
+  type HandlerReturn,
   noResponse,
   type RequestContext,
 } from '../api/common/handler.ts';
@@ -21,7 +21,7 @@ import type { ReadRoom } from '../log/common/read-memory-budget.ts';
 import type { RequestCounts, RequestTrace } from './request-counts.ts';
 import { logRequest } from './request-log.ts';
 import type { RequestThrottle } from './request-throttle.ts';
-import type { AnswerPart } from './response-sender.ts';
+import type { ResponsePart } from './response-sender.ts';
 
 /**
  * Stands between the connections and the handlers: may answer a request itself, delay it or change its answer.
@@ -30,11 +30,11 @@ import type { AnswerPart } from './response-sender.ts';
 export type RequestInterceptor = (
   request: unknown,
   context: RequestContext,
-  next: (request?: unknown, context?: RequestContext) => Answer<unknown>,
-) => Answer<unknown>;
+  next: (request?: unknown, context?: RequestContext) => HandlerReturn<unknown>,
+) => HandlerReturn<unknown>;
 
 /** The frame to send back, or what else happens to the connection. */
-export type DispatchResult = readonly AnswerPart[] | typeof noResponse | typeof closeConnection;
+export type DispatchResult = readonly ResponsePart[] | typeof noResponse | typeof closeConnection;
 
 /** Turns a request frame into the chunks of its response frame. */
 export class RequestDispatcher {
@@ -109,19 +109,25 @@ export class RequestDispatcher {
       meter,
       authorizer: this.authorizer,
     };
-    const answer = this.run(handler, request, context);
-    if (this.env.log.isEnabled('debug')) logRequest(this.env, api.name, context, answer);
+    const returned = this.run(handler, request, context);
+    if (this.env.log.isEnabled('debug')) logRequest(this.env, api.name, context, returned);
     if (throttle !== undefined && meter !== undefined) {
-      return throttle.answer(meter, request, context, answer, (result) => {
+      return throttle.answer(meter, request, context, returned, (result) => {
         if (trace !== undefined) trace.throttleMs = meter.throttleTimeMs;
         return this.finish(api, handler, header, result);
       });
     }
-    if (answer instanceof Promise) return answer.then((result) => this.finish(api, handler, header, result));
-    return this.finish(api, handler, header, answer);
+    if (returned instanceof Promise)
+      return returned.then((result) => this.finish(api, handler, header, result));
+    return this.finish(api, handler, header, returned);
   }
 
-  private run(handler: Handler, request: unknown, context: RequestContext, depth = 0): Answer<unknown> {
+  private run(
+    handler: Handler,
+    request: unknown,
+    context: RequestContext,
+    depth = 0,
+  ): HandlerReturn<unknown> {
     const interceptor = this.interceptors[depth];
     if (interceptor === undefined) return handler.handle(request, context);
     return this.intercept(interceptor, handler, request, context, depth);
@@ -134,7 +140,7 @@ export class RequestDispatcher {
     request: unknown,
     context: RequestContext,
     depth: number,
-  ): Answer<unknown> {
+  ): HandlerReturn<unknown> {
     return interceptor(request, context, (nextRequest = request, nextContext = context) =>
       this.run(handler, nextRequest, nextContext, depth + 1),
     );
@@ -156,12 +162,12 @@ export class RequestDispatcher {
     header: RequestHeader,
     draft: unknown,
     version: number,
-  ): readonly AnswerPart[] {
+  ): readonly ResponsePart[] {
     const writer = beginFrame();
     const { correlationId } = header;
     ResponseHeader.at(api.responseHeaderVersion(version)).write(writer, { correlationId });
     handler.response.at(version).write(writer, draft);
-    this.counts?.answered(api, handler.response, version, draft);
+    this.counts?.countErrors(api, handler.response, version, draft);
     return endFrame(writer);
   }
 }

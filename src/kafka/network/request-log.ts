@@ -1,5 +1,5 @@
 import type { Env } from '../../env/env.ts';
-import type { Answer, RequestContext } from '../api/common/handler.ts';
+import type { HandlerReturn, RequestContext } from '../api/common/handler.ts';
 
 /** A client chooses its id, of up to 32 KiB. */
 export const CLIENT_ID_LENGTH = 256;
@@ -9,7 +9,7 @@ export function logRequest(
   { log, clock }: Pick<Env, 'log' | 'clock'>,
   request: string,
   context: RequestContext,
-  answer: Answer<unknown>,
+  returned: HandlerReturn<unknown>,
 ): void {
   const { apiVersion, correlationId, clientId, connection, receivedMs, requestBytes } = context;
   const write = (text: string) =>
@@ -24,10 +24,10 @@ export function logRequest(
       requestBytes,
       tookMs: Math.round((clock.monotonicMs() - receivedMs) * 1000) / 1000,
     });
-  if (!(answer instanceof Promise)) write('completed a request');
+  if (!(returned instanceof Promise)) write('completed a request');
   // Why it failed is told by the connection, which waits for the same promise.
   else
-    answer.then(
+    returned.then(
       () => write('completed a request'),
       () => write('a request has failed'),
     );

@@ -4,10 +4,10 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { FetchRequest } from '../../wire/kafka/messages/01-fetch.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
 import {
-  type Answer,
   type ConnectionInfo,
   closeConnection,
   type HandlerResult,
+  type HandlerReturn,
   noResponse,
   type RequestContext,
 } from '../api/common/handler.ts';
@@ -50,22 +50,22 @@ export class RequestThrottle {
     meter: RequestMeter,
     request: unknown,
     context: RequestContext,
-    answer: Answer<unknown>,
+    answer: HandlerReturn<unknown>,
     encode: (result: HandlerResult<unknown>) => Encoded,
   ): Encoded | Promise<Encoded> {
     const { apiKey, connection } = context;
     if (apiKey === ApiKey.Fetch && isFromFollower(request)) {
       return answer instanceof Promise ? answer.then(encode) : encode(answer);
     }
-    const wantsNoAnswer = apiKey === ApiKey.Produce && fieldOf(request, 'acks') === 0;
+    const expectsNoResponse = apiKey === ApiKey.Produce && fieldOf(request, 'acks') === 0;
     if (apiKey === ApiKey.Produce) {
       // Apache counts when it answers. Here further requests would be appended while this one waits for replicas.
       meter.produced(context.requestBytes);
-      if (!wantsNoAnswer) meter.judgeTime();
+      if (!expectsNoResponse) meter.judgeTime();
       this.mute(connection, meter.throttleTimeMs);
     }
     const finish = (result: HandlerResult<unknown>): Encoded => {
-      if (wantsNoAnswer || result === noResponse || result === closeConnection) return encode(result);
+      if (expectsNoResponse || result === noResponse || result === closeConnection) return encode(result);
       const isAllowed = fieldOf(result, 'errorCode') !== ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
       if (EXEMPT_APIS.has(apiKey) && isAllowed) return encode(result);
       meter.judgeTime();

@@ -1,15 +1,15 @@
 import type { LateBytes } from '../../base/byte-writer.ts';
 import type { Connection } from '../../env/net.ts';
-import type { AnswerBudget, AnswerHold } from './response-memory-pool.ts';
+import type { ResponseMemoryPool, ResponseReservation } from './response-memory-pool.ts';
 
 /** An answer as it is sent: what is in memory, and what is read when its turn comes. */
-export type AnswerPart = Buffer | LateBytes;
+export type ResponsePart = Buffer | LateBytes;
 
-export interface LeavingAnswerOptions {
-  readonly parts: readonly AnswerPart[];
+export interface ResponseSenderOptions {
+  readonly parts: readonly ResponsePart[];
   readonly connection: Pick<Connection, 'write' | 'sendFile'>;
-  readonly budget: AnswerBudget;
-  readonly hold: AnswerHold;
+  readonly budget: ResponseMemoryPool;
+  readonly hold: ResponseReservation;
   /** The socket has taken all of it. */
   readonly onEnd: () => void;
   /** The rest cannot be read: its length was promised, so that nothing else can be sent either. */
@@ -25,9 +25,9 @@ export interface LeavingAnswerOptions {
  *           -> (the socket takes from the file) -> ...
  *     any -> stopped, by the client's going or a piece that cannot be read
  */
-export class LeavingAnswer {
-  private readonly options: LeavingAnswerOptions;
-  private readonly parts: AnswerPart[];
+export class ResponseSender {
+  private readonly options: ResponseSenderOptions;
+  private readonly parts: ResponsePart[];
   /** Of the first part; what lies before it has been read. */
   private offset = 0;
   private unreadBytes: number;
@@ -47,7 +47,7 @@ export class LeavingAnswer {
   private isFull = false;
   private isStopped = false;
 
-  constructor(options: LeavingAnswerOptions) {
+  constructor(options: ResponseSenderOptions) {
     this.options = options;
     this.parts = [...options.parts];
     this.unreadBytes = this.parts.reduce((sum, { length }) => sum + length, 0);
@@ -70,7 +70,7 @@ export class LeavingAnswer {
       this.offset = 0;
     }
     this.send(NOTHING, ready);
-    this.goOn();
+    this.advance();
   }
 
   /** The socket has taken all that was written. */
@@ -78,17 +78,17 @@ export class LeavingAnswer {
     if (this.sending === NOTHING) this.options.hold.release(this.readyBytes);
     else if (this.sending !== undefined) this.reuse(this.sending);
     this.sending = undefined;
-    this.goOn();
+    this.advance();
   }
 
   stop(): void {
     this.isStopped = true;
     this.options.budget.release(this.takenBytes);
     this.takenBytes = 0;
-    for (const piece of this.spare.splice(0)) this.options.budget.sparePiece(piece);
+    for (const chunk of this.spare.splice(0)) this.options.budget.recycleChunk(chunk);
   }
 
-  private goOn(): void {
+  private advance(): void {
     const { next } = this;
     if (this.sending === undefined && next !== undefined) {
       this.next = undefined;
@@ -110,14 +110,14 @@ export class LeavingAnswer {
     }
   }
 
-  private goesDirectly(part: AnswerPart): boolean {
+  private goesDirectly(part: ResponsePart): boolean {
     return isLate(part) && this.options.hold.prefersFile(part.length, 'read');
   }
 
   private sendDirectly(part: LateBytes): void {
     if (this.isFull) {
       this.isFull = false;
-      this.readPiece(this.smallBuffer());
+      this.readChunk(this.smallBuffer());
       return;
     }
     const sending = part.sendTo?.(this.options.connection, this.offset);
@@ -136,23 +136,23 @@ export class LeavingAnswer {
     });
   }
 
-  private send(piece: Buffer, chunks: readonly Buffer[]): void {
-    this.sending = piece;
+  private send(chunk: Buffer, chunks: readonly Buffer[]): void {
+    this.sending = chunk;
     if (!this.options.connection.write(chunks, true, true)) return;
     // A connection of the user's own may know nothing of `waits`: no `drain` tells when the piece is free, so another takes its place.
-    if (piece === NOTHING) this.options.hold.release(this.readyBytes);
-    else this.reuse(Buffer.allocUnsafeSlow(piece.length));
+    if (chunk === NOTHING) this.options.hold.release(this.readyBytes);
+    else this.reuse(Buffer.allocUnsafeSlow(chunk.length));
     this.sending = undefined;
   }
 
   private readNext(): void {
     const buffer = this.spare.pop() ?? this.newBuffer();
-    if (buffer !== undefined) this.readPiece(buffer);
+    if (buffer !== undefined) this.readChunk(buffer);
   }
 
-  private readPiece(buffer: Buffer): void {
-    this.follow(this.read(buffer), (piece) => {
-      this.next = piece;
+  private readChunk(buffer: Buffer): void {
+    this.follow(this.read(buffer), (chunk) => {
+      this.next = chunk;
     });
   }
 
@@ -163,7 +163,7 @@ export class LeavingAnswer {
         this.isReading = false;
         if (this.isStopped) return;
         take(result);
-        this.goOn();
+        this.advance();
       },
       (error: unknown) => {
         if (!this.isStopped) this.options.onFailure(error);
@@ -174,34 +174,34 @@ export class LeavingAnswer {
   /** Undefined where memory is short and the client has something to take already. */
   private newBuffer(): Buffer | undefined {
     const { budget } = this.options;
-    const piece = budget.takePiece();
-    if (piece !== undefined) {
-      this.takenBytes += budget.pieceBytes;
-      return piece;
+    const chunk = budget.takePiece();
+    if (chunk !== undefined) {
+      this.takenBytes += budget.chunkBytes;
+      return chunk;
     }
     return this.sending === undefined ? this.smallBuffer() : undefined;
   }
 
   private smallBuffer(): Buffer {
-    const { small = Buffer.allocUnsafeSlow(this.options.budget.leastBytes) } = this;
+    const { small = Buffer.allocUnsafeSlow(this.options.budget.minChunkBytes) } = this;
     this.small = undefined;
     return small;
   }
 
   private reuse({ buffer }: Buffer): void {
-    const { pieceBytes, leastBytes } = this.options.budget;
+    const { chunkBytes: pieceBytes, minChunkBytes: leastBytes } = this.options.budget;
     if (buffer.byteLength === pieceBytes) this.spare.push(Buffer.from(buffer));
     else if (buffer.byteLength === leastBytes) this.small = Buffer.from(buffer);
   }
 
   /** Fills a piece with what comes next, up to a part that need not be read. */
-  private async read(piece: Buffer): Promise<Buffer> {
+  private async read(chunk: Buffer): Promise<Buffer> {
     const reads: Promise<void>[] = [];
     let at = 0;
-    for (let [part] = this.parts; at < piece.length && part !== undefined; [part] = this.parts) {
+    for (let [part] = this.parts; at < chunk.length && part !== undefined; [part] = this.parts) {
       if (at > 0 && this.goesDirectly(part)) break;
-      const count = Math.min(part.length - this.offset, piece.length - at);
-      const target = piece.subarray(at, at + count);
+      const count = Math.min(part.length - this.offset, chunk.length - at);
+      const target = chunk.subarray(at, at + count);
       if (Buffer.isBuffer(part)) part.copy(target, 0, this.offset);
       else reads.push(part.readInto(target, this.offset));
       at += count;
@@ -213,11 +213,11 @@ export class LeavingAnswer {
     }
     this.unreadBytes -= at;
     await Promise.all(reads);
-    return piece.subarray(0, at);
+    return chunk.subarray(0, at);
   }
 }
 
-function isLate(part: AnswerPart): part is LateBytes {
+function isLate(part: ResponsePart): part is LateBytes {
   return !Buffer.isBuffer(part);
 }
 

@@ -11,10 +11,10 @@ import { type Client, ClientConnection, type ClientConnectionOptions } from './c
 import { RequestBudget } from './request-budget.ts';
 import type { RequestCounts } from './request-counts.ts';
 import type { RequestDispatcher } from './request-dispatcher.ts';
-import { AnswerBudget } from './response-memory-pool.ts';
+import { ResponseMemoryPool } from './response-memory-pool.ts';
 
 /** Where clients of listeners other than PLAINTEXT shake hands and log in. */
-export interface Entrance {
+export interface SecureAcceptor {
   isReadyFor(endpoint: Endpoint): boolean;
   receive(client: ClientConnectionOptions, onLogin: () => void): Client;
 }
@@ -33,7 +33,7 @@ export interface SocketServerOptions {
   /** Keeps new connections to their rates; without it they are taken as they come. */
   readonly gate?: Pick<AcceptGate, 'pass' | 'close'>;
   /** Without it there are listeners of PLAINTEXT alone. */
-  readonly entrance?: Entrance;
+  readonly entrance?: SecureAcceptor;
   readonly counts?: RequestCounts;
 }
 
@@ -62,7 +62,7 @@ export class SocketServer {
   private readonly dispatcher: RequestDispatcher;
   private readonly quotas: ConnectionQuotas;
   private readonly requests: RequestBudget;
-  private readonly answers: AnswerBudget;
+  private readonly responses: ResponseMemoryPool;
   /** By the name of the listener. */
   private readonly listeners = new Map<string, OpenListener>();
   private readonly connections = new Set<Client>();
@@ -84,7 +84,7 @@ export class SocketServer {
     this.quotas = new ConnectionQuotas(limits);
     this.dispatcher = dispatcher;
     this.requests = new RequestBudget(options.queuedMaxRequestBytes);
-    this.answers = new AnswerBudget(options.queuedMaxResponseBytes);
+    this.responses = new ResponseMemoryPool(options.queuedMaxResponseBytes);
     this.refusals = new RefusalLog(env);
   }
 
@@ -209,7 +209,7 @@ export class SocketServer {
       dispatcher: this.dispatcher,
       maxRequestBytes: this.options.requestMaxBytes,
       requests: this.requests,
-      answers: this.answers,
+      answers: this.responses,
       refusals: this.refusals,
       counts: this.options.counts,
       onClose: () => this.closed(client),
@@ -223,7 +223,7 @@ export class SocketServer {
 
   /** Why a connection cannot be taken, and the setting that says so. */
   private refusalOf(host: string, listenerName: string): Refusal | undefined {
-    if (!this.quotas.hasRoomFor(host)) {
+    if (!this.quotas.hasCapacityFor(host)) {
       const limit = { 'max.connections.per.ip': this.quotas.limitOf(host) };
       return { text: 'refused a connection: there are too many from its address', limit };
     }

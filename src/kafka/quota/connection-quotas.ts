@@ -37,7 +37,7 @@ export class ConnectionQuotas {
   }
 
   /** Whether an address may have one more connection. */
-  hasRoomFor(host: string): boolean {
+  hasCapacityFor(host: string): boolean {
     return (this.perHost.get(host) ?? 0) < this.limitOf(host);
   }
 

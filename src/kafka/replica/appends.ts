@@ -1,5 +1,5 @@
 import { MalformedError } from '../../base/malformed-error.ts';
-import type { Pace } from '../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { batchAt } from '../../wire/kafka/records/batch.ts';
@@ -19,9 +19,9 @@ export interface AppendsOptions {
   readonly clock: Clock;
   readonly guards: ReplicationGuards;
   /** Of validating what is large. */
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   /** Of first steps, which for most batches are all: they do not wait in line with what is large. */
-  readonly firstStepPace: Pace;
+  readonly firstStepPace: TimeSlicer;
   readonly partitions: PartitionSource;
   readonly settingsFor: (topic: string) => TopicSettings;
   /** See {@link ReplicaManagerOptions}. */
@@ -72,7 +72,7 @@ export class Appends {
     const append = () => (this.turns.mustWait(records) ? this.turns.later(validate) : validate());
     const appended = before === undefined ? append() : before.then(append, append);
     if (!(appended instanceof Promise)) return this.finish(partition, records, appended);
-    this.holdBack(partition, appended);
+    this.blockLaterAppends(partition, appended);
     return appended.then((result) => this.finish(partition, records, result));
   }
 
@@ -124,7 +124,7 @@ export class Appends {
     this.closed = true;
   }
 
-  private holdBack(partition: Partition, appended: Promise<PartitionAppended>): void {
+  private blockLaterAppends(partition: Partition, appended: Promise<PartitionAppended>): void {
     this.waiting.set(partition, appended);
     const done = () => {
       if (this.waiting.get(partition) === appended) this.waiting.delete(partition);

@@ -1,4 +1,4 @@
-import type { Pace } from '../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
@@ -28,14 +28,14 @@ export interface ReplicaListener {
   highWatermarkAdvanced?(partition: Partition): void;
 }
 
-export interface ReplicaOrdersParts {
+export interface CommandHandlerDependencies {
   readonly env: Env;
   readonly brokerId: number;
   readonly logManager: LogManager;
   /** Those of the broker, by `topic-partition`. */
   readonly partitions: Map<string, Partition>;
   readonly fetchers: Fetchers;
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   readonly moves: LogDirMoves;
   readonly listeners: ReadonlySet<ReplicaListener>;
   readonly setsStrayLogsAside: boolean;
@@ -53,26 +53,26 @@ const BEGIN_US = 3000;
 const REMOVE_US = 1000;
 const ROLE_US = 20;
 /** How long after a replica could not be opened the controller is asked to tell of it again. */
-const ASK_AGAIN_MS = 5_000;
+const RESEND_REQUEST_DELAY_MS = 5_000;
 
 /**
  * What the controller has replicas do: lead, follow, rest, go away. One command after the other; a command for thousands of
  * partitions takes many turns, in which clients, other partitions and failing disks have theirs, and no turn waits for a
  * disk. Each partition changes its role in a single turn, and leads only when its log can take records.
  */
-export class ReplicaOrders {
-  private readonly parts: ReplicaOrdersParts;
+export class ControllerCommandHandler {
+  private readonly parts: CommandHandlerDependencies;
   private controllerEpoch = 0;
-  private askingAgain: Timer | undefined;
+  private resendTimer: Timer | undefined;
   private isClosed = false;
 
-  constructor(parts: ReplicaOrdersParts) {
+  constructor(parts: CommandHandlerDependencies) {
     this.parts = parts;
   }
 
   close(): void {
     this.isClosed = true;
-    this.askingAgain?.cancel();
+    this.resendTimer?.cancel();
   }
 
   /** Whether a command comes from the latest controller that this broker has heard of; remembers it when it does. */
@@ -84,7 +84,7 @@ export class ReplicaOrders {
 
   /** Who leads and who follows. A leader epoch that is not later than the known one changes nothing. */
   leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
-    return this.carryOut(command, command.partitions, (state) => {
+    return this.execute(command, command.partitions, (state) => {
       const obstacle = this.setStrayAside(state, command.brokerEpoch !== NO_EPOCH);
       if (obstacle === undefined) return this.applyState(state);
       return obstacle.then((code) => (code === ErrorCode.NONE ? this.applyState(state) : { code }));
@@ -93,16 +93,16 @@ export class ReplicaOrders {
 
   /** Lets replicas rest, or takes them away with their logs when the controller says so. */
   stopReplica(command: StopReplicaCommand): Promise<CommandResult> {
-    return this.carryOut(command, command.partitions, ({ topic, partition, ...stop }) => ({
+    return this.execute(command, command.partitions, ({ topic, partition, ...stop }) => ({
       code: this.stop({ topic, partition }, stop.leaderEpoch, stop.deletePartition),
     }));
   }
 
   /** Begins with one partition after the other; what they wait for the disk for, they do together. */
-  private async carryOut<T extends TopicPartition>(
+  private async execute<T extends TopicPartition>(
     command: CommandHeader,
     items: readonly T[],
-    begin: (item: T) => Begun | Promise<Begun>,
+    begin: (item: T) => PartitionOutcome | Promise<PartitionOutcome>,
   ): Promise<CommandResult> {
     if (!this.accepts(command)) return { errorCode: ErrorCode.STALE_CONTROLLER_EPOCH, partitions: [] };
     const { pace, fetchers } = this.parts;
@@ -119,7 +119,7 @@ export class ReplicaOrders {
     return { errorCode: ErrorCode.NONE, partitions };
   }
 
-  private applyState(state: LeaderAndIsrPartition): Begun | Promise<Begun> {
+  private applyState(state: LeaderAndIsrPartition): PartitionOutcome | Promise<PartitionOutcome> {
     const { topicId } = state;
     const { partitions, logManager, brokerId } = this.parts;
     const key = topicPartitionKey(state);
@@ -129,7 +129,7 @@ export class ReplicaOrders {
       if (hosted.isOffline) return { code: ErrorCode.KAFKA_STORAGE_ERROR };
       if (!hosted.isOfTopic(topicId)) return { code: ErrorCode.INCONSISTENT_TOPIC_ID };
       if (state.leaderEpoch < hosted.leaderEpoch) return { code: ErrorCode.STALE_CONTROLLER_EPOCH };
-      const isKnown = state.leaderEpoch === hosted.leaderEpoch && !hosted.isResting;
+      const isKnown = state.leaderEpoch === hosted.leaderEpoch && !hosted.isStopped;
       if (isKnown) return { code: this.learnTopicId(hosted, topicId) };
     }
     if (!state.replicas.includes(brokerId)) return { code: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
@@ -140,13 +140,15 @@ export class ReplicaOrders {
     return earlier.then(() => this.open(partition, state));
   }
 
-  private open(partition: Partition, state: LeaderAndIsrPartition): Begun {
+  private open(partition: Partition, state: LeaderAndIsrPartition): PartitionOutcome {
     const { topicPartition } = partition;
     const { topicId } = state;
     try {
       const known = topicId === zeroUuid ? undefined : topicId;
       const log = this.parts.logManager.getOrCreate(topicPartition, { isNew: state.isNew, topicId: known });
-      const isReady = [log.topicIdWritten(), partition.recoveryKnowsCut].filter((each) => each !== undefined);
+      const isReady = [log.topicIdWritten(), partition.pendingTruncationCheckpoint].filter(
+        (each) => each !== undefined,
+      );
       if (isReady.length > 0) return { code: this.assumeLater(partition, state, log, Promise.all(isReady)) };
       this.assume(partition, state, log);
       return { code: ErrorCode.NONE };
@@ -164,7 +166,7 @@ export class ReplicaOrders {
     try {
       await isReady;
       // A cut in steps has gone on meanwhile.
-      while (partition.recoveryKnowsCut !== undefined) await partition.recoveryKnowsCut;
+      while (partition.pendingTruncationCheckpoint !== undefined) await partition.pendingTruncationCheckpoint;
       this.assume(partition, state, log);
       return ErrorCode.NONE;
     } catch (error) {
@@ -200,7 +202,7 @@ export class ReplicaOrders {
     env.log.error('a replica cannot be opened', { partition: key, reason: error.message });
     const isUnreadable = logManager.isUnreadable(topicPartition);
     if (error.error !== 'KAFKA_STORAGE_ERROR' || isUnreadable) partitions.delete(key);
-    else if (logManager.mayOpenLater(topicPartition, state.isNew)) this.letGo(partition);
+    else if (logManager.mayOpenLater(topicPartition, state.isNew)) this.retryOpenLater(partition);
     else {
       partitions.set(key, partition);
       this.takeOffline(partition);
@@ -238,11 +240,11 @@ export class ReplicaOrders {
   }
 
   /** Nothing but a passing want kept a replica from being opened: it is as if nobody had told of it yet. */
-  private letGo(partition: Partition): void {
+  private retryOpenLater(partition: Partition): void {
     this.remove(partition);
     if (this.isClosed) return;
-    this.askingAgain ??= this.parts.env.timers.after(ASK_AGAIN_MS, () => {
-      this.askingAgain = undefined;
+    this.resendTimer ??= this.parts.env.timers.after(RESEND_REQUEST_DELAY_MS, () => {
+      this.resendTimer = undefined;
       this.parts.askController();
     });
   }
@@ -339,6 +341,6 @@ export class ReplicaOrders {
 }
 
 /** What came of a partition, or will. */
-interface Begun {
+interface PartitionOutcome {
   readonly code: ErrorCode | Promise<ErrorCode>;
 }

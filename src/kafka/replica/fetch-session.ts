@@ -31,7 +31,7 @@ interface Cached {
 }
 
 /** The part of a partition's answer that decides whether the client must hear of it. */
-export interface SessionAnswer {
+export interface SessionPartitionResponse {
   readonly error: ErrorCode;
   readonly highWatermark: number;
   readonly logStartOffset: number;
@@ -80,7 +80,7 @@ export interface FetchContext {
    * Takes the answers, in the order of `partitions`. After a trial the client counts as not having heard them, and no
    * session is made.
    */
-  finish(answers: readonly SessionAnswer[], isTrial?: boolean): SessionOutcome;
+  finish(responses: readonly SessionPartitionResponse[], isTrial?: boolean): SessionOutcome;
 }
 
 function keyOf(
@@ -138,8 +138,8 @@ export class FetchSessions {
   private full(request: SessionRequest): FetchContext {
     return {
       partitions: request.partitions,
-      finish: (answers, isTrial) => ({
-        sessionId: isTrial ? NO_SESSION : this.create(request, answers),
+      finish: (responses, isTrial) => ({
+        sessionId: isTrial ? NO_SESSION : this.create(request, responses),
         included: () => true,
         error: ErrorCode.NONE,
       }),
@@ -166,21 +166,21 @@ export class FetchSessions {
     const cached = [...session.partitions.values()];
     return {
       partitions: cached.map((entry) => entry.request),
-      finish: (answers, isTrial) => {
+      finish: (responses, isTrial) => {
         const sessionId = session.id;
         // The client did not wait and sent its next request already.
         if (session.epoch !== expectedEpoch) {
           return { sessionId, included: () => false, error: ErrorCode.INVALID_FETCH_SESSION_EPOCH };
         }
-        const told = answers.map((answer, index) =>
-          isTrial ? isNews(cached[index], answer) : tell(session, cached[index], answer),
+        const mustInclude = responses.map((response, index) =>
+          isTrial ? mustRespond(cached[index], response) : updateCached(session, cached[index], response),
         );
-        return { sessionId, included: (index) => told[index] === true, error: ErrorCode.NONE };
+        return { sessionId, included: (index) => mustInclude[index] === true, error: ErrorCode.NONE };
       },
     };
   }
 
-  private create(request: SessionRequest, answers: readonly SessionAnswer[]): number {
+  private create(request: SessionRequest, responses: readonly SessionPartitionResponse[]): number {
     const nowMs = this.clock.monotonicMs();
     const { byTopicId, privileged } = request;
     if (this.sessions.size >= this.slots && !this.evictFor(request, nowMs)) return NO_SESSION;
@@ -189,11 +189,12 @@ export class FetchSessions {
     while (this.sessions.has(id));
     const partitions = new Map<string, Cached>();
     for (const [index, partition] of request.partitions.entries()) {
-      const answer = answers[index];
+      const response = responses[index];
       partitions.set(keyOf(byTopicId, partition), {
         request: partition,
-        highWatermark: answer === undefined || answer.error !== ErrorCode.NONE ? -1 : answer.highWatermark,
-        logStartOffset: answer?.logStartOffset ?? -1,
+        highWatermark:
+          response === undefined || response.error !== ErrorCode.NONE ? -1 : response.highWatermark,
+        logStartOffset: response?.logStartOffset ?? -1,
       });
     }
     const epoch = nextEpoch(INITIAL_EPOCH);
@@ -214,29 +215,30 @@ export class FetchSessions {
     const [oldest] = this.sessions.values();
     if (oldest === undefined) return false;
     if (nowMs - oldest.lastUsedMs > this.evictionMs) return this.sessions.delete(oldest.id);
-    let least: Session | undefined;
+    let victim: Session | undefined;
     for (const session of this.sessions.values()) {
       if (nowMs - session.createdMs <= this.evictionMs) continue;
       if (session.privileged && !request.privileged) continue;
-      if (least === undefined || compareWorth(worthOf(session), worthOf(least)) < 0) least = session;
+      if (victim === undefined || comparePriority(priorityOf(session), priorityOf(victim)) < 0)
+        victim = session;
     }
-    if (least === undefined) return false;
-    const worth = { privileged: request.privileged, size: request.partitions.length };
-    if (compareWorth(worth, worthOf(least)) < 0) return false;
-    return this.sessions.delete(least.id);
+    if (victim === undefined) return false;
+    const priority = { privileged: request.privileged, size: request.partitions.length };
+    if (comparePriority(priority, priorityOf(victim)) < 0) return false;
+    return this.sessions.delete(victim.id);
   }
 }
 
-interface Worth {
+interface Priority {
   readonly privileged: boolean;
   readonly size: number;
 }
 
-function worthOf(session: Session): Worth {
+function priorityOf(session: Session): Priority {
   return { privileged: session.privileged, size: session.partitions.size };
 }
 
-function compareWorth(left: Worth, right: Worth): number {
+function comparePriority(left: Priority, right: Priority): number {
   return Number(left.privileged) - Number(right.privileged) || left.size - right.size;
 }
 
@@ -247,27 +249,31 @@ function sessionless(request: SessionRequest): FetchContext {
   };
 }
 
-function isNews(cached: Cached | undefined, answer: SessionAnswer): boolean {
+function mustRespond(cached: Cached | undefined, response: SessionPartitionResponse): boolean {
   return (
     cached === undefined ||
-    answer.error !== ErrorCode.NONE ||
-    answer.bytes > 0 ||
-    answer.divergingEpoch !== undefined ||
-    answer.preferredReadReplica >= 0 ||
-    cached.highWatermark !== answer.highWatermark ||
-    cached.logStartOffset !== answer.logStartOffset
+    response.error !== ErrorCode.NONE ||
+    response.bytes > 0 ||
+    response.divergingEpoch !== undefined ||
+    response.preferredReadReplica >= 0 ||
+    cached.highWatermark !== response.highWatermark ||
+    cached.logStartOffset !== response.logStartOffset
   );
 }
 
 /** Whether the client must hear of this answer; notes what it hears. */
-function tell(session: Session, cached: Cached | undefined, answer: SessionAnswer): boolean {
+function updateCached(
+  session: Session,
+  cached: Cached | undefined,
+  response: SessionPartitionResponse,
+): boolean {
   if (cached === undefined) return true;
-  const failed = answer.error !== ErrorCode.NONE;
-  const changed = isNews(cached, answer);
+  const failed = response.error !== ErrorCode.NONE;
+  const changed = mustRespond(cached, response);
   // After an error the partition is told again as soon as it is well.
-  cached.highWatermark = failed ? -1 : answer.highWatermark;
-  cached.logStartOffset = answer.logStartOffset;
-  if (answer.bytes > 0) {
+  cached.highWatermark = failed ? -1 : response.highWatermark;
+  cached.logStartOffset = response.logStartOffset;
+  if (response.bytes > 0) {
     // Others are read before it next time, so that none starves.
     const key = keyOf(session.byTopicId, cached.request);
     if (session.partitions.delete(key)) session.partitions.set(key, cached);

@@ -1,5 +1,5 @@
 import type { LateBytes } from '../../base/byte-writer.ts';
-import type { Pace } from '../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
@@ -81,7 +81,7 @@ export interface PartitionFetched {
 export interface FetchSource {
   readonly clock: Clock;
   /** Of reading from the page cache. */
-  readonly readPace: Pace;
+  readonly readPace: TimeSlicer;
   lookup(topicPartition: TopicPartition): Partition | Refused;
   /** -1 for this one. */
   preferredReplica(partition: Partition, client: FetchingClient, fetchOffset: number): number;
@@ -112,7 +112,7 @@ export function failedFetch(error: ErrorCode): PartitionFetched {
  * Partitions that are read beside the one that a fetch waits for. More would only wait for a thread, each with its buffer, and
  * there may be hundreds of fetches.
  */
-const MOST_READ_AHEAD = 7;
+const MAX_READ_AHEAD = 7;
 /** About what it takes to find a partition's records in the page cache. */
 const CACHED_READ_US = 30;
 
@@ -169,7 +169,7 @@ export class Fetch implements DelayedOperation {
     this.isFirstRead = false;
     const { maxWaitMs, minBytes } = this.params;
     const bytes = results.reduce((sum, result) => sum + result.bytes, 0);
-    const now = maxWaitMs <= 0 || results.length === 0 || bytes >= minBytes || results.some(isNews);
+    const now = maxWaitMs <= 0 || results.length === 0 || bytes >= minBytes || results.some(mustRespondNow);
     if (now) return results;
     // No more than that: a fetch may wait for long.
     this.places = results.map(({ fetchOffset }) => fetchOffset);
@@ -182,7 +182,7 @@ export class Fetch implements DelayedOperation {
   }
 
   tryComplete(): boolean {
-    if (this.resolve !== undefined && !this.isWorthAnswering()) return false;
+    if (this.resolve !== undefined && !this.canComplete()) return false;
     this.expire();
     return true;
   }
@@ -194,7 +194,7 @@ export class Fetch implements DelayedOperation {
   }
 
   /** As Apache's `DelayedFetch.tryComplete`: counts bytes by positions, without reading. */
-  private isWorthAnswering(): boolean {
+  private canComplete(): boolean {
     let available = 0;
     for (const [index, request] of this.requests.entries()) {
       const partition = this.source.lookup(request.topicPartition);
@@ -233,17 +233,18 @@ export class Fetch implements DelayedOperation {
   /** Reads the partitions in order: the first with data gets a whole batch, the others what room is left. */
   private readFrom(
     start: number,
-    roomBytes: number,
+    remainingBytes: number,
     minOneMessage: boolean,
     results: PartitionFetched[],
   ): PartitionFetched[] | Promise<PartitionFetched[]> {
     for (let index = start; index < this.requests.length; index++) {
       const request = this.requests[index];
       if (request === undefined) break;
-      const result = this.readOne(request, roomBytes, minOneMessage);
-      if (result instanceof Promise) return this.readAside(index, result, roomBytes, minOneMessage, results);
+      const result = this.readOne(request, remainingBytes, minOneMessage);
+      if (result instanceof Promise)
+        return this.readOffThread(index, result, remainingBytes, minOneMessage, results);
       results.push(result);
-      roomBytes = Math.max(0, roomBytes - result.bytes);
+      remainingBytes = Math.max(0, remainingBytes - result.bytes);
       minOneMessage = minOneMessage && result.bytes === 0;
     }
     return results;
@@ -253,30 +254,31 @@ export class Fetch implements DelayedOperation {
    * A partition's data has to come from the disk. Where there is room for whatever the next few give, they
    * are read meanwhile, for the same results as one after the other.
    */
-  private async readAside(
+  private async readOffThread(
     index: number,
     reading: Promise<PartitionFetched>,
-    roomBytes: number,
+    remainingBytes: number,
     minOneMessage: boolean,
     results: PartitionFetched[],
   ): Promise<PartitionFetched[]> {
     const ownBytes = this.requests[index]?.maxBytes ?? 0;
-    const behind = this.requests.slice(index + 1, index + 1 + MOST_READ_AHEAD);
+    const behind = this.requests.slice(index + 1, index + 1 + MAX_READ_AHEAD);
     // What is read counts for a throttle, also when it is dropped below.
     const isCounted =
       this.params.replicaId >= 0 &&
       behind.some(({ topicPartition }) => this.source.isCounted(topicPartition));
-    const hasRoom = !isCounted && behind.reduce((sum, { maxBytes }) => sum + maxBytes, ownBytes) <= roomBytes;
-    const ahead = hasRoom ? behind.map((request) => this.readOne(request, roomBytes, false)) : [];
+    const fitsAll =
+      !isCounted && behind.reduce((sum, { maxBytes }) => sum + maxBytes, ownBytes) <= remainingBytes;
+    const ahead = fitsAll ? behind.map((request) => this.readOne(request, remainingBytes, false)) : [];
     const [read, ...others] = await Promise.all([reading, ...ahead]);
     results.push(read);
-    const asExpected = hasRoom && read.bytes <= ownBytes && (read.bytes > 0 || !minOneMessage);
+    const asExpected = fitsAll && read.bytes <= ownBytes && (read.bytes > 0 || !minOneMessage);
     const kept = asExpected ? others : [];
     results.push(...kept);
     const readBytes = kept.reduce((sum, { bytes }) => sum + bytes, read.bytes);
     return this.readFrom(
       index + 1 + kept.length,
-      Math.max(0, roomBytes - readBytes),
+      Math.max(0, remainingBytes - readBytes),
       minOneMessage && read.bytes === 0,
       results,
     );
@@ -284,7 +286,7 @@ export class Fetch implements DelayedOperation {
 
   private readOne(
     request: PartitionFetch,
-    roomBytes: number,
+    remainingBytes: number,
     minOneMessage: boolean,
   ): PartitionFetched | Promise<PartitionFetched> {
     const partition = this.source.lookup(request.topicPartition);
@@ -301,7 +303,7 @@ export class Fetch implements DelayedOperation {
     try {
       const diverging = divergence(log, request);
       if (diverging !== undefined) return diverging;
-      const maxBytes = Math.min(request.maxBytes, roomBytes);
+      const maxBytes = Math.min(request.maxBytes, remainingBytes);
       const { isolation, room } = this.params;
       const options = { startOffset: request.fetchOffset, maxBytes, isolation, minOneMessage, room };
       const read = this.read(log, options);
@@ -365,16 +367,17 @@ export class Fetch implements DelayedOperation {
       });
       if (error !== ErrorCode.NONE) return failedFetch(refusalFor(error, request));
     }
-    const cut = (read.firstEntryIncomplete && !hardMaxBytes) || this.source.isThrottled(partition, replicaId);
-    if (replicaId >= 0 && !cut) this.source.countSent(partition, read.bytes);
+    const omitsRecords =
+      (read.firstEntryIncomplete && !hardMaxBytes) || this.source.isThrottled(partition, replicaId);
+    if (replicaId >= 0 && !omitsRecords) this.source.countSent(partition, read.bytes);
     return {
       error: ErrorCode.NONE,
       highWatermark: log.highWatermark,
       lastStableOffset: log.lastStableOffset,
       logStartOffset: log.logStartOffset,
-      chunks: cut ? [] : read.chunks,
-      slice: cut ? undefined : read.slice,
-      bytes: cut ? 0 : read.bytes,
+      chunks: omitsRecords ? [] : read.chunks,
+      slice: omitsRecords ? undefined : read.slice,
+      bytes: omitsRecords ? 0 : read.bytes,
       abortedTransactions: read.abortedTransactions,
       divergingEpoch: undefined,
       fetchOffset: read.fetchOffset,
@@ -390,7 +393,7 @@ function refusalFor(error: ErrorCode, { currentLeaderEpoch }: PartitionFetch): E
 }
 
 /** Something that the reader must hear of at once, records or not. */
-function isNews({ error, divergingEpoch, preferredReadReplica }: PartitionFetched): boolean {
+function mustRespondNow({ error, divergingEpoch, preferredReadReplica }: PartitionFetched): boolean {
   return error !== ErrorCode.NONE || divergingEpoch !== undefined || preferredReadReplica >= 0;
 }
 

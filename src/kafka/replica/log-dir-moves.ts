@@ -111,7 +111,7 @@ export class LogDirMoves {
     try {
       await this.options.logManager.deleteFuture(topicPartition);
     } catch (error) {
-      this.tell(topicPartition, error);
+      this.logFailure(topicPartition, error);
     }
   }
 
@@ -133,7 +133,7 @@ export class LogDirMoves {
       preparing = move.future.prepareTruncation(offset, isWanted);
     });
     return preparing?.catch((error: unknown) => {
-      if (mayPass(error, move.future)) throw error;
+      if (isTransient(error, move.future)) throw error;
       this.giveUp(move, error);
     });
   }
@@ -194,8 +194,8 @@ export class LogDirMoves {
   }
 
   private failedStep({ partition, future }: Move, error: unknown): boolean {
-    this.tell(partition.topicPartition, error);
-    if (mayPass(error, future)) return false;
+    this.logFailure(partition.topicPartition, error);
+    if (isTransient(error, future)) return false;
     this.end(topicPartitionKey(partition.topicPartition));
     return true;
   }
@@ -284,11 +284,11 @@ export class LogDirMoves {
   private giveUp(move: Move, error: unknown): void {
     const { topicPartition } = move.partition;
     const key = topicPartitionKey(topicPartition);
-    this.tell(topicPartition, error);
+    this.logFailure(topicPartition, error);
     if (this.moves.get(key) === move) this.end(key);
   }
 
-  private tell(topicPartition: TopicPartition, error: unknown): void {
+  private logFailure(topicPartition: TopicPartition, error: unknown): void {
     if (!(error instanceof LogError)) throw error;
     const partition = topicPartitionKey(topicPartition);
     this.env.log.error('a replica cannot be moved to another log directory', {
@@ -299,7 +299,7 @@ export class LogDirMoves {
 }
 
 /** Storage errors of directories that are online pass: a file descriptor was wanting, perhaps. */
-function mayPass(error: unknown, future: UnifiedLog): boolean {
+function isTransient(error: unknown, future: UnifiedLog): boolean {
   return error instanceof LogError && error.error === 'KAFKA_STORAGE_ERROR' && !future.isClosed;
 }
 

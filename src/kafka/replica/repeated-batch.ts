@@ -1,11 +1,11 @@
-import type { Pace } from '../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../base/time-slicer.ts';
 import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 
 /** As much as Java's producer has room for by default. */
 const SEARCHED_BYTES = 32 * 1024 * 1024;
 /** A stretch is read from its old end: a longer one is given up for its newer part. */
-const MAX_STRETCH_BYTES = 4 * 1024 * 1024;
+const MAX_RANGE_BYTES = 4 * 1024 * 1024;
 /** One request makes the broker read no more than this. */
 const MAX_READ_BYTES = 4 * SEARCHED_BYTES;
 const BATCH_US = 2;
@@ -28,7 +28,7 @@ export function isOvertaken(
 export async function findRepeated(
   log: UnifiedLog,
   sent: RecordBatch,
-  pace: Pace,
+  pace: TimeSlicer,
 ): Promise<RecordBatch | undefined> {
   const { crc, producerId, baseSequence } = sent;
   let [searchedBytes, readBytes] = [0, 0];
@@ -36,7 +36,7 @@ export async function findRepeated(
   while (to > log.logStartOffset && searchedBytes < SEARCHED_BYTES && readBytes < MAX_READ_BYTES) {
     let from = Math.max(log.logStartOffset, to - offsets);
     let bytes = 0;
-    const isTooLong = (): boolean => offsets > 1 && bytes > MAX_STRETCH_BYTES;
+    const isTooLong = (): boolean => offsets > 1 && bytes > MAX_RANGE_BYTES;
     for await (const batch of batchesBetween(log, from, to)) {
       if (batch.crc === crc && batch.producerId === producerId && batch.baseSequence === baseSequence)
         return batch;
@@ -51,7 +51,7 @@ export async function findRepeated(
     else {
       searchedBytes += bytes;
       to = from;
-      if (bytes < MAX_STRETCH_BYTES / 4) offsets *= 2;
+      if (bytes < MAX_RANGE_BYTES / 4) offsets *= 2;
     }
   }
   return undefined;

@@ -1,4 +1,4 @@
-import { Pace } from '../../base/time-slicer.ts';
+import { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
@@ -18,7 +18,7 @@ import type {
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { ReplicaQuota } from '../quota/replication-quota.ts';
 import { Appends } from './appends.ts';
-import { type ReplicaListener, ReplicaOrders } from './controller-command-handler.ts';
+import { ControllerCommandHandler, type ReplicaListener } from './controller-command-handler.ts';
 import { DelayedDelete, type PartitionDelete, type PartitionDeleted } from './delayed-delete.ts';
 import { DelayedProduce, type PartitionAppend, type PartitionAppended } from './delayed-produce.ts';
 import { failedAppend } from './failed-append.ts';
@@ -78,8 +78,8 @@ const ISR_CHECKS_PER_LAG = 2;
 export class ReplicaManager {
   readonly clock: Clock;
   /** Of whatever is long on this broker: it shares turns. */
-  readonly pace: Pace;
-  readonly readPace: Pace;
+  readonly pace: TimeSlicer;
+  readonly readPace: TimeSlicer;
   /** Replicas on their way to other log directories. */
   readonly moves: LogDirMoves;
   readonly counts = new ReplicaCounts();
@@ -114,21 +114,21 @@ export class ReplicaManager {
   private readonly fetchers: Fetchers;
   private readonly stopListening: () => void;
   private readonly isrTimer: Timer;
-  private readonly orders: ReplicaOrders;
+  private readonly commandHandler: ControllerCommandHandler;
 
   constructor(env: Env, options: ReplicaManagerOptions) {
     const { brokerId, brokerEpoch, fetching, guards = REPLICATION_GUARDS } = options;
     this.env = env;
     this.clock = env.clock;
-    this.pace = new Pace(env.timers);
-    this.readPace = new Pace(env.timers);
+    this.pace = new TimeSlicer(env.timers);
+    this.readPace = new TimeSlicer(env.timers);
     this.options = options;
     this.appends = new Appends({
       clock: env.clock,
       guards,
       // Of their own: they do not wait behind what a controller has to have done.
-      pace: new Pace(env.timers),
-      firstStepPace: new Pace(env.timers),
+      pace: new TimeSlicer(env.timers),
+      firstStepPace: new TimeSlicer(env.timers),
       partitions: this,
       settingsFor: options.settingsFor,
       uncompressedLimitBytes: options.uncompressedLimitBytes,
@@ -161,7 +161,7 @@ export class ReplicaManager {
       guards,
       lookup: (topicPartition) => this.lookup(topicPartition),
     });
-    this.orders = new ReplicaOrders({
+    this.commandHandler = new ControllerCommandHandler({
       env,
       brokerId,
       logManager: options.logManager,
@@ -242,27 +242,27 @@ export class ReplicaManager {
     for (const id of before.brokers.keys()) if (image.broker(id) === undefined) this.deletes.checkAll();
   }
 
-  // --- what the controller says; see {@link ReplicaOrders}
+  // --- what the controller says; see {@link ControllerCommandHandler}
 
   accepts(header: CommandHeader): boolean {
-    return this.orders.accepts(header);
+    return this.commandHandler.accepts(header);
   }
 
   applyLeaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
-    return this.orders.leaderAndIsr(command);
+    return this.commandHandler.leaderAndIsr(command);
   }
 
   applyStopReplica(command: StopReplicaCommand): Promise<CommandResult> {
-    return this.orders.stopReplica(command);
+    return this.commandHandler.stopReplica(command);
   }
 
   abandon(topicPartition: TopicPartition): void {
-    this.orders.abandon(topicPartition);
+    this.commandHandler.abandon(topicPartition);
   }
 
   /** A log directory has failed. */
   markOffline(topicPartitions: readonly TopicPartition[]): void {
-    this.orders.markOffline(topicPartitions);
+    this.commandHandler.markOffline(topicPartitions);
   }
 
   /** Lets everyone who waits for this partition look again. */
@@ -289,7 +289,7 @@ export class ReplicaManager {
     requests: readonly PartitionAppend[],
   ): PartitionAppended[] | Promise<PartitionAppended[]> {
     const appended = requests.map((request) => this.appends.append(params.acks, request));
-    if (areThere(appended)) return this.awaitOthers(params, requests, appended);
+    if (allResolved(appended)) return this.awaitOthers(params, requests, appended);
     // Nobody watches the partitions meanwhile: one that follows and leads again may have cut off what its result names.
     const areLedStill = requests.map(({ topicPartition }) => this.watchLead(topicPartition));
     return Promise.all(appended).then((results) => {
@@ -440,7 +440,7 @@ export class ReplicaManager {
   /** Follows nobody any more, and answers everyone who still waits. */
   close(): void {
     this.isrTimer.cancel();
-    this.orders.close();
+    this.commandHandler.close();
     this.stopListening();
     this.fetchers.close();
     this.moves.close();
@@ -452,7 +452,7 @@ export class ReplicaManager {
   }
 }
 
-function areThere(
+function allResolved(
   results: readonly (PartitionAppended | Promise<PartitionAppended>)[],
 ): results is PartitionAppended[] {
   return results.every((result) => !(result instanceof Promise));

@@ -3,7 +3,7 @@ import type { LeaderAndIsrPartition } from '../metadata/controller-commands.ts';
 import { zeroUuid } from '../metadata/model.ts';
 
 /** How a log was found when the controller told of its partition. */
-export interface LogAtHand {
+export interface LocalLogContext {
   readonly brokerId: number;
   /** The controller has told of the partition before, in this life of the broker. */
   readonly isHosted: boolean;
@@ -18,7 +18,7 @@ export interface LogAtHand {
  * has just been created has no log yet. Apache's `ReplicaManager.becomeLeaderOrFollower` (3.9) refuses the partition in
  * the one case, for good, and serves the old records in the other.
  */
-export function isStrayLog(log: UnifiedLog, state: LeaderAndIsrPartition, at: LogAtHand): boolean {
+export function isStrayLog(log: UnifiedLog, state: LeaderAndIsrPartition, at: LocalLogContext): boolean {
   if (log.topicId !== undefined && state.topicId !== zeroUuid) {
     return log.topicId !== state.topicId && (state.isNew || !state.isr.includes(at.brokerId));
   }

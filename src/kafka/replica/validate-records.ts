@@ -13,12 +13,12 @@ import {
   type RecordBatch,
 } from '../../wire/kafka/records/batch.ts';
 import { RecordBatchBuilder } from '../../wire/kafka/records/builder.ts';
-import { AT_ONCE_BYTES, REPACKED_BYTES_PER_US } from '../../wire/kafka/records/compression-steps.ts';
+import { AT_ONCE_BYTES, RECOMPRESSED_BYTES_PER_US } from '../../wire/kafka/records/compression-steps.ts';
 import { CorruptBatchError, UnsupportedCompressionError } from '../../wire/kafka/records/errors.ts';
 import { LegacySetBuilder } from '../../wire/kafka/records/legacy.ts';
 import { readInSteps } from '../../wire/kafka/records/read-in-steps.ts';
+import { recompress } from '../../wire/kafka/records/recompress.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
-import { repack } from '../../wire/kafka/records/repack.ts';
 import { scanRecords } from '../../wire/kafka/records/scan-records.ts';
 import { describeDiskError, storageError } from '../log/common/log-error.ts';
 import type { TopicSettings } from './topic-settings.ts';
@@ -72,7 +72,7 @@ const MAX_SHOWN_ERRORS = 3;
 const MAX_RECORD_ERRORS = 10_000;
 
 /** What gzip makes of a byte at most: a batch of zstd that makes more is taken for a bomb. */
-const MOST_UNPACKED_PER_BYTE = 1032;
+const MAX_COMPRESSION_RATIO = 1032;
 /** How much longer records may be in an old format than in today's. */
 const OLD_FORMAT_FACTOR = 5;
 
@@ -122,7 +122,7 @@ function* validate(records: Buffer, options: ValidationOptions): Steps<Validated
   if (first.magic < 2) return yield* rebuild(batches, target, options);
   if (target !== source) {
     if (target === 'none') return yield* rebuild(batches, target, options);
-    return (yield* rebuildSmall(first, target, options)) ?? (yield* repackLarge(first, target, options));
+    return (yield* rebuildSmall(first, target, options)) ?? (yield* recompressLarge(first, target, options));
   }
   const { maxTimestamp, sequential, tookUs } = yield* scan(first, options);
   // Some old clients number the records of a compressed batch wrongly; they are numbered anew, not refused.
@@ -251,7 +251,7 @@ function* scan(
 /** Walking over a batch takes time alone, which what the topic takes bounds. A cleaner has to have it in memory, though. */
 function scanLimit({ compact, maxMessageBytes, uncompressedLimitBytes }: ValidationOptions): number {
   if (compact) return uncompressedLimitBytes;
-  return Math.max(uncompressedLimitBytes, maxMessageBytes * MOST_UNPACKED_PER_BYTE);
+  return Math.max(uncompressedLimitBytes, maxMessageBytes * MAX_COMPRESSION_RATIO);
 }
 
 /** What will not be packed again need not be unpacked when it cannot fit. */
@@ -279,14 +279,14 @@ function* rebuildSmall(
 }
 
 /** Walks over the records twice: to check them, and to pack their bytes as they are. */
-function* repackLarge(
+function* recompressLarge(
   batch: RecordBatch,
   codec: CompressionName,
   options: ValidationOptions,
 ): Steps<ValidatedRecords> {
   const { maxTimestamp, sequential, tookUs } = yield* scan(batch, options);
   if (!sequential) return yield* rebuild([batch], codec, options);
-  const repacked = yield* repack(batch, {
+  const repacked = yield* recompress(batch, {
     codec,
     level: options.settings.compressionLevel,
     unpackedLimitBytes: options.uncompressedLimitBytes,
@@ -324,7 +324,7 @@ function* rebuild(
 }
 
 function rebuilt(readBytes: number, records: Buffer, logAppendTimeMs: number): ValidatedRecords {
-  return { records, logAppendTimeMs, tookUs: (readBytes + records.length) / REPACKED_BYTES_PER_US };
+  return { records, logAppendTimeMs, tookUs: (readBytes + records.length) / RECOMPRESSED_BYTES_PER_US };
 }
 
 /** Writes all records as messages of an old format, under the offsets that they will have. */

@@ -13,7 +13,7 @@ import { cleanerConfig } from '../config/cleaner-config.ts';
 import { connectionLimits } from '../config/connection-limits.ts';
 import { hasGroupConfigs } from '../config/group-rules.ts';
 import { logOptions, socketOptions } from '../config/part-options.ts';
-import { refuseUnsupportedGuards } from '../config/unsupported-security-settings.ts';
+import { rejectUnsupportedSecuritySettings } from '../config/unsupported-security-settings.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller } from '../controller/controller.ts';
 import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../coordinator/safety-checks.ts';
@@ -53,12 +53,12 @@ import { BrokerStatus } from './metrics/broker-status.ts';
 import { createReplication, type Replication } from './replication.ts';
 import { type Authorization, startAuthorization } from './startup/authorization.ts';
 import { type BrokerIdentity, claimDirectories, establishIdentity } from './startup/broker-identity.ts';
-import { BrokerPresence } from './startup/broker-registration.ts';
+import { BrokerRegistrar } from './startup/broker-registration.ts';
 import { type DelegationTokens, startDelegationTokens } from './startup/delegation-tokens.ts';
 import { FeatureWatcher } from './startup/feature-watcher.ts';
 import { firstMetadata } from './startup/first-metadata.ts';
-import { forgetGoneTopics } from './startup/gone-topics.ts';
-import type { ProvisionParts } from './startup/provision.ts';
+import type { ProvisionDependencies } from './startup/provision.ts';
+import { removeStaleTopics } from './startup/stale-topics.ts';
 import { connectZooKeeper, linkTo, type OwnZooKeeper, type ZooKeeperLink } from './startup/zookeeper.ts';
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
@@ -66,7 +66,7 @@ const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 const UNCLEAN_ELECTION = 'unclean.leader.election.enable';
 
 /** How long closing waits for what the controller has begun. */
-const CONTROLLER_PATIENCE_MS = 3_000;
+const CONTROLLER_STOP_TIMEOUT_MS = 3_000;
 
 export interface BrokerOptions {
   /** Where sessions come from, instead of `zookeeper.connect`. */
@@ -93,7 +93,7 @@ export interface BrokerOptions {
   /** @internal Set when `zookeeper.connect` names a standalone server of this process. */
   readonly ownZooKeeper?: OwnZooKeeper;
   /** @internal Called when the directories are this broker's, and before it reads users and opens a port. */
-  readonly provision?: (parts: ProvisionParts) => Promise<void>;
+  readonly provision?: (parts: ProvisionDependencies) => Promise<void>;
   /** Rules of replication to go without, to show what they are for. */
   readonly replicationGuards?: Partial<ReplicationGuards>;
   /** Likewise, of delivery to share groups. */
@@ -159,7 +159,7 @@ class BrokerServer implements Broker {
   private readonly registered = new Promise<void>((resolve) => {
     this.markRegistered = resolve;
   });
-  private presence: BrokerPresence | undefined;
+  private presence: BrokerRegistrar | undefined;
   private zk: ZooKeeperLink | undefined;
   private stores: ZkStores | undefined;
   private logs: LogManager | undefined;
@@ -227,7 +227,7 @@ class BrokerServer implements Broker {
 
   async start(): Promise<void> {
     const { env, options } = this;
-    refuseUnsupportedGuards(this.config);
+    rejectUnsupportedSecuritySettings(this.config);
     // First of all: whoever has the log directories is this broker.
     const logs = this.openLogs();
     const [logDir = ''] = logs.liveLogDirs;
@@ -247,7 +247,7 @@ class BrokerServer implements Broker {
     this.clusterId = identity.clusterId;
     const { brokerId, metadata, topicConfigs, throttles } = this;
     const config = () => this.config;
-    const presence = new BrokerPresence({ env, brokerId, config, brokers: stores.brokers });
+    const presence = new BrokerRegistrar({ env, brokerId, config, brokers: stores.brokers });
     presence.ownSessions.add(firstSession);
     this.presence = presence;
     // Log directories whose file system keeps no locks may be in the hands of a broker that serves.
@@ -299,7 +299,7 @@ class BrokerServer implements Broker {
       logs: LogManager;
       replicas: ReplicaManager;
     },
-    presence: BrokerPresence,
+    presence: BrokerRegistrar,
   ): Promise<void> {
     const { env, metadata, topicConfigs, groupConfigs, followedConfigs } = this;
     assert(followedConfigs !== undefined, 'the configuration is read before the broker serves');
@@ -342,7 +342,7 @@ class BrokerServer implements Broker {
     const features = new FeatureWatcher(env, stores.election, this.config);
     this.featureWatcher = features;
     await features.start(zk);
-    this.stopForgetting = forgetGoneTopics(env, metadata, stores.topics, () => this.brokerEpoch);
+    this.stopForgetting = removeStaleTopics(env, metadata, stores.topics, () => this.brokerEpoch);
     const handlers = createHandlers({
       ...parts,
       env,
@@ -373,7 +373,7 @@ class BrokerServer implements Broker {
       {
         gate: quotas.gate,
         counts,
-        entrance: this.security.entrance(table.apiVersions),
+        entrance: this.security.acceptor(table.apiVersions),
         ...socketOptions(this.config),
       },
       await connectionLimits(this.config, env.net),
@@ -470,7 +470,11 @@ class BrokerServer implements Broker {
     return this.controllerClient.alterPartition(command);
   }
 
-  private createController(stores: ZkStores, commands: BrokerCommands, presence: BrokerPresence): Controller {
+  private createController(
+    stores: ZkStores,
+    commands: BrokerCommands,
+    presence: BrokerRegistrar,
+  ): Controller {
     const { brokerId } = this;
     const env = withLogger(this.env, 'kafka.controller');
     const channel = new CommandChannel(env, (id, brokers) => {
@@ -512,7 +516,7 @@ class BrokerServer implements Broker {
     };
   }
 
-  private followSessions(zk: ZkConnection, controller: Controller, presence: BrokerPresence): void {
+  private followSessions(zk: ZkConnection, controller: Controller, presence: BrokerRegistrar): void {
     zk.listen({
       sessionLost: () => {
         presence.isRegistered = false;
@@ -587,7 +591,7 @@ class BrokerServer implements Broker {
     const stopped = controller.stop();
     let timer: Timer | undefined;
     const late = new Promise<'late'>((resolve) => {
-      timer = env.timers.after(CONTROLLER_PATIENCE_MS, () => resolve('late'));
+      timer = env.timers.after(CONTROLLER_STOP_TIMEOUT_MS, () => resolve('late'));
     });
     const first = await Promise.race([stopped.then(() => channel?.idle()), late]);
     timer?.cancel();

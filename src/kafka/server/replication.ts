@@ -20,7 +20,7 @@ const UNCOMPRESSED_LIMIT_BYTES = 256 * 1024 * 1024;
 /** The selector that sends consumers to their rack; without one they stay at the leader. */
 const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
 
-export interface ReplicationParts {
+export interface ReplicationDependencies {
   readonly env: Env;
   /** As it is now. */
   readonly config: () => BrokerConfig;
@@ -45,7 +45,7 @@ export interface Replication {
 }
 
 /** The replicas of a broker with their ways to other brokers, to the controller and to ZooKeeper. */
-export function createReplication(parts: ReplicationParts): Replication {
+export function createReplication(parts: ReplicationDependencies): Replication {
   const { env, brokerId, brokerEpoch, metadata, throttles, topicConfigs, stores } = parts;
   const config = parts.config();
   const isrChanges = interBrokerVersions(config.interBrokerProtocolVersion).isAlterPartitionSupported

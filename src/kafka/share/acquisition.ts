@@ -2,7 +2,7 @@ import { DeliveryState } from '../coordinator/share/state-batches.ts';
 import type { Span, Spans } from './spans.ts';
 
 /** What a member asks of one partition. */
-export interface Wish {
+export interface AcquireRequest {
   readonly memberId: string;
   readonly maxRecords: number;
   /** No more than `maxRecords`, even where that parts a batch (KIP-1206). */
@@ -31,7 +31,7 @@ export interface AcquisitionTerms {
 }
 
 /** By how many records the rest of a batch may exceed what was asked for: the state of all in flight must fit into one record. */
-const MOST_BEYOND = 16_384;
+const MAX_OVERSHOOT_RECORDS = 16_384;
 
 /** Acquires records for one fetch in one partition, stretch by stretch in ascending order. */
 export class Acquisition {
@@ -39,16 +39,16 @@ export class Acquisition {
   /** It takes nothing more. */
   isOver = false;
   private readonly spans: Spans;
-  private readonly wish: Wish;
+  private readonly request: AcquireRequest;
   private readonly terms: AcquisitionTerms;
   private count = 0;
   private lastBatch: Span['batch'] | undefined;
   /** Less than infinite once records are among them that have failed often. */
-  private most = Infinity;
+  private maxCount = Infinity;
 
-  constructor(spans: Spans, wish: Wish, terms: AcquisitionTerms) {
+  constructor(spans: Spans, request: AcquireRequest, terms: AcquisitionTerms) {
     this.spans = spans;
-    this.wish = wish;
+    this.request = request;
     this.terms = terms;
   }
 
@@ -67,9 +67,9 @@ export class Acquisition {
     if (first <= to) this.takeNew({ first, last: to }, terms.maxLocks - (first - spans.start), batches);
   }
 
-  private takeNew({ first, last }: BatchBounds, room: number, batches: readonly BatchBounds[]): void {
-    const { maxRecords, isStrict, batchSize } = this.wish;
-    const wanted = this.most === Infinity ? Math.min(room, maxRecords - this.count) : 0;
+  private takeNew({ first, last }: BatchBounds, capacity: number, batches: readonly BatchBounds[]): void {
+    const { maxRecords, isStrict, batchSize } = this.request;
+    const wanted = this.maxCount === Infinity ? Math.min(capacity, maxRecords - this.count) : 0;
     if (wanted <= 0) {
       this.isOver = true;
       return;
@@ -77,7 +77,7 @@ export class Acquisition {
     let to = first + wanted - 1;
     if (!isStrict) {
       const parted = batches.find((batch) => batch.first <= to && to < batch.last);
-      to = Math.min(parted?.last ?? to, to + MOST_BEYOND);
+      to = Math.min(parted?.last ?? to, to + MAX_OVERSHOOT_RECORDS);
     }
     if (to < last) this.isOver = true;
     else to = last;
@@ -96,14 +96,15 @@ export class Acquisition {
    * alone: one that makes its consumers fail does not take its neighbours with it.
    */
   private takeAgain({ batch, deliveryCount }: Span, first: number, last: number): void {
-    const { maxRecords, isStrict } = this.wish;
+    const { maxRecords, isStrict } = this.request;
     const { deliveryLimit } = this.terms;
     const halvings = deliveryCount - Math.max(2, Math.ceil(deliveryLimit / 2)) + 1;
     const isLastTime = deliveryLimit > 2 && deliveryCount >= deliveryLimit - 1;
-    if (halvings > 0) this.most = Math.min(this.most, isLastTime ? 1 : Math.max(1, batch.size >> halvings));
+    if (halvings > 0)
+      this.maxCount = Math.min(this.maxCount, isLastTime ? 1 : Math.max(1, batch.size >> halvings));
     const isOtherBatch = this.count > 0 && batch !== this.lastBatch;
-    const isEnough = isOtherBatch && (this.most < Infinity || this.count >= maxRecords);
-    const wanted = isEnough ? 0 : Math.min(this.most, isStrict ? maxRecords : Infinity) - this.count;
+    const isEnough = isOtherBatch && (this.maxCount < Infinity || this.count >= maxRecords);
+    const wanted = isEnough ? 0 : Math.min(this.maxCount, isStrict ? maxRecords : Infinity) - this.count;
     if (wanted <= last - first) this.isOver = true;
     if (wanted > 0) this.lock(first, Math.min(last, first + wanted - 1), batch);
   }
@@ -113,7 +114,7 @@ export class Acquisition {
     for (const span of this.spans.isolate(first, last)) {
       span.state = DeliveryState.acquired;
       span.deliveryCount++;
-      span.memberId = this.wish.memberId;
+      span.memberId = this.request.memberId;
       span.deadlineMs = this.terms.deadlineMs;
       span.batch = batch;
       const { deliveryCount } = span;

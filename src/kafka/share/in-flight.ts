@@ -8,7 +8,7 @@ import {
   type Problem,
   problem,
 } from './acknowledgements.ts';
-import { type AcquiredRange, Acquisition, type BatchBounds, type Wish } from './acquisition.ts';
+import { type AcquiredRange, type AcquireRequest, Acquisition, type BatchBounds } from './acquisition.ts';
 import type { ShareGuards } from './safety-checks.ts';
 import { type Span, Spans } from './spans.ts';
 
@@ -91,12 +91,12 @@ export class InFlight {
 
   /** `batches` are what the log has from `offset` on, which {@link nextOffset} has given, maybe a while ago. */
   acquire(
-    wish: Wish,
+    request: AcquireRequest,
     offset: number,
     batches: readonly (BatchBounds & { readonly isAborted: boolean })[],
     { nowMs, settings }: Moment,
   ): AcquiredRange[] {
-    const acquisition = new Acquisition(this.spans, wish, {
+    const acquisition = new Acquisition(this.spans, request, {
       deadlineMs: nowMs + settings.shareRecordLockDurationMs,
       deliveryLimit: settings.shareDeliveryCountLimit,
       maxLocks: settings.sharePartitionMaxRecordLocks,
@@ -113,7 +113,7 @@ export class InFlight {
         isAborted === true && this.guards.passesOverAborted
           ? next
           : Math.max(from, stretch[0]?.first ?? from);
-      this.passOver(from, first - 1);
+      this.skip(from, first - 1);
       if (first < next) acquisition.take(first, stretch);
       from = next;
     }
@@ -219,7 +219,7 @@ export class InFlight {
   }
 
   /** There is nothing to deliver at those offsets. */
-  private passOver(first: number, last: number): void {
+  private skip(first: number, last: number): void {
     if (first > last) return;
     this.spans.extendTo(last);
     for (const span of this.spans.isolate(first, last)) {

@@ -2,13 +2,13 @@ import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { ReadRoom } from '../log/common/read-memory-budget.ts';
 import { NO_PROBLEM, type Problem } from './acknowledgements.ts';
-import type { Wish } from './acquisition.ts';
+import type { AcquireRequest } from './acquisition.ts';
 import { type Delivery, NO_DELIVERY, SharePartition } from './share-partition.ts';
 import type { SharePartitions } from './share-partitions.ts';
 import { problemOfRead } from './share-reader.ts';
 import type { SessionPartition, ShareSession } from './share-sessions.ts';
 
-export interface ShareFetchParams extends Wish {
+export interface ShareFetchParams extends AcquireRequest {
   /** On the monotonic clock. */
   readonly deadlineMs: number;
   readonly minBytes: number;
@@ -35,9 +35,9 @@ interface Target {
 }
 
 /** Answers are in memory as a whole; a first batch that is larger comes all the same. */
-const MAX_ANSWER_BYTES = 1024 * 1024;
+const MAX_RESPONSE_BYTES = 1024 * 1024;
 /** How long beyond its time a fetch waits for a partition that is busy: one that wants no waiting might never get records otherwise. */
-const BUSY_PATIENCE_MS = 500;
+const BUSY_TIMEOUT_MS = 500;
 
 /** One ShareFetch: looks at each partition of its session whenever there is news of it, until it has records, an error or no more time. */
 export class ShareFetch {
@@ -50,14 +50,14 @@ export class ShareFetch {
   private bytes = 0;
   private hasProblem = false;
   private isEnded = false;
-  private hasNews = false;
+  private hasChanges = false;
   /** To be looked at next: there is news of them, or they have records that were too few. */
   private due: Set<Target>;
   private readonly busy = new Set<Target>();
-  private goOn: (() => void) | undefined;
+  private resumeWait: (() => void) | undefined;
   private readonly wake = (): void => {
-    this.hasNews = true;
-    this.goOn?.();
+    this.hasChanges = true;
+    this.resumeWait?.();
   };
   /** Nobody would get what it acquires. */
   private readonly end = (): void => {
@@ -94,19 +94,19 @@ export class ShareFetch {
   async run(): Promise<Fetched[]> {
     const { session, targets, params } = this;
     const { clock } = this.env;
-    const patienceMs = Math.max(params.deadlineMs, clock.monotonicMs()) + BUSY_PATIENCE_MS;
+    const busyDeadlineMs = Math.max(params.deadlineMs, clock.monotonicMs()) + BUSY_TIMEOUT_MS;
     session.endFetch?.();
     session.endFetch = this.end;
     params.closeListeners.add(this.end);
     try {
       while (!this.isEnded && targets.length > 0) {
-        this.hasNews = false;
+        this.hasChanges = false;
         const nowMs = clock.monotonicMs();
-        await this.look(nowMs >= params.deadlineMs);
-        const untilMs = this.busy.size > 0 && nowMs >= params.deadlineMs ? patienceMs : params.deadlineMs;
+        await this.poll(nowMs >= params.deadlineMs);
+        const untilMs = this.busy.size > 0 && nowMs >= params.deadlineMs ? busyDeadlineMs : params.deadlineMs;
         if (this.records > 0 || this.hasProblem || nowMs >= untilMs) break;
         params.room?.clear();
-        if (!this.hasNews) await this.wait(untilMs);
+        if (!this.hasChanges) await this.wait(untilMs);
       }
     } finally {
       if (session.endFetch === this.end) session.endFetch = undefined;
@@ -116,13 +116,13 @@ export class ShareFetch {
     return targets.flatMap(({ result }) => result ?? []);
   }
 
-  private async look(isLate: boolean): Promise<void> {
+  private async poll(isLate: boolean): Promise<void> {
     const ready = [...this.due].filter((target) => this.isReady(target));
     this.due = new Set(ready);
     if (ready.length === 0) return;
     const { minBytes, maxRecords } = this.params;
     if (minBytes > 1 && !isLate && !this.hasProblem && (await this.bytesOf(ready)) < minBytes) return;
-    const maxBytes = Math.min(this.params.maxBytes, MAX_ANSWER_BYTES);
+    const maxBytes = Math.min(this.params.maxBytes, MAX_RESPONSE_BYTES);
     for (const target of ready) {
       if (this.records >= maxRecords || this.bytes >= maxBytes) return;
       // Others have had their turns meanwhile.
@@ -136,8 +136,8 @@ export class ShareFetch {
     if (partition === undefined) return false;
     const readiness = partition.readiness();
     if (readiness === 'busy') this.busy.add(target);
-    const isTold = readiness === 'ready' || readiness === 'empty';
-    target.result = isTold ? { of: target.of, problem: NO_PROBLEM, delivery: NO_DELIVERY } : undefined;
+    const isReported = readiness === 'ready' || readiness === 'empty';
+    target.result = isReported ? { of: target.of, problem: NO_PROBLEM, delivery: NO_DELIVERY } : undefined;
     return readiness === 'ready';
   }
 
@@ -194,9 +194,9 @@ export class ShareFetch {
     const { timers, clock } = this.env;
     const timer = timers.after(Math.max(0, Math.ceil(untilMs - clock.monotonicMs())), this.wake);
     await new Promise<void>((resolve) => {
-      this.goOn = resolve;
+      this.resumeWait = resolve;
     });
-    this.goOn = undefined;
+    this.resumeWait = undefined;
     timer.cancel();
   }
 }

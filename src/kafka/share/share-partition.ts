@@ -7,7 +7,7 @@ import type { UnifiedLog } from '../log/unified-log.ts';
 import type { GroupSettings } from '../metadata/group-settings.ts';
 import type { Partition } from '../replica/partition/partition.ts';
 import { type AcknowledgementBatch, type Problem, problem } from './acknowledgements.ts';
-import type { AcquiredRange, Wish } from './acquisition.ts';
+import type { AcquiredRange, AcquireRequest } from './acquisition.ts';
 import type { Moment } from './in-flight.ts';
 import { bytesBetween } from './read-batches.ts';
 import type { ShareGuards } from './safety-checks.ts';
@@ -115,7 +115,7 @@ export class SharePartition {
   }
 
   /** Of one that is ready; acquires only if `isWanted` still after the read. Throws what `problemOfRead` knows. */
-  async deliver(wish: Wish, limits: ReadLimits, isWanted: () => boolean): Promise<Delivery> {
+  async deliver(request: AcquireRequest, limits: ReadLimits, isWanted: () => boolean): Promise<Delivery> {
     const { settings } = this;
     const { inFlight } = this.sync;
     const offset = this.nextOffset(settings);
@@ -124,7 +124,7 @@ export class SharePartition {
     try {
       const batches = await this.reader.read(this.log, offset, settings, limits);
       if (this.isClosed || !isWanted()) return NO_DELIVERY;
-      const acquiredRecords = inFlight.acquire(wish, offset, batches, this.moment());
+      const acquiredRecords = inFlight.acquire(request, offset, batches, this.moment());
       this.changed();
       const [first, last] = [acquiredRecords[0], acquiredRecords.at(-1)];
       if (first === undefined || last === undefined) return NO_DELIVERY;

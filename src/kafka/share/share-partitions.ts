@@ -6,7 +6,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { type AcknowledgementBatch, type Problem, problem } from './acknowledgements.ts';
 import { type ShareContext, type ShareOwner, SharePartition } from './share-partition.ts';
 
-export interface SharePartitionsParts extends ShareContext {
+export interface SharePartitionsDependencies extends ShareContext {
   readonly metadata: MetadataCache;
   readonly replicas: Pick<ReplicaManager, 'lookup' | 'listen'>;
   /** Whether a member of the group has a session with this broker. */
@@ -22,7 +22,7 @@ const LOG_INTERVAL_MS = 10_000;
 
 /** The share partitions in this broker's memory: of partitions that it leads, for groups that have sessions with it. */
 export class SharePartitions {
-  private readonly parts: SharePartitionsParts;
+  private readonly parts: SharePartitionsDependencies;
   private readonly byGroup = new Map<string, Map<string, SharePartition>>();
   private readonly byReplica = new Map<Partition, Set<SharePartition>>();
   private readonly stopListening: () => void;
@@ -42,7 +42,7 @@ export class SharePartitions {
     },
   };
 
-  constructor(parts: SharePartitionsParts) {
+  constructor(parts: SharePartitionsDependencies) {
     this.parts = parts;
     const resign = (replica: Partition) => {
       for (const partition of this.byReplica.get(replica) ?? []) {

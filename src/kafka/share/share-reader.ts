@@ -18,7 +18,7 @@ export interface ReadLimits {
 }
 
 /** Read whatever the estimate says, and where answers have used up their memory. */
-const LEAST_READ_BYTES = 16 * 1024;
+const MIN_READ_BYTES = 16 * 1024;
 
 /**
  * Reads a log for one share partition. Members ask for megabytes and a few hundred records: what those take is estimated from
@@ -43,8 +43,8 @@ export class ShareReader {
     limits: ReadLimits,
   ): Promise<ReadBatch[]> {
     const estimate = Math.ceil(this.bytesPerRecord * limits.maxRecords) + 2 * this.largestBatchBytes;
-    let maxBytes = Math.min(limits.maxBytes, Math.max(estimate, LEAST_READ_BYTES));
-    if (limits.room?.take(maxBytes) === false) maxBytes = Math.min(maxBytes, LEAST_READ_BYTES);
+    let maxBytes = Math.min(limits.maxBytes, Math.max(estimate, MIN_READ_BYTES));
+    if (limits.room?.take(maxBytes) === false) maxBytes = Math.min(maxBytes, MIN_READ_BYTES);
     const end = endOf(log, settings);
     const isolation = isolationOf(settings);
     const read = await log.readSoon({
@@ -60,7 +60,7 @@ export class ShareReader {
       return batches;
     }
     this.bytesPerRecord = read.bytes / (last.last - first.first + 1);
-    this.largestBatchBytes = batches.reduce((most, { batch }) => Math.max(most, batch.sizeInBytes), 0);
+    this.largestBatchBytes = batches.reduce((max, { batch }) => Math.max(max, batch.sizeInBytes), 0);
     return batches;
   }
 }

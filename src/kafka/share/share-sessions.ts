@@ -31,7 +31,7 @@ export interface ShareSession extends ShareMember {
   readonly forgetConnection: () => void;
 }
 
-export interface ShareSessionsParts {
+export interface ShareSessionsDependencies {
   /** `group.share.max.share.sessions` */
   readonly maxSessions: number;
   readonly onJoined: (groupId: string, id: SharePartitionId) => void;
@@ -40,11 +40,11 @@ export interface ShareSessionsParts {
 
 /** The share sessions of one broker. A session ends when its member says so, or with the connection that opened it. */
 export class ShareSessions {
-  private readonly parts: ShareSessionsParts;
+  private readonly parts: ShareSessionsDependencies;
   private readonly groups = new Map<string, Map<string, ShareSession>>();
   private count = 0;
 
-  constructor(parts: ShareSessionsParts) {
+  constructor(parts: ShareSessionsDependencies) {
     this.parts = parts;
   }
 

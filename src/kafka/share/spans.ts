@@ -45,18 +45,18 @@ export class Spans {
 
   /** The spans that have exactly those offsets, as far as they are here. */
   isolate(first: number, last: number): Span[] {
-    return first > last ? [] : this.all.slice(this.cutAt(first), this.cutAt(last + 1));
+    return first > last ? [] : this.all.slice(this.splitAt(first), this.splitAt(last + 1));
   }
 
   /** Forgets everything below the offset. */
   startAt(offset: number): void {
     if (offset <= this.start) return;
-    this.all.splice(0, this.cutAt(offset));
+    this.all.splice(0, this.splitAt(offset));
     this.start = offset;
   }
 
   /** Sees to it that no span has both the offset and the one before; gives the index of the first that lies behind the cut. */
-  private cutAt(offset: number): number {
+  private splitAt(offset: number): number {
     const index = this.indexOf(offset);
     const span = this.all[index];
     if (span === undefined || span.first >= offset) return index;

@@ -2,7 +2,7 @@ import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
 import {
-  isUnanswered,
+  isCoordinatorUnavailable,
   type ShareKey,
   type StateAnswer,
   type StateKeeper,
@@ -14,7 +14,7 @@ import type { ShareGuards } from './safety-checks.ts';
 import { problemOfRead } from './share-reader.ts';
 import { StoredState } from './stored-state.ts';
 
-export interface StateSyncParts {
+export interface StateSyncDependencies {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   readonly key: ShareKey;
   readonly keeper: StateKeeper;
@@ -31,7 +31,7 @@ export interface StateSyncParts {
 
 /** For how long after the coordinator's last word the state is taken to be unchanged there. */
 const TRUST_MS = 1000;
-const ASK_AGAIN_MS = 500;
+const RETRY_BACKOFF_MS = 500;
 
 /**
  * Keeps the records in flight of one share partition in step with its coordinator: loads them, writes their changes, and looks
@@ -42,26 +42,26 @@ const ASK_AGAIN_MS = 500;
 export class StateSync {
   /** Once loaded. */
   inFlight: InFlight | undefined;
-  private readonly parts: StateSyncParts;
+  private readonly parts: StateSyncDependencies;
   private readonly stored: StoredState;
   private waiting: { readonly change: number; readonly answer: (problem: Problem) => void }[] = [];
   private isWorking = false;
   private isStopped = false;
   private pause: Timer | undefined;
-  private heardMs = -Infinity;
+  private lastResponseMs = -Infinity;
   private doubts = 0;
   private clearedDoubts = 0;
   private isReadWanted = false;
   private isWriteOpen = false;
 
-  constructor(parts: StateSyncParts) {
+  constructor(parts: StateSyncDependencies) {
     this.parts = parts;
     this.stored = new StoredState(parts.keeper, parts.key);
   }
 
   /** Whether records may be delivered by what is in memory. */
   get isTrusted(): boolean {
-    return !this.isDoubted && this.parts.env.clock.monotonicMs() - this.heardMs <= TRUST_MS;
+    return !this.isDoubted && this.parts.env.clock.monotonicMs() - this.lastResponseMs <= TRUST_MS;
   }
 
   get isDoubted(): boolean {
@@ -100,7 +100,7 @@ export class StateSync {
   stop(why: Problem): void {
     this.isStopped = true;
     this.pause?.cancel();
-    this.answerUpTo(Infinity, why);
+    this.resolveUpTo(Infinity, why);
   }
 
   private work(): void {
@@ -132,16 +132,16 @@ export class StateSync {
   private stepped(answer: StateAnswer | undefined): void {
     if (this.isStopped || answer === undefined) return;
     const { env, key, onLost } = this.parts;
-    if (isUnanswered(answer)) {
+    if (isCoordinatorUnavailable(answer)) {
       env.log.warn('the coordinator of a share partition does not answer', {
         ...key,
         reason: answer.errorMessage,
       });
       this.isReadWanted = false;
-      this.answerUpTo(Infinity, problem(ErrorCode.COORDINATOR_NOT_AVAILABLE, answer.errorMessage));
-      this.pause = env.timers.after(ASK_AGAIN_MS, () => this.rest());
+      this.resolveUpTo(Infinity, problem(ErrorCode.COORDINATOR_NOT_AVAILABLE, answer.errorMessage));
+      this.pause = env.timers.after(RETRY_BACKOFF_MS, () => this.rest());
     } else if (answer.errorCode === ErrorCode.NONE) {
-      this.heardMs = env.clock.monotonicMs();
+      this.lastResponseMs = env.clock.monotonicMs();
       this.rest();
     } else if (answer.errorCode === ErrorCode.FENCED_STATE_EPOCH) onLost();
     else onLost(problemOfRefusal(answer));
@@ -196,11 +196,11 @@ export class StateSync {
     if (answer.errorCode !== ErrorCode.NONE) return answer;
     this.isWriteOpen = false;
     inFlight.written(unwritten.change);
-    this.answerUpTo(unwritten.change, NO_PROBLEM);
+    this.resolveUpTo(unwritten.change, NO_PROBLEM);
     return answer;
   }
 
-  private answerUpTo(last: number, outcome: Problem): void {
+  private resolveUpTo(last: number, outcome: Problem): void {
     const { waiting } = this;
     this.waiting = waiting.filter(({ change }) => change > last);
     for (const { change, answer } of waiting) if (change <= last) answer(outcome);

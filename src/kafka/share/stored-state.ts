@@ -31,10 +31,10 @@ export class StoredState {
 
   /** Takes the state over; `isAsKnown` says whether nobody else has changed it since the last call. */
   async read(leaderEpoch: number): Promise<StateAnswer & { readonly isAsKnown: boolean }> {
-    const answer = await this.keeper.ask('read', this.key, { leaderEpoch });
-    if (answer.errorCode !== ErrorCode.NONE) return { isAsKnown: false, ...answer };
-    const { stateEpoch, startOffset } = answer;
-    const batches = combineBatches([], answer.stateBatches, startOffset);
+    const response = await this.keeper.ask('read', this.key, { leaderEpoch });
+    if (response.errorCode !== ErrorCode.NONE) return { isAsKnown: false, ...response };
+    const { stateEpoch, startOffset } = response;
+    const batches = combineBatches([], response.stateBatches, startOffset);
     const isAsKnown =
       stateEpoch === this.stateEpoch &&
       startOffset === this.startOffset &&
@@ -43,7 +43,7 @@ export class StoredState {
     this.leaderEpoch = leaderEpoch;
     this.startOffset = startOffset;
     this.batches = batches;
-    return { isAsKnown, ...answer };
+    return { isAsKnown, ...response };
   }
 
   async write({
@@ -52,17 +52,17 @@ export class StoredState {
     stateBatches,
   }: Omit<Unwritten, 'change'>): Promise<StateAnswer> {
     const { stateEpoch, leaderEpoch } = this;
-    const answer = await this.keeper.ask('write', this.key, {
+    const response = await this.keeper.ask('write', this.key, {
       stateEpoch,
       leaderEpoch,
       startOffset,
       deliveryCompleteCount,
       stateBatches: combineBatches([], stateBatches, startOffset),
     });
-    if (answer.errorCode !== ErrorCode.NONE) return answer;
+    if (response.errorCode !== ErrorCode.NONE) return response;
     this.startOffset = startOffset;
     this.batches = combineBatches(this.batches, stateBatches, startOffset);
-    return answer;
+    return response;
   }
 
   /** Forgets all from the offset on, which may lie below the start offset. The state has to be read again then. */
@@ -72,8 +72,8 @@ export class StoredState {
       .filter(({ firstOffset }) => firstOffset < endOffset)
       .map((batch) => ({ ...batch, lastOffset: Math.min(batch.lastOffset, endOffset - 1) }));
     // In the state's own epoch it would be taken for a request that comes twice.
-    const answer = await this.keeper.ask('initialize', this.key, { stateEpoch: UNSET, startOffset });
-    if (answer.errorCode !== ErrorCode.NONE || stateBatches.length === 0) return answer;
+    const response = await this.keeper.ask('initialize', this.key, { stateEpoch: UNSET, startOffset });
+    if (response.errorCode !== ErrorCode.NONE || stateBatches.length === 0) return response;
     const deliveryCompleteCount = stateBatches
       .filter(({ deliveryState }) => isDone(deliveryState))
       .reduce((count, { firstOffset, lastOffset }) => count + lastOffset - firstOffset + 1, 0);

@@ -1,4 +1,4 @@
-import { mapInLanes } from '../../base/concurrency-limiter.ts';
+import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
@@ -22,7 +22,7 @@ export interface TokenSettings {
   readonly expiryTimeMs: number;
 }
 
-export interface TokenWish extends Pick<TokenInfo, 'owner' | 'requester' | 'renewers'> {
+export interface TokenSpec extends Pick<TokenInfo, 'owner' | 'requester' | 'renewers'> {
   /** Not above 0: as long as can be. */
   readonly maxLifetimeMs: number;
 }
@@ -41,17 +41,17 @@ const after = (atMs: number, periodMs: number): number => Math.min(atMs + period
 const hasEnded = (token: TokenInfo, nowMs: number): boolean =>
   token.maxTimestampMs < nowMs || token.expiryTimestampMs < nowMs;
 
-type Surroundings = Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
+type TokenEnv = Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
 
 /** Makes, renews and ends delegation tokens (KIP-48), and keeps a cache as ZooKeeper has them. */
 export class TokenManager {
   readonly cache: TokenCache;
-  readonly #env: Surroundings;
+  readonly #env: TokenEnv;
   readonly #settings: TokenSettings;
   readonly #store: TokenStore;
   readonly #follower: ChangeFollower<string>;
 
-  constructor(env: Surroundings, zk: ZkConnection, settings: TokenSettings) {
+  constructor(env: TokenEnv, zk: ZkConnection, settings: TokenSettings) {
     const [store, cache] = [new TokenStore(zk), new TokenCache(env.random, settings.secretKey)];
     this.#env = env;
     this.#settings = settings;
@@ -79,7 +79,7 @@ export class TokenManager {
   }
 
   /** Undefined when it has more renewers than a node holds. */
-  async create({ maxLifetimeMs, ...principals }: TokenWish): Promise<Token | undefined> {
+  async create({ maxLifetimeMs, ...principals }: TokenSpec): Promise<Token | undefined> {
     const { maxLifetimeMs: mostMs, expiryTimeMs } = this.#settings;
     const issueTimestampMs = this.#env.clock.nowMs();
     const maxTimestampMs = after(
@@ -133,7 +133,7 @@ export class TokenManager {
   async sweep(): Promise<void> {
     const nowMs = this.#env.clock.nowMs();
     const ended = this.cache.all().filter((token) => hasEnded(token, nowMs));
-    await mapInLanes(ended, LANES, async ({ tokenId, owner }) => {
+    await mapConcurrently(ended, LANES, async ({ tokenId, owner }) => {
       const stored = await this.#refresh(tokenId);
       if (stored === undefined || !hasEnded(stored.info, nowMs)) return;
       if (await this.#store.remove(tokenId, stored.version))

@@ -104,8 +104,11 @@ export class AclStore {
     if (version === undefined) write = { op: 'create', path, data, mode: 'persistent' };
     else
       write = entries.length > 0 ? { op: 'setData', path, data, version } : { op: 'delete', path, version };
-    const news = `${aclChangesPaths[pattern.patternType]}/${aclChangePrefix}`;
-    return this.#attempt([write, { op: 'create', path: news, data: change, mode: 'persistentSequential' }]);
+    const notificationPath = `${aclChangesPaths[pattern.patternType]}/${aclChangePrefix}`;
+    return this.#attempt([
+      write,
+      { op: 'create', path: notificationPath, data: change, mode: 'persistentSequential' },
+    ]);
   }
 
   /** Whether the node is still at that version; a server that is behind does not know, the leader does. */

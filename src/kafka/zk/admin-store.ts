@@ -1,4 +1,4 @@
-import { guardedWrite } from './guarded.ts';
+import { fencedWrite } from './fenced-writes.ts';
 import { isZooKeeperError, type Watch } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 import {
@@ -35,7 +35,7 @@ export class AdminStore {
   async setReassignment(partitions: readonly PartitionReplicas[], epochZkVersion: number): Promise<void> {
     const path = reassignPartitionsPath;
     const data = encodeReassignPartitions(partitions);
-    await guardedWrite(this.#zk, epochZkVersion, { op: 'setData', path, data, version: -1 });
+    await fencedWrite(this.#zk, epochZkVersion, { op: 'setData', path, data, version: -1 });
   }
 
   removeReassignment(epochZkVersion: number): Promise<void> {
@@ -69,7 +69,7 @@ export class AdminStore {
 
   async #remove(path: string, epochZkVersion: number): Promise<void> {
     try {
-      await guardedWrite(this.#zk, epochZkVersion, { op: 'delete', path, version: -1 });
+      await fencedWrite(this.#zk, epochZkVersion, { op: 'delete', path, version: -1 });
     } catch (error) {
       if (!isZooKeeperError(error, 'NONODE')) throw error;
     }

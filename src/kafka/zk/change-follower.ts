@@ -1,17 +1,17 @@
-import { mapInLanes } from '../../base/concurrency-limiter.ts';
+import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { isZooKeeperError } from './port.ts';
-import { mostUnderWay, type ZkConnection } from './zk-connection.ts';
+import { MAX_IN_FLIGHT_REQUESTS, type ZkConnection } from './zk-connection.ts';
 
 const RETRY_MS = 1000;
 /** How long a notification stands for brokers that are behind, as in `ZkNodeChangeNotificationListener` (3.9). */
-const NOTIFICATION_LIFE_MS = 15 * 60_000;
+const NOTIFICATION_TTL_MS = 15 * 60_000;
 const PURGE_INTERVAL_MS = 60_000;
 
 /** So many nodes at a time, which leaves room for what else the broker asks of ZooKeeper. */
-export const LANES = mostUnderWay / 2;
+export const LANES = MAX_IN_FLIGHT_REQUESTS / 2;
 
 /** Nodes that every broker keeps a copy of, and whose changes are told by sequential nodes. */
 export interface Followed<Key> {
@@ -30,11 +30,11 @@ export interface Followed<Key> {
   refresh(key: Key): Promise<unknown>;
 }
 
-type Surroundings = Pick<Env, 'clock' | 'timers' | 'log'>;
+type FollowerEnv = Pick<Env, 'clock' | 'timers' | 'log'>;
 
 /** Has everything read at the start and in a new session, and then what notifications name. Removes old notifications. */
 export class ChangeFollower<Key> {
-  readonly #env: Surroundings;
+  readonly #env: FollowerEnv;
   readonly #zk: ZkConnection;
   readonly #followed: Followed<Key>;
   /** The paths of the notifications that stand and have been dealt with, and since when. */
@@ -46,7 +46,7 @@ export class ChangeFollower<Key> {
   #purging: Timer | undefined;
   readonly #watch = (): void => this.#want('news');
 
-  constructor(env: Surroundings, zk: ZkConnection, followed: Followed<Key>) {
+  constructor(env: FollowerEnv, zk: ZkConnection, followed: Followed<Key>) {
     this.#env = env;
     this.#zk = zk;
     this.#followed = followed;
@@ -95,13 +95,13 @@ export class ChangeFollower<Key> {
     const followed = this.#followed;
     if (readsAll) await followed.ensurePaths?.();
     // The watches are set before the reading, so that nothing falls in between.
-    const news = await this.#news();
-    const named = readsAll ? [] : await mapInLanes(news, LANES, (path) => this.#about(path));
+    const notifications = await this.#news();
+    const named = readsAll ? [] : await mapConcurrently(notifications, LANES, (path) => this.#about(path));
     const changed = named.filter((key) => key !== undefined);
     // A notification that cannot be read may have been about anything.
     const keys = readsAll || changed.length < named.length ? await followed.all() : changed;
     const once = new Map(keys.map((key) => [followed.pathOf(key), key]));
-    await mapInLanes([...once.values()], LANES, async (key) => void (await followed.refresh(key)));
+    await mapConcurrently([...once.values()], LANES, async (key) => void (await followed.refresh(key)));
   }
 
   async #news(): Promise<string[]> {
@@ -128,10 +128,10 @@ export class ChangeFollower<Key> {
 
   /** By how long this broker has known them: its clock need not agree with ZooKeeper's. */
   async #purge(): Promise<void> {
-    const sinceMs = this.#env.clock.monotonicMs() - NOTIFICATION_LIFE_MS;
+    const sinceMs = this.#env.clock.monotonicMs() - NOTIFICATION_TTL_MS;
     const old = [...this.#seen].filter(([, atMs]) => atMs < sinceMs);
     try {
-      await mapInLanes(old, LANES, ([path]) => this.#remove(path));
+      await mapConcurrently(old, LANES, ([path]) => this.#remove(path));
     } catch (error) {
       const { what } = this.#followed;
       if (!this.#isStopped) this.#env.log.warn(`cannot remove old notifications of ${what}`, { error });

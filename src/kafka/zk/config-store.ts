@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { MalformedError } from '../../base/malformed-error.ts';
-import { checkedWrites, controllerCheck } from './guarded.ts';
+import { checkedWrites, controllerCheck } from './fenced-writes.ts';
 import { ensurePath } from './paths.ts';
 import { isZooKeeperError, type Znode, type ZooKeeperOp } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';

@@ -1,7 +1,7 @@
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
-import { ControllerMovedError, guardedWrite } from './guarded.ts';
+import { ControllerMovedError, fencedWrite } from './fenced-writes.ts';
 import { isZooKeeperError, type Watch, ZooKeeperError, type ZooKeeperOp } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 import { controllerPath, decodeController, encodeController } from './znodes/controller.ts';
@@ -111,11 +111,11 @@ export class ControllerStore {
   async settleEpochs(settled: SettledEpochs, epochZkVersion: number): Promise<void> {
     const node = { path: settledEpochsPath, data: encodeSettledEpochs(settled) };
     try {
-      await guardedWrite(this.#zk, epochZkVersion, { op: 'setData', ...node, version: -1 });
+      await fencedWrite(this.#zk, epochZkVersion, { op: 'setData', ...node, version: -1 });
     } catch (error) {
       // Somebody has removed what no Kafka is known to have.
       if (!isZooKeeperError(error, 'NONODE')) throw error;
-      await guardedWrite(this.#zk, epochZkVersion, { op: 'create', ...node, mode: 'persistent' });
+      await fencedWrite(this.#zk, epochZkVersion, { op: 'create', ...node, mode: 'persistent' });
     }
   }
 

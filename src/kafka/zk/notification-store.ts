@@ -1,4 +1,4 @@
-import { guardedWrite } from './guarded.ts';
+import { fencedWrite } from './fenced-writes.ts';
 import { isZooKeeperError, type Watch } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 import type { TopicPartition } from './znodes/admin.ts';
@@ -81,7 +81,7 @@ export class NotificationStore {
   async #remove(paths: readonly string[], epochZkVersion: number): Promise<void> {
     for (const path of paths) {
       try {
-        await guardedWrite(this.#zk, epochZkVersion, { op: 'delete', path, version: -1 });
+        await fencedWrite(this.#zk, epochZkVersion, { op: 'delete', path, version: -1 });
       } catch (error) {
         if (!isZooKeeperError(error, 'NONODE')) throw error;
       }

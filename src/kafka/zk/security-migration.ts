@@ -1,5 +1,5 @@
 /** Gives the nodes of a cluster the ACLs that `zookeeper.set.acl` would have given them (`ZkSecurityMigrator` 3.9). */
-import { mapInLanes } from '../../base/concurrency-limiter.ts';
+import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { childOf, withRetries } from '../../clients/zookeeper/core/retry.ts';
 import type { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import { ensureNode } from './client-session.ts';
@@ -7,11 +7,11 @@ import { isZooKeeperError } from './port.ts';
 import { controllerPath } from './znodes/controller.ts';
 import { nodeAcl, secureRootPaths } from './znodes/node-acls.ts';
 
-const UNDER_WAY = 256;
+const MAX_IN_FLIGHT = 256;
 /** An empty one would be taken for a controller, or for a move to KRaft. */
-const NEVER_MADE = [controllerPath, '/migration'];
+const NEVER_CREATED = [controllerPath, '/migration'];
 /** Apache's command makes these too, without the data that brokers expect in them. */
-const MADE_BY_BROKERS = ['/controller_epoch', '/feature'];
+const CREATED_BY_BROKERS = ['/controller_epoch', '/feature'];
 
 export async function missingRoots(client: ZooKeeperClient): Promise<string[]> {
   const stats = await Promise.all(
@@ -25,10 +25,10 @@ export async function migrateAcls(client: ZooKeeperClient, isSecure: boolean): P
   const setAcl = (path: string) => withRetries(client, () => client.setACL(path, nodeAcl(isSecure, path)));
   await setAcl('/');
   for (const path of await missingRoots(client)) {
-    if (![...NEVER_MADE, ...MADE_BY_BROKERS].includes(path)) await ensureNode(client, path, isSecure);
+    if (![...NEVER_CREATED, ...CREATED_BY_BROKERS].includes(path)) await ensureNode(client, path, isSecure);
   }
   for (let paths = secureRootPaths; paths.length > 0; ) {
-    const below = await mapInLanes(paths, UNDER_WAY, async (path) => {
+    const below = await mapConcurrently(paths, MAX_IN_FLIGHT, async (path) => {
       try {
         await setAcl(path);
         const names = await withRetries(client, () => client.getChildren(path));

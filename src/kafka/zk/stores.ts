@@ -7,7 +7,7 @@ import { ClusterStore } from './cluster-store.ts';
 import { ConfigStore } from './config-store.ts';
 import { ConsumerOffsetStore } from './consumer-offset-store.ts';
 import { ControllerStore } from './controller-store.ts';
-import { ControllerMovedError } from './guarded.ts';
+import { ControllerMovedError } from './fenced-writes.ts';
 import { NotificationStore } from './notification-store.ts';
 import { ProducerIdStore } from './producer-id-store.ts';
 import { TopicStore } from './topic-store.ts';

@@ -69,14 +69,14 @@ export class TokenStore {
 
   async #write(tokenId: string, write: ZooKeeperOp): Promise<boolean> {
     const path = `${tokenChangesPath}/${tokenChangePrefix}`;
-    const news: ZooKeeperOp = {
+    const notification: ZooKeeperOp = {
       op: 'create',
       path,
       data: Buffer.from(tokenId),
       mode: 'persistentSequential',
     };
     try {
-      await this.#zk.run((session) => session.multi([write, news]));
+      await this.#zk.run((session) => session.multi([write, notification]));
       return true;
     } catch (error) {
       if (isZooKeeperError(error, 'NONODE')) await this.ensurePaths();

@@ -1,14 +1,14 @@
-import { mapInLanes } from '../../base/concurrency-limiter.ts';
+import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import {
   ControllerMovedError,
   checkedWrites,
   controllerCheck,
-  guardedWrite,
-  guardedWrites,
-} from './guarded.ts';
+  fencedWrite,
+  fencedWrites,
+} from './fenced-writes.ts';
 import { createRecursive, ensurePath } from './paths.ts';
 import { isZooKeeperError, type Watch, type Znode, ZooKeeperError, type ZooKeeperOp } from './port.ts';
-import { mostUnderWay, type ZkConnection } from './zk-connection.ts';
+import { MAX_IN_FLIGHT_REQUESTS, type ZkConnection } from './zk-connection.ts';
 import { deleteTopicPath, deleteTopicsPath, type TopicPartition } from './znodes/admin.ts';
 import { encodeEntityConfig, entityConfigPath } from './znodes/entity-config.ts';
 import {
@@ -138,7 +138,7 @@ export class TopicStore {
     const data = encodeTopic(assignment);
     try {
       if (epochZkVersion === null) await this.#zk.run((session) => session.setData(path, data, zkVersion));
-      else await guardedWrite(this.#zk, epochZkVersion, { op: 'setData', path, data, version: zkVersion });
+      else await fencedWrite(this.#zk, epochZkVersion, { op: 'setData', path, data, version: zkVersion });
       return true;
     } catch (error) {
       if (!isZooKeeperError(error, 'BADVERSION')) throw error;
@@ -167,7 +167,9 @@ export class TopicStore {
     epochZkVersion: number,
   ): Promise<PartitionWriteResult[]> {
     const parents = (paths: Iterable<string>) =>
-      mapInLanes([...new Set(paths)], mostUnderWay, (path) => this.#createEmpty(path, epochZkVersion));
+      mapConcurrently([...new Set(paths)], MAX_IN_FLIGHT_REQUESTS, (path) =>
+        this.#createEmpty(path, epochZkVersion),
+      );
     await parents(writes.map((write) => partitionsPath(write.topic)));
     await parents(writes.map((write) => partitionPath(write.topic, write.partition)));
     return this.#writeStates(writes, epochZkVersion, (write) => ({
@@ -253,7 +255,7 @@ export class TopicStore {
       if (left.length === 0) return;
       try {
         const deletions = left.map((each) => ({ op: 'delete', path: each, version: -1 }) as const);
-        await guardedWrites(this.#zk, epochZkVersion, deletions);
+        await fencedWrites(this.#zk, epochZkVersion, deletions);
         return;
       } catch (error) {
         if (!isZooKeeperError(error, 'NONODE') && !isZooKeeperError(error, 'NOTEMPTY')) throw error;
@@ -268,9 +270,9 @@ export class TopicStore {
     epochZkVersion: number,
     toOp: (write: PartitionStateWrite) => ZooKeeperOp,
   ): Promise<PartitionWriteResult[]> {
-    return mapInLanes(writes, mostUnderWay, async (write): Promise<PartitionWriteResult> => {
+    return mapConcurrently(writes, MAX_IN_FLIGHT_REQUESTS, async (write): Promise<PartitionWriteResult> => {
       try {
-        const { stat } = await guardedWrite(this.#zk, epochZkVersion, toOp(write));
+        const { stat } = await fencedWrite(this.#zk, epochZkVersion, toOp(write));
         return { kind: 'written', partitionEpoch: stat?.version ?? 0 };
       } catch (error) {
         if (error instanceof ControllerMovedError || !(error instanceof ZooKeeperError)) throw error;
@@ -282,7 +284,7 @@ export class TopicStore {
 
   async #createEmpty(path: string, epochZkVersion: number): Promise<void> {
     try {
-      await guardedWrite(this.#zk, epochZkVersion, { op: 'create', path, data: null, mode: 'persistent' });
+      await fencedWrite(this.#zk, epochZkVersion, { op: 'create', path, data: null, mode: 'persistent' });
     } catch (error) {
       if (!isZooKeeperError(error, 'NODEEXISTS')) throw error;
     }
@@ -290,13 +292,15 @@ export class TopicStore {
 
   async #deleteTree(path: string, epochZkVersion: number): Promise<void> {
     const children = await this.#children(path);
-    await mapInLanes(children, mostUnderWay, (child) => this.#deleteTree(`${path}/${child}`, epochZkVersion));
+    await mapConcurrently(children, MAX_IN_FLIGHT_REQUESTS, (child) =>
+      this.#deleteTree(`${path}/${child}`, epochZkVersion),
+    );
     await this.#deleteNode(path, epochZkVersion);
   }
 
   async #deleteNode(path: string, epochZkVersion: number): Promise<void> {
     try {
-      await guardedWrite(this.#zk, epochZkVersion, { op: 'delete', path, version: -1 });
+      await fencedWrite(this.#zk, epochZkVersion, { op: 'delete', path, version: -1 });
     } catch (error) {
       if (!isZooKeeperError(error, 'NONODE')) throw error;
     }

@@ -1,4 +1,4 @@
-import { Lanes } from '../../base/concurrency-limiter.ts';
+import { ConcurrencyLimiter } from '../../base/concurrency-limiter.ts';
 import { Summary } from '../../base/summary.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Env } from '../../env/env.ts';
@@ -24,7 +24,7 @@ export class ZkClosedError extends Error {
 
 const reopenDelayMs = 1000;
 /** So many answers at once are dealt with in a few milliseconds, whatever a controller has to write for a large topic. */
-export const mostUnderWay = 32;
+export const MAX_IN_FLIGHT_REQUESTS = 32;
 
 /**
  * One broker's standing connection to ZooKeeper, through as many sessions as it takes.
@@ -40,7 +40,7 @@ export class ZkConnection {
   readonly #timers: Timers;
   readonly #log: Log;
   readonly #listeners = new Set<SessionChangeListener>();
-  readonly #lanes = new Lanes(mostUnderWay);
+  readonly #lanes = new ConcurrencyLimiter(MAX_IN_FLIGHT_REQUESTS);
   #session: Promise<ZooKeeperSession>;
   /** Grows with every session, so that a late event of an old one does nothing. */
   #generation = 0;

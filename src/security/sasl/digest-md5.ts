@@ -36,8 +36,8 @@ export const ZOOKEEPER_QUORUM: DigestService = {
   ignoresAuthorizationId: false,
 };
 
-const MOST_CHALLENGE_BYTES = 2048;
-const MOST_RESPONSE_BYTES = 4096;
+const MAX_CHALLENGE_BYTES = 2048;
+const MAX_RESPONSE_BYTES = 4096;
 const NONCE_COUNT = '00000001';
 
 const newNonce = (random: Random): string => random.bytes(30).toString('base64');
@@ -52,7 +52,7 @@ const hashed = (text: string): string => (/[\u0100-\uffff]/.test(text) ? toUtf8(
 
 /** Undefined for what is no list of directives, or has one twice; of the realms that a server offers the first counts. */
 function parseDirectives(bytes: Buffer, from: 'client' | 'server'): Map<string, string> | undefined {
-  if (bytes.length > (from === 'client' ? MOST_RESPONSE_BYTES : MOST_CHALLENGE_BYTES)) return undefined;
+  if (bytes.length > (from === 'client' ? MAX_RESPONSE_BYTES : MAX_CHALLENGE_BYTES)) return undefined;
   const text = bytes.toString('latin1');
   const directive =
     /([^ \t\r\n,="]+)[ \t\r\n]*=[ \t\r\n]*(?:"((?:[^"\\]|\\.)*)"|([^ \t\r\n,"]+))[ \t\r\n]*(?:,|$)/sy;
@@ -169,8 +169,8 @@ export function digestLogin(
       `nonce=${quoted(nonce)},nc=${NONCE_COUNT},cnonce=${quoted(cnonce)},digest-uri=${quoted(uri)}`,
       `maxbuf=65536,response=${ofClient},qop=auth,authzid=${quoted(name)}`,
     ];
-    const answer = parseDirectives(yield { kind: 'send', bytes: bytesOf(response.join(',')) }, 'server');
-    const isGenuine = isSameSecret(answer?.get('rspauth') ?? '', ofServer);
+    const reply = parseDirectives(yield { kind: 'send', bytes: bytesOf(response.join(',')) }, 'server');
+    const isGenuine = isSameSecret(reply?.get('rspauth') ?? '', ofServer);
     return isGenuine ? { kind: 'done' } : failed('the server has not shown that it knows the password');
   }
   return { mechanism: 'DIGEST-MD5', start: () => exchangeOf(steps) };

@@ -34,20 +34,20 @@ export function plainServer(passwords: ReadonlyMap<string, string>): ServerMecha
 }
 
 function check(response: Buffer, passwords: ReadonlyMap<string, string>): ServerStep {
-  const told = (message: string) => failed(message, message);
+  const rejected = (message: string) => failed(message, message);
   const fields = response.toString().split('\0', 4);
   if (fields.length !== 3)
-    return told(`Invalid SASL/PLAIN response: expected 3 tokens, got ${fields.length}`);
+    return rejected(`Invalid SASL/PLAIN response: expected 3 tokens, got ${fields.length}`);
   const [authorizationId = '', name = '', password = ''] = fields;
-  if (name === '') return told('Authentication failed: username not specified');
-  if (password === '') return told('Authentication failed: password not specified');
+  if (name === '') return rejected('Authentication failed: username not specified');
+  if (password === '') return rejected('Authentication failed: password not specified');
   const expected = passwords.get(name);
   // No password is empty here, so unknown users fail in the same time as known ones.
   if (!isSameSecret(password, expected ?? '')) {
     const reason = `${expected === undefined ? 'unknown user' : 'wrong password of'} ${shownName(name)}`;
     return failed(reason, 'Authentication failed: Invalid username or password');
   }
-  if (authorizationId !== '' && authorizationId !== name) return told(OTHER_AUTHORIZATION_ID);
+  if (authorizationId !== '' && authorizationId !== name) return rejected(OTHER_AUTHORIZATION_ID);
   return { kind: 'done', bytes: NO_BYTES, identity: { name, isToken: false, extensions: NO_EXTENSIONS } };
 }
 

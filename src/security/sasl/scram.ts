@@ -32,9 +32,9 @@ import {
 } from './scram-credential.ts';
 
 /** Kafka's ScramSaslClient (3.9.2) has no bound: a server could keep this thread busy for an hour. */
-const MOST_ITERATIONS_OF_A_CLIENT = 100_000;
+const MAX_CLIENT_ITERATIONS = 100_000;
 /** Each broker salts a delegation token in its own way. */
-const MOST_SALTS_KEPT = 64;
+const MAX_CACHED_SALTS = 64;
 
 export interface ScramAccount {
   readonly credential: ScramCredential;
@@ -113,7 +113,7 @@ export function scramLogin(
     const key = `${iterations} ${salt.toString('base64')}`;
     const known = kept.get(key);
     if (known !== undefined) return known;
-    if (kept.size >= MOST_SALTS_KEPT) kept.clear();
+    if (kept.size >= MAX_CACHED_SALTS) kept.clear();
     const made = saltPassword(mechanism, password, salt, iterations);
     kept.set(key, made);
     return made;
@@ -131,9 +131,9 @@ export function scramLogin(
     if (first.iterations < MIN_ITERATIONS) {
       return failed(`${asked} is less than the minimum ${MIN_ITERATIONS} for ${mechanism.name}`);
     }
-    if (first.iterations > MOST_ITERATIONS_OF_A_CLIENT) {
+    if (first.iterations > MAX_CLIENT_ITERATIONS) {
       return failed(
-        `${asked} is more than the maximum ${MOST_ITERATIONS_OF_A_CLIENT}: set the credential anew with fewer`,
+        `${asked} is more than the maximum ${MAX_CLIENT_ITERATIONS}: set the credential anew with fewer`,
       );
     }
     const secret = salted(first.salt, first.iterations);

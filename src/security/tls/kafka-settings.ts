@@ -3,7 +3,6 @@ import type { Env } from '../../env/env.ts';
 import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
 import type { KeyManager, TlsSide } from './choose-key.ts';
 import {
-  blaming,
   importStoreReaders,
   isPem,
   listOf,
@@ -15,6 +14,7 @@ import {
   settingError,
   settingOf,
   type Trust,
+  withConfigErrors,
 } from './store-settings.ts';
 import { versionsOf, versionsOfContext } from './versions.ts';
 
@@ -113,8 +113,8 @@ async function identityOf(
   checkStore(store, key);
   if (key.value !== undefined) {
     const { readPemIdentity, readPemKey } = await importStoreReaders();
-    const opened = blaming(store, key, () => readPemKey(key.value ?? '', store.keyPassword.value));
-    return blaming(store, chain, () => readPemIdentity(opened, chain.value ?? ''));
+    const opened = withConfigErrors(store, key, () => readPemKey(key.value ?? '', store.keyPassword.value));
+    return withConfigErrors(store, chain, () => readPemIdentity(opened, chain.value ?? ''));
   }
   if (store.location.value === undefined) return undefined;
   // The empty password is one.
@@ -133,7 +133,7 @@ async function trustOf({ disk }: Pick<Env, 'disk'>, get: Settings): Promise<Trus
   checkStore(store, inline);
   if (inline.value !== undefined) {
     const { readPemCertificates } = await importStoreReaders();
-    const trusted = blaming(store, inline, () => readPemCertificates(inline.value ?? ''));
+    const trusted = withConfigErrors(store, inline, () => readPemCertificates(inline.value ?? ''));
     return { trusted, trustStore: inline.name };
   }
   return store.location.value === undefined ? { trusted: undefined } : loadTrust(disk, store, true);

@@ -55,7 +55,7 @@ const critical = (id: string, value: Buffer): Buffer => sequence(oid(id), TRUE, 
 
 /** A root, or with `issuer` one below it. Its `chain[0]` is what others are to trust. */
 export function makeAuthority(env: Maker, options: AuthorityOptions, issuer?: TlsIdentity): TlsIdentity {
-  return make(env, options, issuer, [
+  return issue(env, options, issuer, [
     critical(EXTENSION.constraints, sequence(TRUE)),
     critical(EXTENSION.keyUsage, element(TAG.bits, SIGNS_CERTIFICATES)),
   ]);
@@ -64,7 +64,7 @@ export function makeAuthority(env: Maker, options: AuthorityOptions, issuer?: Tl
 /** Issued by an authority of {@link makeAuthority}, whose chain follows its own; signed by itself without one. */
 export function makeCertificate(env: Maker, options: CertificateOptions, issuer?: TlsIdentity): TlsIdentity {
   const { hosts = [], uses = ['server', 'client'] } = options;
-  return make(env, options, issuer, [
+  return issue(env, options, issuer, [
     critical(EXTENSION.constraints, sequence()),
     critical(EXTENSION.keyUsage, element(TAG.bits, SIGNS_HANDSHAKES)),
     extension(EXTENSION.uses, sequence(...uses.map((use) => oid(KEY_USES[use])))),
@@ -72,14 +72,14 @@ export function makeCertificate(env: Maker, options: CertificateOptions, issuer?
   ]);
 }
 
-function make(
+function issue(
   env: Maker,
   options: AuthorityOptions,
   issuer: TlsIdentity | undefined,
   extensions: Buffer[],
 ): TlsIdentity {
   const { validFromMs = env.clock.nowMs() - HOUR_MS, validForMs = 825 * 24 * HOUR_MS } = options;
-  const key = makeKey(env.random);
+  const key = createKey(env.random);
   const signer = issuer === undefined ? key : createPrivateKey(issuer.key);
   const subject = nameOf(options.subject);
   const algorithm = sequence(oid(ECDSA_SHA256));
@@ -101,7 +101,7 @@ function make(
   return { key: pemOfKey(key), chain: [new X509Certificate(der).toString(), ...(issuer?.chain ?? [])] };
 }
 
-function makeKey(random: Random): KeyObject {
+function createKey(random: Random): KeyObject {
   const secret = random.bytes(32);
   // Below the order of the curve, which begins with ffffffff, and not 0.
   if (secret.readInt32BE(0) === -1 || secret.readInt32BE(0) === 0) secret[0] = 1;

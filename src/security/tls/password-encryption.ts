@@ -44,7 +44,7 @@ const PBES1_DIGESTS = new Map([
 ]);
 
 /** The rounds of hashing that one file may still ask for. */
-export class Effort {
+export class IterationBudget {
   private left = MAX_ROUNDS;
 
   spend(iterations: number): number {
@@ -111,7 +111,12 @@ function hashed(digest: string, input: Buffer, times: number): Buffer {
 }
 
 /** From the AlgorithmIdentifier of PBKDF2. The key has `length` bytes, or as many as the parameters say. */
-export function pbkdf2Key(derivation: Der, password: string, effort: Effort, length?: number): Buffer {
+export function pbkdf2Key(
+  derivation: Der,
+  password: string,
+  budget: IterationBudget,
+  length?: number,
+): Buffer {
   algorithmOf(new Map([[PBKDF2, true]]), derivation.at(0).oid);
   const parameters = derivation.at(1);
   const hmac = parameters.items.slice(2).find((item) => item.tag === TAG.sequence);
@@ -121,7 +126,7 @@ export function pbkdf2Key(derivation: Der, password: string, effort: Effort, len
   return pbkdf2Sync(
     password,
     parameters.at(0).octets,
-    effort.spend(parameters.at(1).count),
+    budget.spend(parameters.at(1).count),
     keyBytes,
     digest,
   );
@@ -131,25 +136,25 @@ export const hmacDigest = (algorithm: Der): string => algorithmOf(HMACS, algorit
 
 type Attempt = readonly [cipher: Cipher, key: Buffer, iv: Buffer];
 
-function attemptsAt(algorithm: Der, password: string, effort: Effort): Attempt[] {
+function attemptsAt(algorithm: Der, password: string, budget: IterationBudget): Attempt[] {
   const [id, parameters] = [algorithm.at(0).oid, algorithm.at(1)];
   if (id === PBES2) {
     const cipher = algorithmOf(PBES2_CIPHERS, parameters.at(1).at(0).oid);
     return [
-      [cipher, pbkdf2Key(parameters.at(0), password, effort, cipher[1]), parameters.at(1).at(1).octets],
+      [cipher, pbkdf2Key(parameters.at(0), password, budget, cipher[1]), parameters.at(1).at(1).octets],
     ];
   }
   const digest = PBES1_DIGESTS.get(id);
   if (digest !== undefined) {
     const input = Buffer.concat([Buffer.from(password), parameters.at(0).octets]);
-    const derived = hashed(digest, input, effort.spend(parameters.at(1).count));
+    const derived = hashed(digest, input, budget.spend(parameters.at(1).count));
     // Triple DES with one key thrice is DES, which Node has no more.
     return [[['des-ede3-cbc', 24, 8], Buffer.alloc(24, derived.subarray(0, 8)), derived.subarray(8, 16)]];
   }
   const cipher = algorithmOf(PKCS12_CIPHERS, id);
   return pkcs12Secrets(password).map((secret) => {
     const iterations = parameters.at(1).count;
-    effort.spend(3 * iterations);
+    budget.spend(3 * iterations);
     const from = { digest: 'sha1', secret, salt: parameters.at(0).octets, iterations };
     return [cipher, pkcs12Derive(from, 'key', cipher[1]), pkcs12Derive(from, 'iv', 8)];
   });
@@ -174,10 +179,10 @@ export function decrypt<T>(
   algorithm: Der,
   encrypted: Buffer,
   password: string,
-  effort: Effort,
+  budget: IterationBudget,
   read: (plain: Buffer) => T,
 ): T | undefined {
-  for (const attempt of attemptsAt(algorithm, password, effort)) {
+  for (const attempt of attemptsAt(algorithm, password, budget)) {
     const plain = decipher(attempt, encrypted);
     try {
       if (plain !== undefined) return read(plain);
@@ -189,9 +194,9 @@ export function decrypt<T>(
 }
 
 /** Of an EncryptedPrivateKeyInfo. */
-export function decryptKey(info: Buffer, password: string, effort: Effort): KeyObject {
+export function decryptKey(info: Buffer, password: string, budget: IterationBudget): KeyObject {
   const parsed = Der.parse(info);
-  const key = decrypt(parsed.at(0), parsed.at(1).octets, password, effort, privateKeyOf);
+  const key = decrypt(parsed.at(0), parsed.at(1).octets, password, budget, privateKeyOf);
   if (key === undefined) throw wrongKeyPassword();
   return key;
 }

@@ -1,7 +1,7 @@
 /** PEM as files have it, and as values of properties do, where line breaks have become blanks or nothing. */
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
-import { decryptKey, Effort } from './password-encryption.ts';
+import { decryptKey, IterationBudget } from './password-encryption.ts';
 import { certificateOf, privateKeyOf, StoreError, wrongKeyPassword } from './store.ts';
 
 interface Block {
@@ -64,7 +64,7 @@ export function pemKey(text: string, password: string | undefined): KeyObject {
     throw new StoreError('keyPassword', 'has an encrypted private key, and no password is given');
   }
   return kind === 'ENCRYPTED'
-    ? decryptKey(bytesOf(body), password, new Effort())
+    ? decryptKey(bytesOf(body), password, new IterationBudget())
     : olderKey(kind, body, password);
 }
 

@@ -6,8 +6,8 @@ import {
   algorithmOf,
   decrypt,
   decryptKey,
-  Effort,
   hmacDigest,
+  IterationBudget,
   pbkdf2Key,
   pkcs12Derive,
   pkcs12Secrets,
@@ -57,47 +57,47 @@ type CertificateBag = Bag & { readonly certificate: X509Certificate };
 
 /** Without a password nothing is checked, as in Java. */
 export function readPkcs12(bytes: Buffer, password: string | undefined): Store {
-  const effort = new Effort();
+  const budget = new IterationBudget();
   const pfx = Der.parse(bytes);
   if (pfx.at(0).tag !== TAG.integer || pfx.at(0).count !== 3 || pfx.at(1).at(0).oid !== PKCS12_OID.data) {
     throw new MalformedError('it is not PKCS12 of version 3');
   }
   const safes = pfx.at(1).at(1).at(0).octets;
   const mac = pfx.items[2];
-  if (mac !== undefined && password !== undefined) checkMac(mac, safes, password, effort);
-  const opened = Der.parse(safes).items.map((safe) => openSafe(safe, password ?? '', effort));
+  if (mac !== undefined && password !== undefined) checkMac(mac, safes, password, budget);
+  const opened = Der.parse(safes).items.map((safe) => openSafe(safe, password ?? '', budget));
   const bags = opened.flatMap((items) => items ?? []).map(bagOf);
-  const store = storeOf(bags, effort);
+  const store = storeOf(bags, budget);
   if (!opened.includes(undefined)) return store;
   if (password !== undefined) throw wrongPassword();
   if (store.trusted.length > 0) return store;
   throw new StoreError('password', 'has its certificates encrypted, and no password is given');
 }
 
-function checkMac(mac: Der, safes: Buffer, password: string, effort: Effort): void {
+function checkMac(mac: Der, safes: Buffer, password: string, budget: IterationBudget): void {
   const [algorithm, expected] = [mac.at(0).at(0), mac.at(0).at(1).octets];
   const fits = (digest: string, key: Buffer): boolean => {
     const actual = createHmac(digest, key).update(safes).digest();
     return actual.length === expected.length && timingSafeEqual(actual, expected);
   };
   if (algorithm.at(0).oid === PKCS12_OID.pbmac1) {
-    if (fits(hmacDigest(algorithm.at(1).at(1)), pbkdf2Key(algorithm.at(1).at(0), password, effort))) return;
+    if (fits(hmacDigest(algorithm.at(1).at(1)), pbkdf2Key(algorithm.at(1).at(0), password, budget))) return;
     throw wrongPassword();
   }
   const digest = algorithmOf(DIGESTS, algorithm.at(0).oid);
   for (const secret of pkcs12Secrets(password)) {
-    const iterations = effort.spend(mac.items[2]?.count ?? 1);
+    const iterations = budget.spend(mac.items[2]?.count ?? 1);
     if (fits(digest, pkcs12Derive({ digest, secret, salt: mac.at(1).octets, iterations }, 'mac'))) return;
   }
   throw wrongPassword();
 }
 
-function openSafe(safe: Der, password: string, effort: Effort): Der[] | undefined {
+function openSafe(safe: Der, password: string, budget: IterationBudget): Der[] | undefined {
   const [type, content] = [safe.at(0).oid, safe.at(1).at(0)];
   if (type === PKCS12_OID.data) return Der.parse(content.octets).items;
   if (type !== PKCS12_OID.encryptedData) throw new MalformedError('a part is not protected by a password');
   const info = content.at(1);
-  return decrypt(info.at(1), info.at(2).octets, password, effort, (plain) => Der.parse(plain).items);
+  return decrypt(info.at(1), info.at(2).octets, password, budget, (plain) => Der.parse(plain).items);
 }
 
 function bagOf(bag: Der): Bag {
@@ -113,7 +113,7 @@ function bagOf(bag: Der): Bag {
   };
 }
 
-function storeOf(bags: readonly Bag[], effort: Effort): Store {
+function storeOf(bags: readonly Bag[], budget: IterationBudget): Store {
   const certificates = bags
     .filter((bag) => bag.type === PKCS12_OID.certificateBag && bag.value.at(0).oid === PKCS12_OID.x509)
     .map((bag) => ({ certificate: certificateOf(bag.value.at(1).at(0).octets), ...bag }));
@@ -124,7 +124,7 @@ function storeOf(bags: readonly Bag[], effort: Effort): Store {
     if (own === undefined) return [];
     const { bytes } = bag.value;
     const open = (password: string) =>
-      bag.type === PKCS12_OID.keyBag ? privateKeyOf(bytes) : decryptKey(bytes, password, effort);
+      bag.type === PKCS12_OID.keyBag ? privateKeyOf(bytes) : decryptKey(bytes, password, budget);
     return [{ alias: bag.alias ?? String(index + 1), chain: chainOf(own.certificate, certificates), open }];
   });
   const marked = certificates.filter((bag) => bag.isTrusted);

@@ -13,7 +13,7 @@ import { type KeyEntry, pemOfKey, type Store, StoreError } from './store.ts';
 const JKS_MAGIC = 'feedfeed';
 const JCEKS_MAGIC = 'cececece';
 
-function guarded<T>(read: () => T): T {
+function withStoreErrors<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -66,7 +66,7 @@ export function readKeyStore(
     side,
   }: { password: string; keyPassword?: string | undefined; manager: KeyManager; side?: TlsSide },
 ): TlsIdentity | undefined {
-  return guarded(() => {
+  return withStoreErrors(() => {
     const { keys } = readStore(bytes, password);
     if (keys.length === 0 && side === 'client') return undefined;
     const entry = chooseKey(keys, manager);
@@ -83,7 +83,7 @@ export function readTrustStore(
   bytes: Buffer,
   { password, trustsOwn }: { password?: string | undefined; trustsOwn: boolean },
 ): string[] {
-  return guarded(() => {
+  return withStoreErrors(() => {
     const { keys, trusted } = readStore(bytes, password);
     const all = [...trusted, ...(trustsOwn ? keys.map((key) => key.chain[0]) : [])];
     // None would mean those of the system.
@@ -94,13 +94,13 @@ export function readTrustStore(
 
 /** The private key, not encrypted. */
 export function readPemKey(pem: Buffer | string, password: string | undefined): KeyObject {
-  return guarded(() => pemKey(textOf(pem), password));
+  return withStoreErrors(() => pemKey(textOf(pem), password));
 }
 
 export function readPemIdentity(key: KeyObject, chain: Buffer | string): TlsIdentity {
-  return guarded(() => identityOf(key, pemCertificates(textOf(chain))));
+  return withStoreErrors(() => identityOf(key, pemCertificates(textOf(chain))));
 }
 
 export function readPemCertificates(pem: Buffer | string): string[] {
-  return guarded(() => pemCertificates(textOf(pem)).map(String));
+  return withStoreErrors(() => pemCertificates(textOf(pem)).map(String));
 }

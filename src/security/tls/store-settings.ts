@@ -81,7 +81,7 @@ export async function readNamedFile(disk: Disk, location: Setting): Promise<Buff
 }
 
 /** Runs a reader, and says its complaint in the names of settings. `source` is the store's location, or an inline text. */
-export function blaming<T>(store: StoreSettings, source: Setting, read: () => T): T {
+export function withConfigErrors<T>(store: StoreSettings, source: Setting, read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -103,7 +103,7 @@ export async function loadIdentity(
   const bytes = await readNamedFile(disk, store.location);
   const { readKeyStore, readPemIdentity, readPemKey } = await importStoreReaders();
   const [password = '', keyPassword] = [store.password.value, store.keyPassword.value];
-  return blaming(store, store.location, () =>
+  return withConfigErrors(store, store.location, () =>
     pem
       ? readPemIdentity(readPemKey(bytes, keyPassword), bytes)
       : readKeyStore(bytes, { password, keyPassword, manager, side }),
@@ -116,7 +116,7 @@ export async function loadTrust(disk: Disk, store: StoreSettings, trustsOwn: boo
   const pem = isPem(store.type);
   const bytes = await readNamedFile(disk, store.location);
   const { readPemCertificates, readTrustStore } = await importStoreReaders();
-  const trusted = blaming(store, store.location, () =>
+  const trusted = withConfigErrors(store, store.location, () =>
     pem ? readPemCertificates(bytes) : readTrustStore(bytes, { password: store.password.value, trustsOwn }),
   );
   return { trusted, trustStore: `${store.location.name}=${store.location.value}` };

@@ -1,12 +1,12 @@
 import type { Env } from '../../env/env.ts';
 import type { BrokerOptions } from '../../kafka/server/broker.ts';
 import type { FaultHost } from '../common/fault-host.ts';
-import { FaultBook } from '../faults/fault-book.ts';
+import { FaultRegistry } from '../faults/fault-registry.ts';
 import { Faults } from '../faults/faults.ts';
 import { withFaultyDisk } from '../faults/full-disk.ts';
 import { KafkaFaults } from '../faults/kafka-faults.ts';
 import { ZooKeeperFaults } from '../faults/zookeeper-faults.ts';
-import { BrokerInsides } from '../requests/broker-insides.ts';
+import { BrokerInternals } from '../requests/broker-internals.ts';
 import { Traffic, type TrafficHost } from '../traffic/traffic.ts';
 import { TrafficLog } from '../traffic/traffic-log.ts';
 
@@ -17,15 +17,15 @@ import { TrafficLog } from '../traffic/traffic-log.ts';
 export class Interference {
   readonly faults: Faults;
   readonly traffic: Traffic;
-  readonly #book: FaultBook;
-  readonly #brokers: BrokerInsides;
+  readonly #book: FaultRegistry;
+  readonly #brokers: BrokerInternals;
   readonly #kafka: KafkaFaults;
   readonly #zookeeper: ZooKeeperFaults;
   readonly #log: TrafficLog;
 
   constructor(host: FaultHost & TrafficHost) {
-    this.#book = new FaultBook(host);
-    this.#brokers = new BrokerInsides(host);
+    this.#book = new FaultRegistry(host);
+    this.#brokers = new BrokerInternals(host);
     this.#kafka = new KafkaFaults(host, this.#book, this.#brokers);
     this.#zookeeper = new ZooKeeperFaults(host, this.#book);
     this.#log = new TrafficLog(() => host.env.clock.monotonicMs(), this.#brokers);

@@ -3,13 +3,13 @@ import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadat
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import type { IsolationLevel } from '../../clients/kafka/consumer/state/consumer-options.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
-import { type Inspector, SERVERS_PATIENCE } from '../common/inspector.ts';
+import { type Inspector, SERVER_TIMEOUT } from '../common/inspector.ts';
 
 /** Only a partition that ends with what is not handed over, such as the marker of a transaction, takes so long. */
 const POLL_MS = 2;
 const ENDING = ['PrepareCommit', 'PrepareAbort'];
 /** A broker that has died unnoticed is asked too, and writes no markers. */
-const SILENCE_MS = 500;
+const LIST_TIMEOUT_MS = 500;
 
 /** Where to begin in a partition; without an offset, at its earliest. */
 export type ReadFrom = TopicPartition & { readonly offset?: number | undefined };
@@ -64,16 +64,16 @@ async function endsOf(
   if (partitions.every((each) => stable(each) >= all(each))) return stable;
   // Those that end later are not waited for: with a busy producer there would always be one.
   let awaited: readonly string[] | undefined;
-  const look = async () => {
+  const check = async () => {
     const byBroker = await admin
-      .listTransactions({ states: ENDING, timeoutMs: SILENCE_MS, ...call })
+      .listTransactions({ states: ENDING, timeoutMs: LIST_TIMEOUT_MS, ...call })
       .settled();
     const ending = [...byBroker.values()].flatMap((listed) => (listed instanceof Error ? [] : listed));
     awaited = ending.map((each) => each.transactionalId).filter((id) => awaited?.includes(id) ?? true);
     return awaited.length === 0 ? undefined : `those of ${awaited.join(', ')} are missing`;
   };
   // An assertion ends this by its signal, at its own time.
-  const patience = call.signal === undefined ? {} : SERVERS_PATIENCE;
-  await waiting.until('transactions that have ended should have their markers', look, patience);
+  const patience = call.signal === undefined ? {} : SERVER_TIMEOUT;
+  await waiting.until('transactions that have ended should have their markers', check, patience);
   return ends(isolationLevel);
 }

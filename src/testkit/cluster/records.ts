@@ -42,18 +42,18 @@ const NEW_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp'];
 const SHOWN_RECORDS = 20;
 const SHOWN_CHARACTERS = 200;
 /** Of the search for an order. Only long lists of records that are all alike, and do not fit, come near it. */
-const MOST_DEAD_ENDS = 100_000;
+const MAX_DEAD_ENDS = 100_000;
 
 export function bytesOf(content: Content | undefined): Uint8Array | null {
   if (content === undefined || content === null) return null;
   if (ArrayBuffer.isView(content))
     return new Uint8Array(content.buffer, content.byteOffset, content.byteLength);
   if (types.isAnyArrayBuffer(content)) return new Uint8Array(content);
-  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, refuseUntold));
+  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, rejectNonJson));
 }
 
 /** JSON would have `{}` for each of these, whatever is in it. */
-function refuseUntold(_key: string, value: unknown): unknown {
+function rejectNonJson(_key: string, value: unknown): unknown {
   if (types.isPromise(value)) throw new TypeError('a promise is no content: await it');
   if (types.isMap(value) || types.isSet(value))
     throw new TypeError(`JSON cannot tell ${shown(value)}: give an object or a list`);
@@ -80,7 +80,7 @@ export function expectedRecordOf(given: ExpectedRecord | string): ExpectedRecord
   refuseUnknown('an expected record', given, [...NEW_FIELDS, 'offset']);
   const { headers = {}, ...fields } = given;
   for (const [name, expected] of Object.entries(fields)) checkExpected(`the expected ${name}`, expected);
-  refuseUntold('headers', headers);
+  rejectNonJson('headers', headers);
   for (const [name, expected] of Object.entries(headers))
     checkExpected(`the expected header ${name}`, expected);
   return given;
@@ -134,7 +134,7 @@ export function areInOrder(records: readonly TestRecord[], expected: readonly Ex
   const move = (pile: number, by: number): void => {
     taken[pile] = (taken[pile] ?? 0) + by;
   };
-  for (let from = 0; deadEnds.size < MOST_DEAD_ENDS; ) {
+  for (let from = 0; deadEnds.size < MAX_DEAD_ENDS; ) {
     const next = expected[chosen.length];
     if (next === undefined) return true;
     const fits = (pile: TestRecord[], index: number): boolean => {

@@ -2,7 +2,7 @@ import type { IsolationLevel } from '../../clients/kafka/consumer/state/consumer
 import type { RecordMetadata } from '../../clients/kafka/producer/state/prepared-record.ts';
 import type { ClusterImage, PartitionImage } from '../../kafka/metadata/cluster-image.ts';
 import { refuseUnknown, wholeNumber } from '../common/checks.ts';
-import { type Inspector, SERVERS_PATIENCE } from '../common/inspector.ts';
+import { type Inspector, SERVER_TIMEOUT } from '../common/inspector.ts';
 import { newTopicOf, type TopicOptions } from '../common/layout.ts';
 import type { WaitOptions } from '../common/waiting.ts';
 import { checkChoice } from '../requests/choices.ts';
@@ -65,8 +65,8 @@ export class TestTopic {
   async delete(): Promise<void> {
     const inspector = this.#inspector();
     await inspector.admin.deleteTopics([this.name]);
-    const amiss = (image: ClusterImage) => image.topic(this.name) && 'a broker still has it';
-    await inspector.agreed(`topic ${this.name} should be gone`, amiss, SERVERS_PATIENCE);
+    const findProblem = (image: ClusterImage) => image.topic(this.name) && 'a broker still has it';
+    await inspector.agreed(`topic ${this.name} should be gone`, findProblem, SERVER_TIMEOUT);
   }
 
   /** Writes records in their order; a text is a record with that value. It waits for the topic, and does not make it. */
@@ -145,14 +145,14 @@ export class TestTopic {
       );
     }
     const until = (holds: (now: PartitionImage) => boolean) => {
-      const amiss = (image: ClusterImage) => {
+      const findProblem = (image: ClusterImage) => {
         const now = image.partition(topic, partition);
         return now !== undefined && holds(now) ? undefined : `it is ${shown(now)}`;
       };
       return this.#inspector().agreed(
         `broker ${next} should lead ${topic}-${partition}`,
-        amiss,
-        SERVERS_PATIENCE,
+        findProblem,
+        SERVER_TIMEOUT,
       );
     };
     if (replicas[0] !== next) {
@@ -172,12 +172,12 @@ export class TestTopic {
     refuseUnknown('an assertion', options, ['isolationLevel', 'within']);
     const inspector = this.#inspector();
     let records: TestRecord[] | undefined;
-    const look = async (signal: AbortSignal) => {
+    const check = async (signal: AbortSignal) => {
       records = await this.#read(inspector, options, signal);
       if (records === undefined) return this.#absence();
       return holds(records) ? undefined : `it has ${listed(records)}`;
     };
-    await inspector.waiting.until(`topic ${this.name} should have ${what}`, look, options);
+    await inspector.waiting.until(`topic ${this.name} should have ${what}`, check, options);
     return records ?? [];
   }
 

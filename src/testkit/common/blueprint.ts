@@ -18,10 +18,10 @@ import type { MachineName, Machines } from './machines.ts';
 
 export const LOG_DIRECTORY = '/kafka';
 const DATA_DIRECTORY = '/zookeeper';
-const MOST_REPLICAS = 3;
+const MAX_REPLICAS = 3;
 
 /** Tests log nothing but errors, and one whose setting has no effect would pass for the wrong reason. */
-function tell(log: Env['log'], warnings: readonly string[], given: Layout['config']): void {
+function logWarnings(log: Env['log'], warnings: readonly string[], given: Layout['config']): void {
   for (const warning of warnings)
     log[Object.keys(given).some((key) => warning.includes(key)) ? 'error' : 'warn'](warning);
 }
@@ -77,7 +77,7 @@ export class Blueprint {
         given.map(([key, value]) => ({ key, value, where: 'config' })),
         nodeConfigSources,
       );
-      tell(log, warnings, this.layout.config);
+      logWarnings(log, warnings, this.layout.config);
       return config;
     });
   }
@@ -85,14 +85,14 @@ export class Blueprint {
   private keeperOptionsOf(id: number, env: Env): ZooKeeperServerOptions {
     return getOrPut(this.keeperOptions, id, () => {
       const { options, warnings } = serverConfigOf(env.disk, 'zookeeperConfig', this.keeperSettings(id));
-      tell(env.log, warnings, this.layout.zookeeperConfig);
+      logWarnings(env.log, warnings, this.layout.zookeeperConfig);
       return options;
     });
   }
 
   private brokerSettings(id: number): Record<string, string> {
     const { brokerIds, config } = this.layout;
-    const replicas = Math.min(brokerIds.length, MOST_REPLICAS);
+    const replicas = Math.min(brokerIds.length, MAX_REPLICAS);
     return {
       ...localBroker(replicas),
       ...quickGroupsBeside(config),

@@ -25,7 +25,7 @@ export function refuseUnknownOfClient(who: string, options: object, known: objec
   );
 }
 
-export function wholeNumber(what: string, value: number, least: number, most: number): number {
-  if (Number.isInteger(value) && value >= least && value <= most) return value;
-  throw new RangeError(`${what} is ${inspect(value)}: give a whole number from ${least} to ${most}`);
+export function wholeNumber(what: string, value: number, min: number, max: number): number {
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw new RangeError(`${what} is ${inspect(value)}: give a whole number from ${min} to ${max}`);
 }

@@ -12,7 +12,7 @@ import type { Waiting, WaitOptions } from './waiting.ts';
 export const KIT_CLIENT_ID = 'streamkeeper-testkit';
 
 /** For what takes milliseconds, on a machine that is as busy as can be. */
-export const SERVERS_PATIENCE = { within: 30_000 } as const;
+export const SERVER_TIMEOUT = { within: 30_000 } as const;
 
 /** Nothing is far away here. */
 export const QUICK_RETRIES = {
@@ -73,11 +73,11 @@ export class Inspector {
   /** Resolves when no broker that runs sees anything amiss, so that a client is told the same by each. */
   agreed(
     expected: string,
-    amiss: (image: ClusterImage) => string | undefined,
+    findProblem: (image: ClusterImage) => string | undefined,
     options?: WaitOptions,
   ): Promise<void> {
-    const look = () => this.nodes.images().map(amiss).find(Boolean);
-    return this.waiting.until(expected, look, options);
+    const check = () => this.nodes.images().map(findProblem).find(Boolean);
+    return this.waiting.until(expected, check, options);
   }
 
   /** Resolves when all brokers know them. */
@@ -85,7 +85,7 @@ export class Inspector {
     await this.admin.createTopics(topics);
     const unknown = (image: ClusterImage) =>
       topics.find(({ name }) => image.topic(name) === undefined)?.name.concat(' is not');
-    await this.agreed('the topics should be known to all brokers', unknown, SERVERS_PATIENCE);
+    await this.agreed('the topics should be known to all brokers', unknown, SERVER_TIMEOUT);
   }
 
   async close(): Promise<void> {

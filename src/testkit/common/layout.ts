@@ -39,9 +39,9 @@ export interface Layout {
   readonly zookeeperConfig: Readonly<Record<string, string>>;
 }
 
-const MOST_BROKERS = 32;
-const MOST_ZOOKEEPERS = 9;
-const MOST_PARTITIONS = 10_000;
+const MAX_BROKERS = 32;
+const MAX_ZOOKEEPERS = 9;
+const MAX_PARTITIONS = 10_000;
 
 /** Where a server listens and keeps its data is the kit's business. */
 export const OWN_BROKER_KEYS =
@@ -50,13 +50,13 @@ const OWN_ZOOKEEPER_KEYS = /^(?:(?:secureC|c)lientPort(?:Address)?|data(?:Log)?D
 
 export function layoutOf(options: LayoutOptions): Layout {
   const idsUpTo = (length: number) => Array.from({ length }, (_, index) => index + 1);
-  const brokers = wholeNumber('brokers', options.brokers ?? 1, 1, MOST_BROKERS);
+  const brokers = wholeNumber('brokers', options.brokers ?? 1, 1, MAX_BROKERS);
   const { topics = {} } = options;
   if (typeof topics !== 'object' || Array.isArray(topics))
     throw new TypeError('topics names each topic with its number of partitions: { orders: 3 }');
   return {
     brokerIds: idsUpTo(brokers),
-    zookeeperIds: idsUpTo(wholeNumber('zookeeper', options.zookeeper ?? 1, 1, MOST_ZOOKEEPERS)),
+    zookeeperIds: idsUpTo(wholeNumber('zookeeper', options.zookeeper ?? 1, 1, MAX_ZOOKEEPERS)),
     topics: Object.entries(topics).map(([name, given]) => newTopicOf(name, given, brokers)),
     config: settingsOf('config', options.config, OWN_BROKER_KEYS),
     zookeeperConfig: settingsOf('zookeeperConfig', options.zookeeperConfig, OWN_ZOOKEEPER_KEYS),
@@ -71,7 +71,7 @@ export function newTopicOf(name: string, given: number | TopicOptions, brokers: 
     name,
     configs: texts(config),
     ...(partitions !== undefined && {
-      partitions: wholeNumber(`partitions of topic ${name}`, partitions, 1, MOST_PARTITIONS),
+      partitions: wholeNumber(`partitions of topic ${name}`, partitions, 1, MAX_PARTITIONS),
     }),
     ...(replicas !== undefined && {
       replicationFactor: wholeNumber(`replicas of topic ${name}`, replicas, 1, brokers),

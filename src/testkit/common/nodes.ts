@@ -13,7 +13,7 @@ export interface NodeHooks {
   zookeeper?(id: number, env: Env): Env;
 }
 
-interface Life<S> {
+interface Incarnation<S> {
   readonly ended: AbortController;
   readonly started: Promise<S>;
   /** Once it has started. */
@@ -29,7 +29,7 @@ class Node<S extends { close(): Promise<void> }> {
   private readonly machines: Machines;
   private readonly name: MachineName;
   private readonly run: (env: Env, fail: (reason: unknown) => void) => Promise<S>;
-  private life: Life<S> | undefined;
+  private incarnation: Incarnation<S> | undefined;
 
   constructor(machines: Machines, name: MachineName, run: Node<S>['run']) {
     this.machines = machines;
@@ -38,35 +38,35 @@ class Node<S extends { close(): Promise<void> }> {
   }
 
   get server(): S | undefined {
-    return this.life?.server;
+    return this.incarnation?.server;
   }
 
   /** Does nothing more where it runs already. */
   async start(): Promise<void> {
-    this.life ??= this.begin();
-    await this.life.started;
+    this.incarnation ??= this.begin();
+    await this.incarnation.started;
   }
 
   async stop(): Promise<void> {
-    const { life } = this;
+    const { incarnation: life } = this;
     try {
       if (life?.server !== undefined) await unlessAborted(life.server.close(), life.ended.signal);
     } catch (error) {
       // Killed meanwhile, it is down all the same.
-      if (this.life === life) throw error;
+      if (this.incarnation === life) throw error;
     } finally {
-      if (this.life === life) this.kill();
+      if (this.incarnation === life) this.kill();
     }
   }
 
   kill(): void {
-    const { life, name } = this;
-    this.life = undefined;
+    const { incarnation: life, name } = this;
+    this.incarnation = undefined;
     this.machines.kill(name);
     if (life !== undefined) life.ended.abort(new Error(`${name.role} ${name.id} was ended while it started`));
   }
 
-  private begin(): Life<S> {
+  private begin(): Incarnation<S> {
     const ended = new AbortController();
     const env = this.machines.boot(this.name);
     const end = (): void => {
@@ -79,7 +79,7 @@ class Node<S extends { close(): Promise<void> }> {
     };
     const started = unlessAborted(this.run(env, fail), ended.signal).then(
       (server) => {
-        life.server = server;
+        incarnation.server = server;
         return server;
       },
       (error: unknown) => {
@@ -87,8 +87,8 @@ class Node<S extends { close(): Promise<void> }> {
         throw error;
       },
     );
-    const life: Life<S> = { ended, started };
-    return life;
+    const incarnation: Incarnation<S> = { ended, started };
+    return incarnation;
   }
 }
 

@@ -10,13 +10,13 @@ export interface WaitOptions {
 }
 
 /** What is there instead of what is waited for; undefined when that holds. */
-type Look = (signal: AbortSignal) => Promise<string | undefined> | string | undefined;
+type Check = (signal: AbortSignal) => Promise<string | undefined> | string | undefined;
 
 /** So many looks follow each other without a pause: most things take a few turns of the event loop. */
-const QUICK_LOOKS = 3;
-const LONGEST_PAUSE_MS = 25;
+const QUICK_CHECKS = 3;
+const MAX_PAUSE_MS = 25;
 /** For the one look that is taken however short the patience. */
-const LEAST_LOOK_MS = 1000;
+const MIN_CHECK_MS = 1000;
 
 /** Waits for things to come true. */
 export class Waiting {
@@ -29,19 +29,19 @@ export class Waiting {
   }
 
   /** Rejects with an AssertionError that says what was `expected`, and what was seen last. */
-  async until(expected: string, look: Look, { within }: WaitOptions = {}): Promise<void> {
+  async until(expected: string, check: Check, { within }: WaitOptions = {}): Promise<void> {
     const { clock, timers } = this.env;
     const withinMs = within === undefined ? this.patienceMs : millisecondsOf(within, 'within');
     const endMs = clock.monotonicMs() + withinMs;
     const late = new AbortController();
-    const timer = timers.after(Math.max(withinMs, LEAST_LOOK_MS), () => late.abort());
+    const timer = timers.after(Math.max(withinMs, MIN_CHECK_MS), () => late.abort());
     let seen: string | undefined = 'the cluster has not answered';
     try {
-      for (let looks = 1; ; looks++) {
-        seen = await unlessAborted(Promise.resolve(look(late.signal)), late.signal).catch(passing);
+      for (let checks = 1; ; checks++) {
+        seen = await unlessAborted(Promise.resolve(check(late.signal)), late.signal).catch(passing);
         if (seen === undefined) return;
         if (clock.monotonicMs() >= endMs) break;
-        await this.pause(looks < QUICK_LOOKS ? 0 : Math.min(looks / QUICK_LOOKS, LONGEST_PAUSE_MS));
+        await this.pause(checks < QUICK_CHECKS ? 0 : Math.min(checks / QUICK_CHECKS, MAX_PAUSE_MS));
       }
     } catch (error) {
       if (!late.signal.aborted) throw error;

@@ -89,7 +89,7 @@ export class LiveFault implements Fault {
     await new Promise<void>((resolve, reject) => {
       const settle = (error?: Error): void => {
         timer.cancel();
-        this.#waiters.delete(look);
+        this.#waiters.delete(check);
         if (error === undefined) resolve();
         else reject(error);
       };
@@ -98,7 +98,7 @@ export class LiveFault implements Fault {
         const message = `the fault ${this.#description} has struck ${this.hits} of ${count} times${spared}: ${why}`;
         settle(new AssertionError({ message }));
       };
-      const look = (): void => {
+      const check = (): void => {
         if (this.#completed >= count) settle();
         else if (this.#failure !== undefined) settle(this.#failure);
         else if (this.hits >= count) return;
@@ -106,8 +106,8 @@ export class LiveFault implements Fault {
         else if (count > this.#limit) miss(`it is set to strike ${this.#limit} times`);
       };
       const timer = timers.after(timeoutMs, () => miss(`${timeoutMs} ms have passed`));
-      this.#waiters.add(look);
-      look();
+      this.#waiters.add(check);
+      check();
     });
   }
 
@@ -153,6 +153,6 @@ export class LiveFault implements Fault {
   }
 
   #tell(): void {
-    for (const look of [...this.#waiters]) look();
+    for (const check of [...this.#waiters]) check();
   }
 }

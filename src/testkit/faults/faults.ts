@@ -4,7 +4,7 @@ import { ErrorCode as KafkaError } from '../../wire/kafka/errors.ts';
 import { ErrorCode as ZooKeeperError } from '../../wire/zookeeper/errors.ts';
 import { refuseUnknown, wholeNumber } from '../common/checks.ts';
 import type { FaultHost } from '../common/fault-host.ts';
-import type { BrokerInsides } from '../requests/broker-insides.ts';
+import type { BrokerInternals } from '../requests/broker-internals.ts';
 import { checkChoice, checkTexts, listOf } from '../requests/choices.ts';
 import {
   apiNamed,
@@ -15,7 +15,7 @@ import {
   rolesIn,
 } from '../requests/request-filter.ts';
 import type { Fault } from './fault.ts';
-import type { CommonEffect, FaultBook, KafkaEffect, Machine, Share, When } from './fault-book.ts';
+import type { CommonEffect, FaultRegistry, KafkaEffect, Machine, Share, When } from './fault-registry.ts';
 import { isAboutSession } from './fetch-sessions.ts';
 import { expireMembers, type MemberChoice } from './group-expiry.ts';
 import { canStrike } from './kafka-effects.ts';
@@ -64,12 +64,12 @@ const SHARE_OPTIONS = ['share', 'seed'];
 /** Makes a cluster misbehave: docs/testing/fault-injection.md. */
 export class Faults {
   readonly #host: FaultHost;
-  readonly #book: FaultBook;
-  readonly #brokers: BrokerInsides;
+  readonly #book: FaultRegistry;
+  readonly #brokers: BrokerInternals;
   readonly #zookeeper: ZooKeeperFaults;
 
   /** @internal */
-  constructor(host: FaultHost, book: FaultBook, brokers: BrokerInsides, zookeeper: ZooKeeperFaults) {
+  constructor(host: FaultHost, book: FaultRegistry, brokers: BrokerInternals, zookeeper: ZooKeeperFaults) {
     this.#host = host;
     this.#book = book;
     this.#brokers = brokers;

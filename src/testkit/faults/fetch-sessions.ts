@@ -2,7 +2,7 @@ import { getOrPut } from '../../base/get-or-put.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { ShareFetchRequest } from '../../wire/kafka/messages/78-share-fetch.ts';
 import { decodedAs, type Struct } from '../requests/subjects.ts';
-import type { KafkaEffect } from './fault-book.ts';
+import type { KafkaEffect } from './fault-registry.ts';
 
 /*
  * Within a session a request names only the partitions of which something has changed, so a fault could not tell whether it is

@@ -20,7 +20,7 @@ import {
   ShareGroupDescribeRequest,
   ShareGroupDescribeResponse,
 } from '../../wire/kafka/messages/77-share-group-describe.ts';
-import type { BrokerInsides } from '../requests/broker-insides.ts';
+import type { BrokerInternals } from '../requests/broker-internals.ts';
 import { fitsText, type TextFilter } from '../requests/choices.ts';
 
 /** Members of a group: all, or those that fit. */
@@ -43,7 +43,7 @@ const CONSUMER_MEMBER = 1;
  * The coordinator lets members go without their knowing, as at the end of their sessions: the group rebalances, and they
  * hear UNKNOWN_MEMBER_ID next. Throws where there is no such member.
  */
-export async function expireMembers(brokers: BrokerInsides, choice: MemberChoice): Promise<void> {
+export async function expireMembers(brokers: BrokerInternals, choice: MemberChoice): Promise<void> {
   const members: Member[] = [];
   for (const broker of brokers.running) members.push(...(await membersAt(brokers, broker, choice.group)));
   const chosen = members.filter(
@@ -53,15 +53,15 @@ export async function expireMembers(brokers: BrokerInsides, choice: MemberChoice
     const there = members.map(({ clientId, memberId }) => `${memberId} of client ${clientId}`).join(', ');
     throw new Error(`group ${choice.group} has no ${there === '' ? 'members' : `such member, but ${there}`}`);
   }
-  for (const answer of await Promise.all(chosen.map((member) => member.leave()))) {
-    const code = answer?.errorCode ?? ErrorCode.UNSUPPORTED_VERSION;
+  for (const response of await Promise.all(chosen.map((member) => member.leave()))) {
+    const code = response?.errorCode ?? ErrorCode.UNSUPPORTED_VERSION;
     if (code === ErrorCode.NONE || code === ErrorCode.UNKNOWN_MEMBER_ID) continue;
     throw new Error(`the coordinator of group ${choice.group} lets no member go: ${errorOf(code).name}`);
   }
 }
 
 /** None at a broker that is not the coordinator. */
-async function membersAt(brokers: BrokerInsides, broker: number, groupId: string): Promise<Member[]> {
+async function membersAt(brokers: BrokerInternals, broker: number, groupId: string): Promise<Member[]> {
   const leaveClassic = (memberId: string) =>
     brokers.ask(broker, [LeaveGroupRequest, LeaveGroupResponse], { groupId, members: [{ memberId }] });
   const leaving = (memberId: string) => ({ groupId, memberId, memberEpoch: LEAVING_EPOCH });

@@ -1,22 +1,28 @@
 import type { Env } from '../../env/env.ts';
 import {
-  type Answer,
   closeConnection,
+  type HandlerReturn,
   noResponse,
   type RequestContext,
 } from '../../kafka/api/common/handler.ts';
 import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
 import type { FaultHost } from '../common/fault-host.ts';
-import type { BrokerInsides } from '../requests/broker-insides.ts';
+import type { BrokerInternals } from '../requests/broker-internals.ts';
 import type { RequestFilter } from '../requests/request-filter.ts';
-import { type Asked, hasField, rolesOfApi, type Struct, type Subject } from '../requests/subjects.ts';
-import { ErrorAnswer } from './error-answer.ts';
-import type { FaultBook, KafkaEffect, KafkaRule, When } from './fault-book.ts';
+import {
+  type DecodedRequest,
+  hasField,
+  rolesOfApi,
+  type Struct,
+  type Subject,
+} from '../requests/subjects.ts';
+import { ErrorResponse } from './error-response.ts';
+import type { FaultRegistry, KafkaEffect, KafkaRule, When } from './fault-registry.ts';
 import { forgettingOthers, isAboutSession, isWithinSession } from './fetch-sessions.ts';
 import { expireMembers } from './group-expiry.ts';
 
 /** What faults remember of a connection. */
-export interface Line {
+export interface ConnectionState {
   /** A request has been dropped: nothing that was sent after it may be carried out. */
   isCut: boolean;
   /** Resolves when no Produce is held back any more. */
@@ -24,23 +30,23 @@ export interface Line {
 }
 
 /** A request on its way through the faults. */
-export interface Passage {
+export interface FaultContext {
   readonly host: FaultHost;
-  readonly book: FaultBook;
-  readonly brokers: BrokerInsides;
+  readonly book: FaultRegistry;
+  readonly brokers: BrokerInternals;
   /** Of the broker. */
   readonly env: Env;
   readonly broker: number;
   readonly context: RequestContext;
-  readonly line: Line;
+  readonly line: ConnectionState;
 }
 
-interface Hit extends Passage {
+interface Hit extends FaultContext {
   readonly rule: KafkaRule;
-  readonly asked: Asked;
+  readonly asked: DecodedRequest;
   readonly chosen: readonly Subject[];
   /** The other faults, and then the broker. */
-  next(rest?: Struct): Answer<unknown>;
+  next(rest?: Struct): HandlerReturn<unknown>;
 }
 
 /** Leaders are moved of partitions and sessions ended of members, which not every API names. */
@@ -56,18 +62,18 @@ export function canStrike(effect: KafkaEffect, api: Api): boolean {
 /** Of an API that it can strike: a request on which it would have no effect must not use a fault up. */
 export function hasEffectOn(
   { effect, filter }: KafkaRule,
-  asked: Asked,
+  asked: DecodedRequest,
   chosen: readonly Subject[],
 ): boolean {
   const { request } = asked;
   if (isAboutSession(effect)) return isWithinSession(request);
-  if (effect.kind === 'error') return new ErrorAnswer(asked, filter, effect.code).hasPlace;
+  if (effect.kind === 'error') return new ErrorResponse(asked, filter, effect.code).hasPlace;
   if (effect.kind === 'moveLeader') return chosen.some(({ partition }) => partition !== undefined);
   if (effect.kind !== 'expireSession') return true;
   return request.memberEpoch !== 0 && Boolean(request.memberId) && Boolean(request.groupId);
 }
 
-export function strike(hit: Hit): Answer<unknown> {
+export function strike(hit: Hit): HandlerReturn<unknown> {
   const { rule, next, host, broker } = hit;
   const { effect, fault } = rule;
   switch (effect.kind) {
@@ -112,11 +118,14 @@ export function strike(hit: Hit): Answer<unknown> {
   }
 }
 
-function then(answer: Answer<unknown>, next: (answer: unknown) => Answer<unknown>): Answer<unknown> {
+function then(
+  answer: HandlerReturn<unknown>,
+  next: (answer: unknown) => HandlerReturn<unknown>,
+): HandlerReturn<unknown> {
   return answer instanceof Promise ? answer.then(next) : next(answer);
 }
 
-function completed({ rule }: Hit, answer: Answer<unknown>): Answer<unknown> {
+function completed({ rule }: Hit, answer: HandlerReturn<unknown>): HandlerReturn<unknown> {
   return then(answer, (result) => {
     rule.fault.complete();
     return result;
@@ -132,7 +141,7 @@ function cut({ line }: Hit): typeof closeConnection {
 async function afterEvent(
   { rule }: Hit,
   event: Promise<unknown>,
-  next: () => Answer<unknown>,
+  next: () => HandlerReturn<unknown>,
 ): Promise<unknown> {
   await event.then(
     () => rule.fault.complete(),
@@ -147,23 +156,23 @@ async function moveLeaders({ host, chosen }: Hit): Promise<void> {
   }
 }
 
-function withError(hit: Hit, code: number, when: When): Answer<unknown> {
+function withError(hit: Hit, code: number, when: When): HandlerReturn<unknown> {
   return respondWithError(hit.asked, { filter: hit.rule.filter, code, when }, hit.next, () => cut(hit));
 }
 
 /** Responds with an error for the part of a request that the filter selects. `next` serves the rest. */
 export function respondWithError(
-  asked: Asked,
+  asked: DecodedRequest,
   { filter, code, when }: { readonly filter: RequestFilter; readonly code: number; readonly when: When },
-  next: (request: Struct) => Answer<unknown>,
+  next: (request: Struct) => HandlerReturn<unknown>,
   disconnect: () => typeof closeConnection,
-): Answer<unknown> {
+): HandlerReturn<unknown> {
   const { api, request } = asked;
-  const error = new ErrorAnswer(asked, filter, code);
+  const error = new ErrorResponse(asked, filter, code);
   const answer = (served: unknown): unknown => {
     // Who wants no answers learns of errors by losing the connection.
     if (api.key === ApiKey.Produce && request.acks === 0) return disconnect();
-    return typeof served === 'symbol' ? served : error.answer(served as Struct | undefined);
+    return typeof served === 'symbol' ? served : error.response(served as Struct | undefined);
   };
   const isFetch = api.key === ApiKey.Fetch || api.key === ApiKey.ShareFetch;
   // A fetch that has an error to tell does not wait for records.
@@ -180,7 +189,7 @@ export function respondWithError(
 function throttled(
   { asked, context: { connection }, env, next }: Hit,
   throttleTimeMs: number,
-): Answer<unknown> {
+): HandlerReturn<unknown> {
   const mute = (): void => {
     connection.mutedUntilMs = Math.max(
       connection.mutedUntilMs ?? 0,
@@ -197,7 +206,7 @@ function throttled(
 }
 
 /** What is delayed is carried out though its client has given up meanwhile, as on a slow network. */
-async function delayed(hit: Hit, ms: number, next: () => Answer<unknown>): Promise<unknown> {
+async function delayed(hit: Hit, ms: number, next: () => HandlerReturn<unknown>): Promise<unknown> {
   const { fault } = hit.rule;
   const ending = await new Promise((resolve) => {
     const timer = hit.env.timers.after(ms, () => {

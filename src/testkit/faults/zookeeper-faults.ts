@@ -1,25 +1,25 @@
 import type { Env } from '../../env/env.ts';
 import type { Connection, ConnectionHandler, Net } from '../../env/net.ts';
 import type { FaultHost } from '../common/fault-host.ts';
-import { type FaultBook, strikes } from './fault-book.ts';
+import { type FaultRegistry, strikes } from './fault-registry.ts';
 import { overriding } from './overriding.ts';
 import { fitsOperation } from './zookeeper-filter.ts';
-import { type Maker, ZooKeeperTap } from './zookeeper-tap.ts';
+import { type Initiator, ZooKeeperTap } from './zookeeper-tap.ts';
 
 /** The connections to the servers of ZooKeeper, each of which goes through the faults. */
 export class ZooKeeperFaults {
   readonly #host: FaultHost;
-  readonly #book: FaultBook;
+  readonly #book: FaultRegistry;
   readonly #taps = new Set<ZooKeeperTap>();
   /** Who has made a connection, unless a client: ZooKeeper's protocol has no client ids. */
-  readonly #makers = new Map<string, Maker>();
+  readonly #makers = new Map<string, Initiator>();
 
-  constructor(host: FaultHost, book: FaultBook) {
+  constructor(host: FaultHost, book: FaultRegistry) {
     this.#host = host;
     this.#book = book;
   }
 
-  netOf(maker: Maker, net: Net): Net {
+  netOf(maker: Initiator, net: Net): Net {
     return overriding(net, {
       connect: async (options) => {
         const connection = await net.connect(options);

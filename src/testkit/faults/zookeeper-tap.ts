@@ -7,19 +7,19 @@ import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import { RequestHeader } from '../../wire/zookeeper/protocol.ts';
 import { FrameAssembler } from '../../zookeeper/server/core/frame-assembler.ts';
 import type { Ending, LiveFault } from './fault.ts';
-import type { ZooKeeperRule } from './fault-book.ts';
-import { Lane, type Stage } from './lane.ts';
+import type { ZooKeeperRule } from './fault-registry.ts';
+import { FrameQueue, type Stage } from './frame-queue.ts';
 import { overriding } from './overriding.ts';
 import { ErrorReply } from './zookeeper-error-reply.ts';
 import { readOperation, type SeenOperation } from './zookeeper-filter.ts';
 
 /** A broker by its id, or the kit. */
-export type Maker = number | 'kit';
+export type Initiator = number | 'kit';
 
 interface TapOwner {
   /** Of the server. */
   readonly timers: Timers;
-  makerOf(): Maker | undefined;
+  makerOf(): Initiator | undefined;
   rules(): readonly ZooKeeperRule[];
   strikes(rule: ZooKeeperRule, seen: SeenOperation): boolean;
   onGone(): void;
@@ -58,8 +58,8 @@ export class ZooKeeperTap {
   #expiry: { promise: Promise<void>; resolve(): void; reject(error: Error): void } | undefined;
   readonly #received = new FrameAssembler(MAX_FRAME_BYTES);
   readonly #sent = new FrameAssembler(0x7fff_ffff);
-  readonly #requests: Lane;
-  readonly #replies: Lane;
+  readonly #requests: FrameQueue;
+  readonly #replies: FrameQueue;
   /** What is to happen to the replies to requests under way, by xid. Pings share theirs. */
   readonly #awaited: { readonly xid: number | typeof CONNECT; readonly stages: Stage[] }[] = [];
   readonly #holds = new Set<(ending: Ending) => void>();
@@ -69,11 +69,11 @@ export class ZooKeeperTap {
     this.#inner = inner;
     this.server = server;
     this.#owner = owner;
-    this.#requests = new Lane(
+    this.#requests = new FrameQueue(
       (frame, pass) => this.#judge(frame, pass),
       (frame) => this.#toServer(frame),
     );
-    this.#replies = new Lane(
+    this.#replies = new FrameQueue(
       (frame, pass) => this.#answer(frame, pass),
       (frame) => {
         this.#isFull = !inner.write([framed(frame)]);

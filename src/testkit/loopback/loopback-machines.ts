@@ -6,7 +6,7 @@ import type { Layout } from '../common/layout.ts';
 import type { MachineName, Machines, PortName } from '../common/machines.ts';
 import { ClusterTime, type MachineOptions, type TimedMachine } from '../time/cluster-time.ts';
 import { HeldPorts, LOOPBACK } from './held-ports.ts';
-import { MortalNet } from './mortal-net.ts';
+import { KillableNet } from './killable-net.ts';
 import { mutableLog } from './mutable-log.ts';
 
 /** The disks of all machines at one moment. Nobody writes to these. */
@@ -83,11 +83,11 @@ export class LoopbackMachines implements Machines {
   /** A process with the real disk. */
   spawn(role: MachineName['role'] | 'client', name: string, options?: MachineOptions): LoopbackProcess {
     const timed = this.time.machine(role, options);
-    const net = new MortalNet(timed.net);
-    let isHeard = true;
-    const log = mutableLog(this.real.log.child({ machine: name }), () => isHeard);
+    const net = new KillableNet(timed.net);
+    let isLogging = true;
+    const log = mutableLog(this.real.log.child({ machine: name }), () => isLogging);
     const mute = (): void => {
-      isHeard = false;
+      isLogging = false;
     };
     const end = (): void => {
       mute();

@@ -1,9 +1,9 @@
 import type { Log, LogFields, LogLevel } from '../../env/log.ts';
 
 /** A log that writes only while `isHeard`: what is left of a killed process has nothing to say. */
-export function mutableLog(log: Log, isHeard: () => boolean): Log {
+export function mutableLog(log: Log, isActive: () => boolean): Log {
   const line = (level: LogLevel) => (text: string, fields?: LogFields) => {
-    if (isHeard()) log[level](text, fields);
+    if (isActive()) log[level](text, fields);
   };
   return {
     trace: line('trace'),
@@ -11,8 +11,8 @@ export function mutableLog(log: Log, isHeard: () => boolean): Log {
     info: line('info'),
     warn: line('warn'),
     error: line('error'),
-    child: (fields) => mutableLog(log.child(fields), isHeard),
+    child: (fields) => mutableLog(log.child(fields), isActive),
     isEnabled: (level) => log.isEnabled(level),
-    unfiltered: () => mutableLog(log.unfiltered?.() ?? log, isHeard),
+    unfiltered: () => mutableLog(log.unfiltered?.() ?? log, isActive),
   };
 }

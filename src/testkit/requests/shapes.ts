@@ -37,11 +37,11 @@ export interface Shape {
   readonly lists?: true;
 }
 
-export const askedAt = (place: Place): string => place.split('>')[0] ?? place;
-export const answeredAt = (place: Place): string => place.split('>')[1] ?? place;
+export const requestField = (place: Place): string => place.split('>')[0] ?? place;
+export const responseField = (place: Place): string => place.split('>')[1] ?? place;
 
 function list(place: Place, names: Names, inner?: Level, repeats: readonly string[] = []): Level {
-  return { asked: askedAt(place), answered: answeredAt(place), names, repeats, inner };
+  return { asked: requestField(place), answered: responseField(place), names, repeats, inner };
 }
 
 const of = (...levels: Level[]): Shape => ({ levels });

@@ -1,7 +1,7 @@
 import type { Api } from '../../wire/kafka/apis.ts';
 import { type Fields, type Infer, type Message, ZERO_UUID } from '../../wire/kafka/schema/index.ts';
 import { inVersions } from '../../wire/kafka/schema/version-range.ts';
-import { answeredAt, askedAt, type Level, type Names, type Role, shapeOf } from './shapes.ts';
+import { type Level, type Names, type Role, requestField, responseField, shapeOf } from './shapes.ts';
 
 /** A decoded request or answer, or a part of one. */
 export type Struct = Readonly<Record<string, unknown>>;
@@ -17,7 +17,7 @@ export interface Subject {
 }
 
 /** A request with what it takes to read it. */
-export interface Asked {
+export interface DecodedRequest {
   readonly api: Api;
   readonly version: number;
   readonly request: Struct;
@@ -44,12 +44,18 @@ export function hasField(fields: Fields, name: string, version: number): boolean
   return field !== undefined && inVersions(field.versions, version);
 }
 
-export function levelsOf({ api, version }: Pick<Asked, 'api' | 'version'>): readonly Level[] {
+export function levelsOf({ api, version }: Pick<DecodedRequest, 'api' | 'version'>): readonly Level[] {
   return (shapeOf(api.name).levels ?? []).filter(({ asked }) => hasField(api.request.fields, asked, version));
 }
 
 /** `outer` with what an item of a request, or an entry of an answer, adds. */
-export function subjectOf(asked: Asked, outer: Subject, names: Names, item: unknown, at = askedAt): Subject {
+export function subjectOf(
+  asked: DecodedRequest,
+  outer: Subject,
+  names: Names,
+  item: unknown,
+  at = requestField,
+): Subject {
   const subject: Record<string, unknown> = { ...outer };
   for (const [name, place] of Object.entries(names)) {
     const value = fieldOf(item, at(place));
@@ -72,13 +78,13 @@ export function subjectOf(asked: Asked, outer: Subject, names: Names, item: unkn
 }
 
 /** What the request says outside of its lists. */
-export function wholeSubjectOf(asked: Asked): Subject {
+export function wholeSubjectOf(asked: DecodedRequest): Subject {
   const usual = subjectOf(asked, {}, { group: 'groupId', transactionalId: 'transactionalId' }, asked.request);
   return subjectOf(asked, usual, shapeOf(asked.api.name).names ?? {}, asked.request);
 }
 
 /** One for each innermost item; one for the whole where there is none. */
-export function subjectsOf(asked: Asked): Subject[] {
+export function subjectsOf(asked: DecodedRequest): Subject[] {
   const { lists = false } = shapeOf(asked.api.name);
   const below = (level: Level, parent: unknown, outer: Subject): Subject[] => {
     const items = fieldOf(parent, level.asked);
@@ -96,22 +102,22 @@ export function subjectsOf(asked: Asked): Subject[] {
 }
 
 /** Likewise of an answer: that to a Fetch within a session has partitions that the request does not name. */
-export function answeredSubjectsOf(asked: Asked, answer: Struct): Subject[] {
+export function responseSubjectsOf(asked: DecodedRequest, response: Struct): Subject[] {
   const below = (level: Level, parent: unknown, outer: Subject): Subject[] =>
     itemsOf(parent, level.answered).flatMap((entry) => {
-      const subject = subjectOf(asked, outer, level.names, entry, answeredAt);
+      const subject = subjectOf(asked, outer, level.names, entry, responseField);
       const inner = level.inner === undefined ? [] : below(level.inner, entry, subject);
       return inner.length > 0 ? inner : [subject];
     });
-  return levelsOf(asked).flatMap((level) => below(answerLevel(level), answer, wholeSubjectOf(asked)));
+  return levelsOf(asked).flatMap((level) => below(responseLevel(level), response, wholeSubjectOf(asked)));
 }
 
-export function answerLevel(level: Level): Level {
+export function responseLevel(level: Level): Level {
   return level.answered === '' && level.inner !== undefined ? level.inner : level;
 }
 
 /** Version 0 cannot say null. */
-function isAllOfFirstMetadata({ api, version, request }: Asked): boolean {
+function isAllOfFirstMetadata({ api, version, request }: DecodedRequest): boolean {
   return api.name === 'Metadata' && version === 0 && itemsOf(request, 'topics').length === 0;
 }
 

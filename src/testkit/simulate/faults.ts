@@ -20,7 +20,7 @@ export const FAULT_KINDS = [
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /** A process or a server. */
-export interface Victim {
+export interface FaultTarget {
   readonly name: string;
   readonly host: SimHost;
   readonly isUp: boolean;
@@ -31,8 +31,8 @@ export interface Victim {
 
 export type Role = 'process' | 'broker' | 'zookeeper';
 
-export interface Blow {
-  readonly victim: Victim;
+export interface FaultInstance {
+  readonly victim: FaultTarget;
   readonly paths: Paths;
   readonly lastsMs: number;
   tell(what: string): void;
@@ -43,7 +43,7 @@ export interface Fault {
   /** How often it is drawn beside others: users' own code is what is under test. */
   readonly weight: number;
   /** Resolves when it is over. `lasting` does when its time is up. */
-  strike(blow: Blow, lasting: () => Promise<void>): Promise<void>;
+  strike(blow: FaultInstance, lasting: () => Promise<void>): Promise<void>;
 }
 
 /** The paths between machines, of which each is open when no fault blocks it any more. */
@@ -84,7 +84,7 @@ export class Paths {
   }
 }
 
-const LONGEST_DELAY_MS = 500;
+const MAX_DELAY_MS = 500;
 
 const kill: Fault['strike'] = async ({ victim, lastsMs, tell }, lasting) => {
   tell(`${victim.name} is killed, and stays away for ${seconds(lastsMs)}`);
@@ -124,7 +124,7 @@ const loseAnswers: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, la
 };
 
 const slowNetwork: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting) => {
-  const delayMs = Math.min(LONGEST_DELAY_MS, lastsMs);
+  const delayMs = Math.min(MAX_DELAY_MS, lastsMs);
   tell(`packets of ${victim.name} take up to ${seconds(delayMs)}, for ${seconds(lastsMs)}`);
   paths.delay(victim.name, delayMs);
   await lasting();

@@ -10,7 +10,7 @@ import { type Stage, textOfError } from './stage.ts';
 /** No process can have this name. */
 const MACHINE = '(faults)';
 
-interface InjectionParts {
+interface InjectionDependencies {
   readonly sim: Stage['sim'];
   readonly story: Stage['story'];
   readonly fail: Stage['fail'];
@@ -20,7 +20,14 @@ interface InjectionParts {
 }
 
 /** The faults of `startCluster`, for one run. What they cannot do in the midst of other faults is part of its story, and no failure. */
-export function injectionOf({ sim, story, fail, layout, patienceMs, nodes }: InjectionParts): Interference {
+export function injectionOf({
+  sim,
+  story,
+  fail,
+  layout,
+  patienceMs,
+  nodes,
+}: InjectionDependencies): Interference {
   const env: Env = sim.host(MACHINE).env;
   let made: Inspector | undefined;
   const inspector = (): Inspector => {

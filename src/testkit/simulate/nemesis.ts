@@ -1,15 +1,15 @@
 import type { SimMachine } from '../../env/sim/sim-machine.ts';
 import type { SimRandom } from '../../env/sim/sim-random.ts';
-import { FAULTS, type FaultKind, Paths, type Role, type Victim } from './faults.ts';
+import { FAULTS, type FaultKind, type FaultTarget, Paths, type Role } from './faults.ts';
 import { pass, type Stage } from './stage.ts';
 
 /** A run has one fault for so much of its duration at the most. */
 const MS_PER_FAULT = 1500;
-const AMBUSH = { chance: 0.7, mostSteps: 12, patienceMs: 1500 } as const;
-const SHORTEST_MS = 10;
+const STEP_TRIGGER = { chance: 0.7, mostSteps: 12, patienceMs: 1500 } as const;
+const MIN_FAULT_MS = 10;
 const SHORT_OF_SESSIONS_MS = 3000;
 
-interface Ambush {
+interface StepTrigger {
   readonly host: SimMachine;
   steps: number;
   spring(): void;
@@ -19,14 +19,14 @@ interface Ambush {
 export class Nemesis {
   readonly struck: FaultKind[] = [];
   private readonly stage: Stage;
-  private readonly victims: Readonly<Record<Role, readonly Victim[]>>;
+  private readonly victims: Readonly<Record<Role, readonly FaultTarget[]>>;
   private readonly random: SimRandom;
   private readonly paths: Paths;
   /** Each has one fault at a time. */
-  private readonly taken = new Set<Victim>();
-  private readonly ambushes = new Set<Ambush>();
+  private readonly taken = new Set<FaultTarget>();
+  private readonly ambushes = new Set<StepTrigger>();
 
-  constructor(stage: Stage, victims: Readonly<Record<Role, readonly Victim[]>>) {
+  constructor(stage: Stage, victims: Readonly<Record<Role, readonly FaultTarget[]>>) {
     this.stage = stage;
     this.victims = victims;
     this.random = stage.sim.random.branch('faults');
@@ -67,7 +67,8 @@ export class Nemesis {
     const victim = free[Math.floor(random.float() * free.length)];
     if (victim === undefined) return;
     taken.add(victim);
-    if (random.chance(AMBUSH.chance)) await this.lieInWait(victim.host, 1 + random.below(AMBUSH.mostSteps));
+    if (random.chance(STEP_TRIGGER.chance))
+      await this.waitForSteps(victim.host, 1 + random.below(STEP_TRIGGER.mostSteps));
     if (victim.isUp) {
       this.struck.push(kind);
       const lastsMs = this.drawLength(random);
@@ -79,7 +80,7 @@ export class Nemesis {
   }
 
   /** At any time a process is most often idle. Right behind one of its steps it is in the middle of something. */
-  private async lieInWait(host: SimMachine, steps: number): Promise<void> {
+  private async waitForSteps(host: SimMachine, steps: number): Promise<void> {
     const { sim } = this.stage;
     await new Promise<void>((resolve) => {
       const spring = (): void => {
@@ -87,7 +88,7 @@ export class Nemesis {
       };
       const ambush = { host, steps, spring };
       this.ambushes.add(ambush);
-      sim.schedule(AMBUSH.patienceMs, 'end of an ambush', spring);
+      sim.schedule(STEP_TRIGGER.patienceMs, 'end of an ambush', spring);
     });
   }
 
@@ -96,6 +97,6 @@ export class Nemesis {
     if (random.chance(0.4)) {
       return Math.max(SHORT_OF_SESSIONS_MS, this.stage.longestSessionMs) * random.between(1, 2);
     }
-    return SHORTEST_MS * (SHORT_OF_SESSIONS_MS / SHORTEST_MS) ** random.float();
+    return MIN_FAULT_MS * (SHORT_OF_SESSIONS_MS / MIN_FAULT_MS) ** random.float();
   }
 }

@@ -69,7 +69,7 @@ const ZOOKEEPER_CONFIG = {
   preAllocSize: '1',
 };
 const LAST_SEED = 0xffff_ffff;
-const LONGEST_MS = 24 * 60 * 60_000;
+const MAX_DURATION_MS = 24 * 60 * 60_000;
 
 export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
   refuseUnknown('simulate', options, OPTIONS);
@@ -129,6 +129,6 @@ function simulatedLayout(options: LayoutOptions): Layout {
 
 function withinADay(duration: Duration, what: string): number {
   const ms = millisecondsOf(duration, what);
-  if (ms >= 1 && ms <= LONGEST_MS) return ms;
+  if (ms >= 1 && ms <= MAX_DURATION_MS) return ms;
   throw new RangeError(`${what} is ${duration}: give from 1 ms to a day`);
 }

@@ -7,9 +7,9 @@ import { KIT_CLIENT_ID } from '../common/inspector.ts';
 import type { Audit } from './audit.ts';
 import type { FaultKind } from './faults.ts';
 import { injectionOf } from './injection.ts';
-import { type Breakage, Judge } from './judge.ts';
 import { Nemesis } from './nemesis.ts';
 import type { Plan } from './options.ts';
+import { type Breakage, RuleChecker } from './rule-checker.ts';
 import { Servers, type Template } from './servers.ts';
 import { pass, type Stage, textOfError } from './stage.ts';
 import { Story, seconds } from './story.ts';
@@ -17,7 +17,7 @@ import { RunWorld } from './world.ts';
 
 export const STAYS_INSIDE = 'the program stays in the simulation';
 
-const LOOK_EVERY_MS = 250;
+const CHECK_INTERVAL_MS = 250;
 /** For so long all has to be well before a run ends: what is on its way may still break a rule. */
 const QUIET_MS = 2000;
 const YEAR_MS = 365 * 24 * 60 * 60_000;
@@ -56,7 +56,7 @@ export class Run<S> {
   private readonly stage: Stage;
   private readonly world: RunWorld;
   private readonly nemesis: Nemesis;
-  private judge: Judge | undefined;
+  private judge: RuleChecker | undefined;
   private breakage: Breakage | undefined;
   private ending: readonly string[] = [];
   private isOver = false;
@@ -124,7 +124,7 @@ export class Run<S> {
     };
     // From an event, so that it begins behind the seal.
     sim.schedule(0, 'begin', () => void this.play().catch(crash));
-    await sim.runUntil(() => this.look(), { withinMs: YEAR_MS }).catch(crash);
+    await sim.runUntil(() => this.check(), { withinMs: YEAR_MS }).catch(crash);
     await this.seal.opened();
     if (this.judge !== undefined) this.audit.end(this.judge.evidence);
     return {
@@ -146,7 +146,7 @@ export class Run<S> {
   }
 
   /** Between events. True when the run is over. */
-  private look(): boolean {
+  private check(): boolean {
     const { events, lastHost } = this.sim;
     if (this.breakage === undefined && events !== this.eventsSeen) {
       this.eventsSeen = events;
@@ -168,7 +168,7 @@ export class Run<S> {
     const state = await plan.program(world);
     patience.cancel();
     if (world.processes.length === 0) throw new TypeError('program has spawned no process');
-    this.judge = new Judge(plan.rules(state));
+    this.judge = new RuleChecker(plan.rules(state));
     this.audit.begin(this.judge.evidence);
     drawSystems(sim);
     if (this.injection !== undefined) plan.inject?.(this.injection.faults, state);
@@ -179,10 +179,14 @@ export class Run<S> {
     this.isOver = true;
   }
 
-  private async settle(judge: Judge): Promise<void> {
+  private async settle(judge: RuleChecker): Promise<void> {
     const { sim, plan } = this;
     const untilMs = sim.nowMs + plan.settleWithinMs;
-    for (let wellSinceMs = sim.nowMs; sim.nowMs - wellSinceMs <= QUIET_MS; await pass(sim, LOOK_EVERY_MS)) {
+    for (
+      let wellSinceMs = sim.nowMs;
+      sim.nowMs - wellSinceMs <= QUIET_MS;
+      await pass(sim, CHECK_INTERVAL_MS)
+    ) {
       const missing = this.unrest() ?? judge.outstanding();
       if (missing === undefined) continue;
       wellSinceMs = sim.nowMs;

@@ -11,7 +11,7 @@ import { Blueprint } from '../common/blueprint.ts';
 import type { Layout } from '../common/layout.ts';
 import type { MachineName, Machines } from '../common/machines.ts';
 import { type NodeHooks, Nodes } from '../common/nodes.ts';
-import type { Victim } from './faults.ts';
+import type { FaultTarget } from './faults.ts';
 
 const PORTS = { broker: 9092, client: 2181, quorum: 2888, election: 3888 } as const;
 const RESTART_AFTER_MS = 500;
@@ -20,13 +20,13 @@ const FIRST_START_EPOCH_MS = Date.UTC(2023, 11, 31, 23, 59);
 
 const ignore = (): void => {};
 /** What servers make of faults is no part of a program's story. */
-const UNHEARD: Log = {
+const SILENT_LOG: Log = {
   trace: ignore,
   debug: ignore,
   info: ignore,
   warn: ignore,
   error: ignore,
-  child: () => UNHEARD,
+  child: () => SILENT_LOG,
   isEnabled: () => false,
 };
 
@@ -47,7 +47,7 @@ export interface Template {
 }
 
 /** `log` hears what is amiss with the configuration. */
-export async function makeTemplate(layout: Layout, log: Log): Promise<Template> {
+export async function createTemplate(layout: Layout, log: Log): Promise<Template> {
   const blueprint = new Blueprint(layout, { addressOf });
   const topics = layout.brokerIds.length === 0 ? [] : firstTopics(blueprint, { log });
   const sim = new Simulation({ seed: 0, epochMs: FIRST_START_EPOCH_MS });
@@ -75,8 +75,8 @@ export async function makeTemplate(layout: Layout, log: Log): Promise<Template> 
 /** The servers of a run. One that gives up is started again, as by an init system. */
 export class Servers {
   readonly nodes: Nodes;
-  readonly brokers: readonly Victim[];
-  readonly zookeepers: readonly Victim[];
+  readonly brokers: readonly FaultTarget[];
+  readonly zookeepers: readonly FaultTarget[];
   private readonly sim: Simulation;
   private readonly hosts = new Set<SimMachine | undefined>();
   /** Hosts that are meant to be down. */
@@ -139,7 +139,7 @@ export class Servers {
 
   private boot(machine: MachineName): Env {
     const host = this.sim.host(hostNameOf(machine));
-    return { ...(host.isUp ? host.env : host.restart()), log: UNHEARD };
+    return { ...(host.isUp ? host.env : host.restart()), log: SILENT_LOG };
   }
 
   private end(machine: MachineName): void {
@@ -154,7 +154,7 @@ export class Servers {
     this.nodes.start(machine).catch(ignore);
   }
 
-  private victimOf(machine: MachineName): Victim {
+  private victimOf(machine: MachineName): FaultTarget {
     const host = this.sim.host(hostNameOf(machine));
     return {
       name: host.name,

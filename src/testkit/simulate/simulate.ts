@@ -3,10 +3,10 @@ import { nodeConsole } from '../../env/node/node-console.ts';
 import { ProgressLine } from '../../env/node/progress-line.ts';
 import { Audit } from './audit.ts';
 import type { FaultKind } from './faults.ts';
-import type { Breakage } from './judge.ts';
 import { planOf, type SimulateOptions } from './options.ts';
+import type { Breakage } from './rule-checker.ts';
 import { type Outcome, Run, type RunOptions, STAYS_INSIDE } from './run.ts';
-import { makeTemplate } from './servers.ts';
+import { createTemplate } from './servers.ts';
 import { SimulationFailure } from './simulation-failure.ts';
 
 /** Of all seeds together. */
@@ -36,7 +36,7 @@ const NOT_REPEATED: Breakage = {
  */
 export async function simulate<S>(options: SimulateOptions<S>): Promise<SimulationReport> {
   const plan = planOf(options);
-  const template = await makeTemplate(plan.layout, createNodeEnv({ logLevel: 'warn' }).log);
+  const template = await createTemplate(plan.layout, createNodeEnv({ logLevel: 'warn' }).log);
   const { firstSeed, seeds, isQuiet, isVerbose } = plan;
   const progress = new ProgressLine();
   const audit = new Audit();

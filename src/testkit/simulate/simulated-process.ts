@@ -60,7 +60,7 @@ export interface SimulatedProcess {
   log(text: string): void;
 }
 
-export interface Life {
+export interface Incarnation {
   readonly name: string;
   readonly life: number;
   readonly env: Env;
@@ -68,7 +68,10 @@ export interface Life {
   isAlive(): boolean;
 }
 
-export function simulatedProcess(stage: Stage, { name, life, env, signal, isAlive }: Life): SimulatedProcess {
+export function simulatedProcess(
+  stage: Stage,
+  { name, life, env, signal, isAlive }: Incarnation,
+): SimulatedProcess {
   const { bootstrapServers, zookeeperConnect, story } = stage;
   const noteSession = (sessionMs: number): void => {
     stage.longestSessionMs = Math.max(stage.longestSessionMs, sessionMs);

@@ -1,4 +1,4 @@
-import type { Breakage } from './judge.ts';
+import type { Breakage } from './rule-checker.ts';
 
 /** A seed has broken a rule. The message tells all; `cause` is what was thrown, if anything was. */
 export class SimulationFailure extends Error {

@@ -1,5 +1,5 @@
 import type { Simulation } from '../../env/sim/simulation.ts';
-import type { Breakage } from './judge.ts';
+import type { Breakage } from './rule-checker.ts';
 import type { Story } from './story.ts';
 
 /** What all parts of a run have in common. */

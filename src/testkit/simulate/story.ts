@@ -1,6 +1,6 @@
-const MOST_KEPT = 10_000;
+const MAX_KEPT = 10_000;
 const SHOWN = { happening: 20, output: 8 } as const;
-const LONGEST_LINE = 200;
+const MAX_LINE_LENGTH = 200;
 
 /** `output` is what programs have logged. */
 type Kind = keyof typeof SHOWN;
@@ -24,7 +24,7 @@ export class Story {
     const text = `${seconds(this.nowMs()).padStart(10)}  ${what}`;
     this.echo?.(text);
     this.lines.push({ kind, text });
-    if (this.lines.length <= MOST_KEPT) return;
+    if (this.lines.length <= MAX_KEPT) return;
     // A chatty program does not crowd out the faults.
     this.lines.splice(0, this.lines.length, ...this.latest());
   }
@@ -33,7 +33,9 @@ export class Story {
   ending(): string[] {
     return this.latest().map(({ text }) => {
       const [first = ''] = text.split('\n', 1);
-      return first.length > LONGEST_LINE || first !== text ? `${first.slice(0, LONGEST_LINE)}...` : text;
+      return first.length > MAX_LINE_LENGTH || first !== text
+        ? `${first.slice(0, MAX_LINE_LENGTH)}...`
+        : text;
     });
   }
 

@@ -46,8 +46,8 @@ export interface World {
 
 const WITHOUT_END = 0x7fff_ffff;
 const KEYS = 5;
-const MOST_PROCESSES = 100;
-const MOST_RECORDS = 1_000_000;
+const MAX_PROCESSES = 100;
+const MAX_RECORDS = 1_000_000;
 const START_WITHIN_MS = 50;
 /** The machine of feeds and watches. No process can have this name. */
 const OUTSIDE = '(outside)';
@@ -83,7 +83,7 @@ export class RunWorld implements World {
     refuseUnknown('spawn', options, ['count', 'faults']);
     if (typeof (options.faults ?? true) !== 'boolean')
       throw new TypeError('faults of spawn is true or false: kinds are chosen by faults of simulate');
-    const count = wholeNumber('count', options.count ?? 1, 1, MOST_PROCESSES);
+    const count = wholeNumber('count', options.count ?? 1, 1, MAX_PROCESSES);
     for (let number = 1; number <= count; number++) {
       const own = options.count === undefined ? name : `${name}-${number}`;
       if (sim.network.hosts.has(own))
@@ -172,7 +172,7 @@ export class RunWorld implements World {
 }
 
 function numbered(topic: string, count: number): FedRecord[] {
-  const length = wholeNumber('the number of records to feed', count, 0, MOST_RECORDS);
+  const length = wholeNumber('the number of records to feed', count, 0, MAX_RECORDS);
   return Array.from({ length }, (_, index) => ({
     key: `key-${index % KEYS}`,
     value: `${topic}-${index + 1}`,

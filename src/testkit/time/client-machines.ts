@@ -1,4 +1,4 @@
-import { KeptKafka } from '../common/kept-kafka.ts';
+import { TrackingKafka } from '../common/tracking-kafka.ts';
 import type { TimedMachine } from './cluster-time.ts';
 
 interface Entry {
@@ -27,13 +27,13 @@ export class ClientMachines {
     // That its goodbye fails is the purpose.
     const closed = Promise.allSettled([close()]);
     // kafkajs's `disconnect` waits for the handler, in the middle of which a test likes to kill.
-    if (!(owner instanceof KeptKafka)) await closed;
+    if (!(owner instanceof TrackingKafka)) await closed;
   }
 
   /** The clients of one `Kafka` share its machine. */
   private ownerOf(client: unknown): unknown {
     for (const made of this.entries.keys()) {
-      if (!(made instanceof KeptKafka && made.clients.includes(client))) continue;
+      if (!(made instanceof TrackingKafka && made.clients.includes(client))) continue;
       if (made.clients.length === 1) return made;
       throw new TypeError(
         `this is one of ${made.clients.length} clients of one Kafka, which freeze and die together: ` +

@@ -4,16 +4,16 @@ import type { Env } from '../../env/env.ts';
 import type { Connection } from '../../env/net.ts';
 import type { LeapStage } from '../../env/timers.ts';
 import { Activity } from './activity.ts';
-import { Guest, type StandIn } from './guest.ts';
+import { ExternalConnection, type StandIn } from './external-connection.ts';
 import { KafkaStandIn } from './kafka-stand-in.ts';
-import { LinkedNet, Switchboard } from './linked-net.ts';
-import { Passage } from './passage.ts';
+import { LinkedNet, PortTable } from './linked-net.ts';
+import { TimeAdvance } from './time-advance.ts';
 import { Timeline } from './timeline.ts';
 import { Turns } from './turns.ts';
 import { ZooKeeperStandIn } from './zookeeper-stand-in.ts';
 
 /** Beyond it the monotonic clock is too coarse for fractions of a millisecond. */
-const MOST_LEAD_MS = 100 * 365 * 86_400_000;
+const MAX_LEAD_MS = 100 * 365 * 86_400_000;
 
 export type MachineRole = 'broker' | 'zookeeper' | 'client';
 
@@ -38,9 +38,9 @@ export class ClusterTime {
   private readonly real: Pick<Env, 'clock' | 'timers' | 'net'>;
   private readonly timeline: Timeline;
   private readonly activity: Activity;
-  private readonly switchboard = new Switchboard();
+  private readonly switchboard = new PortTable();
   private readonly machines = new Map<Turns, MachineOptions>();
-  private readonly guests = new Set<Guest>();
+  private readonly externalConnections = new Set<ExternalConnection>();
 
   constructor(real: Pick<Env, 'clock' | 'timers' | 'net'>) {
     this.real = real;
@@ -63,14 +63,14 @@ export class ClusterTime {
 
   /** A port on which a machine is going to listen: the others never reach it by a socket. */
   reserve(port: number): void {
-    this.switchboard.doors.set(port, undefined);
+    this.switchboard.acceptors.set(port, undefined);
   }
 
   machine(role: MachineRole, options: MachineOptions = {}): TimedMachine {
     const { timeline, activity, switchboard } = this;
     const turns = new Turns(timeline, activity, role === 'client');
     const admit = (socket: Connection): Connection =>
-      new Guest(socket, this.standInAt(role, net, socket.localPort), this.guests);
+      new ExternalConnection(socket, this.standInAt(role, net, socket.localPort), this.externalConnections);
     const net: LinkedNet = new LinkedNet({ real: this.real.net, switchboard, activity, turns, admit });
     this.machines.set(turns, options);
     return {
@@ -91,18 +91,20 @@ export class ClusterTime {
   /** One at a time. */
   async advance(duration: Duration): Promise<void> {
     const durationMs = millisecondsOf(duration, 'the time to advance by');
-    const { timeline, activity, guests } = this;
-    if (timeline.wallLeadMs + durationMs > MOST_LEAD_MS)
+    const { timeline, activity, externalConnections: guests } = this;
+    if (timeline.wallLeadMs + durationMs > MAX_LEAD_MS)
       throw new RangeError('a cluster can be advanced by 100 years in all: give less, or start another');
     // Who has just closed a socket is seen to be gone.
     await activity.turn();
     await activity.turn();
     const standIn = (): void => {
-      for (const guest of guests) guest.beat();
+      for (const connection of guests) connection.beat();
     };
     timeline.stop();
     try {
-      await new Passage({ timeline, activity, standIn, tell: (stage) => this.tell(stage) }).run(durationMs);
+      await new TimeAdvance({ timeline, activity, standIn, tell: (stage) => this.tell(stage) }).run(
+        durationMs,
+      );
     } finally {
       timeline.flow();
     }

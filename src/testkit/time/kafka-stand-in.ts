@@ -10,10 +10,10 @@ import { ConsumerGroupHeartbeatRequest } from '../../wire/kafka/messages/68-cons
 import { ShareGroupHeartbeatRequest } from '../../wire/kafka/messages/76-share-group-heartbeat.ts';
 import { BatchField, batchesOf, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import { hasVersion } from '../../wire/kafka/schema/index.ts';
-import { FrameCutter } from './frame-cutter.ts';
-import type { StandIn } from './guest.ts';
-import { classicSign, epochSign, type SignOfLife } from './signs-of-life.ts';
-import { StandInLine } from './stand-in-line.ts';
+import type { StandIn } from './external-connection.ts';
+import { FrameSplitter } from './frame-splitter.ts';
+import { classicHeartbeat, epochHeartbeat, type HeartbeatSender } from './heartbeats.ts';
+import { StandInConnection } from './stand-in-connection.ts';
 
 const EPOCH_HEARTBEATS = [
   ['consumer', ConsumerGroupHeartbeatRequest],
@@ -22,11 +22,11 @@ const EPOCH_HEARTBEATS = [
 /** A batch that was stamped within so long of the real present was stamped by a real clock. */
 const PRESENT_MS = 60_000;
 /** A cluster that is less ahead than this leaves timestamps alone. */
-const LEAST_LEAD_MS = 1000;
+const MIN_LEAD_MS = 1000;
 /** Of one connection; the oldest gives way. */
-const MOST_MEMBERS = 64;
+const MAX_MEMBERS = 64;
 
-export interface KafkaStandInParts {
+export interface KafkaStandInDependencies {
   readonly realClock: Clock;
   readonly clock: Clock;
   /** A link to the broker. */
@@ -35,18 +35,18 @@ export interface KafkaStandInParts {
 
 /** Sends the heartbeats of the members that a connection has spoken for, and brings its records' timestamps to the cluster's time. */
 export class KafkaStandIn implements StandIn {
-  private readonly parts: KafkaStandInParts;
-  private readonly cutter = new FrameCutter();
-  private readonly members = new Map<string, SignOfLife>();
-  private line: StandInLine;
+  private readonly parts: KafkaStandInDependencies;
+  private readonly splitter = new FrameSplitter();
+  private readonly members = new Map<string, HeartbeatSender>();
+  private line: StandInConnection;
 
-  constructor(parts: KafkaStandInParts) {
+  constructor(parts: KafkaStandInDependencies) {
     this.parts = parts;
-    this.line = new StandInLine(parts.connect);
+    this.line = new StandInConnection(parts.connect);
   }
 
   pass(bytes: Buffer): Buffer | undefined {
-    return this.cutter.push(bytes, (request) => {
+    return this.splitter.push(bytes, (request) => {
       try {
         this.see(new ByteReader(request));
       } catch (error) {
@@ -60,7 +60,7 @@ export class KafkaStandIn implements StandIn {
     // A fault has swallowed the last one, and all behind it would wait: a client connects anew, too.
     if (this.line.isWaiting) {
       this.line.close();
-      this.line = new StandInLine(this.parts.connect);
+      this.line = new StandInConnection(this.parts.connect);
     }
     for (const sign of this.members.values()) void sign(this.line);
   }
@@ -78,26 +78,29 @@ export class KafkaStandIn implements StandIn {
     for (const request of [HeartbeatRequest, SyncGroupRequest]) {
       if (api.request !== request) continue;
       const member = request.at(version).read(reader);
-      this.remember(member, classicSign(clientId, member));
+      this.remember(member, classicHeartbeat(clientId, member));
     }
     for (const [kind, request] of EPOCH_HEARTBEATS) {
       if (api.request !== request) continue;
       const member = request.at(version).read(reader);
-      this.remember(member, epochSign(kind, clientId, member));
+      this.remember(member, epochHeartbeat(kind, clientId, member));
     }
   }
 
-  private remember({ groupId, memberId }: { groupId: string; memberId: string }, sign: SignOfLife): void {
+  private remember(
+    { groupId, memberId }: { groupId: string; memberId: string },
+    sign: HeartbeatSender,
+  ): void {
     this.members.set(`${groupId} ${memberId}`, sign);
     const [oldest = ''] = this.members.keys();
-    if (this.members.size > MOST_MEMBERS) this.members.delete(oldest);
+    if (this.members.size > MAX_MEMBERS) this.members.delete(oldest);
   }
 
   /** After a week's advance they would be a week old as they come, and retention would take them at once. */
   private restamp(reader: ByteReader, version: number): void {
     const realMs = this.parts.realClock.nowMs();
     const leadMs = this.parts.clock.nowMs() - realMs;
-    if (leadMs < LEAST_LEAD_MS) return;
+    if (leadMs < MIN_LEAD_MS) return;
     const isPresent = (timestamp: number | bigint): boolean => {
       const offMs = Number(timestamp) - realMs;
       // Nearer to the cluster's present, it was stamped by `cluster.now()`.

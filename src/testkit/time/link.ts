@@ -85,7 +85,7 @@ export class Link implements Connection {
     if (this.state !== 'open') return;
     this.state = 'ending';
     this.send();
-    this.tellPeerOfEnd();
+    this.notifyPeerOfEnd();
     this.resume();
     this.linger = this.side.turns.after(LINGER_MS, () => this.destroy(), { inBackground: true });
   }
@@ -96,7 +96,7 @@ export class Link implements Connection {
     this.side.open.delete(this);
     this.linger?.cancel();
     [this.outbox, this.outboxBytes, this.inbox, this.inboxBytes] = [[], 0, [], 0];
-    this.tellPeerOfEnd();
+    this.notifyPeerOfEnd();
     this.wake();
   }
 
@@ -104,7 +104,7 @@ export class Link implements Connection {
     return this.state === 'destroyed' || this.state === 'closed';
   }
 
-  private tellPeerOfEnd(): void {
+  private notifyPeerOfEnd(): void {
     this.peer.hasPeerEnded = true;
     this.peer.wake();
   }

@@ -8,16 +8,16 @@ const OWN_HOSTS = new Set(['127.0.0.1', 'localhost']);
 const FIRST_PORT = 1024;
 const PORTS = 31_744;
 
-interface Door {
+interface Acceptor {
   readonly turns: Turns;
   readonly open: Set<Link>;
   readonly accept: (connection: Connection) => void;
 }
 
 /** The ports of one cluster. */
-export class Switchboard {
+export class PortTable {
   /** One at which nobody listens has no door. */
-  readonly doors = new Map<number, Door | undefined>();
+  readonly acceptors = new Map<number, Acceptor | undefined>();
   private links = 0;
 
   nextPort(): number {
@@ -25,9 +25,9 @@ export class Switchboard {
   }
 }
 
-export interface LinkedNetParts {
+export interface LinkedNetDependencies {
   readonly real: Net;
-  readonly switchboard: Switchboard;
+  readonly switchboard: PortTable;
   readonly activity: Activity;
   readonly turns: Turns;
   /** What a server is given of a connection that comes through its real port. */
@@ -36,22 +36,22 @@ export interface LinkedNetParts {
 
 /** The network of one machine: real ports for everybody, and links in place of sockets to the cluster's own. */
 export class LinkedNet implements Net {
-  private readonly parts: LinkedNetParts;
+  private readonly parts: LinkedNetDependencies;
   private readonly open = new Set<Link>();
   private isCut = false;
 
-  constructor(parts: LinkedNetParts) {
+  constructor(parts: LinkedNetDependencies) {
     this.parts = parts;
   }
 
-  async listen(options: Parameters<Net['listen']>[0], accept: Door['accept']): Promise<Listener> {
+  async listen(options: Parameters<Net['listen']>[0], accept: Acceptor['accept']): Promise<Listener> {
     const { real, switchboard, activity, turns, admit } = this.parts;
     const listener = await activity.during(real.listen(options, (connection) => accept(admit(connection))));
     const { host, port } = listener;
-    const door = { turns, open: this.open, accept };
-    switchboard.doors.set(port, door);
+    const acceptor = { turns, open: this.open, accept };
+    switchboard.acceptors.set(port, acceptor);
     const close = (): Promise<void> => {
-      if (switchboard.doors.get(port) === door) switchboard.doors.set(port, undefined);
+      if (switchboard.acceptors.get(port) === acceptor) switchboard.acceptors.set(port, undefined);
       return activity.during(listener.close());
     };
     return { host, port, close };
@@ -60,19 +60,20 @@ export class LinkedNet implements Net {
   async connect(options: ConnectOptions): Promise<Connection> {
     const { real, switchboard, activity, turns } = this.parts;
     const { host, port } = options;
-    if (!this.isCut && !(OWN_HOSTS.has(host) && switchboard.doors.has(port))) return real.connect(options);
+    if (!this.isCut && !(OWN_HOSTS.has(host) && switchboard.acceptors.has(port)))
+      return real.connect(options);
     await new Promise<void>((resolve) => activity.soon(resolve));
-    const door = switchboard.doors.get(port);
-    if (door === undefined || this.isCut) {
+    const acceptor = switchboard.acceptors.get(port);
+    if (acceptor === undefined || this.isCut) {
       throw Object.assign(new Error(`ECONNREFUSED: cannot connect to ${host}:${port}`), {
         code: 'ECONNREFUSED',
       });
     }
     const [near, far] = Link.pair(
       { turns, open: this.open, port: switchboard.nextPort() },
-      { turns: door.turns, open: door.open, port },
+      { turns: acceptor.turns, open: acceptor.open, port },
     );
-    door.turns.take(() => door.accept(far));
+    acceptor.turns.take(() => acceptor.accept(far));
     return near;
   }
 

@@ -81,7 +81,7 @@ export class Timeline implements Clock {
     return first !== undefined && first.dueMs <= untilMs ? first : undefined;
   }
 
-  ring(alarm: Alarm): void {
+  fire(alarm: Alarm): void {
     this.waiting.delete(alarm);
     alarm.owner.take(alarm.action);
   }
@@ -109,6 +109,6 @@ export class Timeline implements Clock {
   }
 
   private arm(alarm: Alarm, delayMs: number): void {
-    alarm.real = this.real.timers.after(delayMs, () => this.ring(alarm), alarm.options);
+    alarm.real = this.real.timers.after(delayMs, () => this.fire(alarm), alarm.options);
   }
 }

@@ -3,13 +3,13 @@ import { errorOf } from '../../wire/kafka/errors.ts';
 import { batchesIn } from '../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../wire/kafka/records/records.ts';
 import { apiNamed, type SeenRequest } from '../requests/request-filter.ts';
-import { answeredAt } from '../requests/shapes.ts';
+import { responseField } from '../requests/shapes.ts';
 import {
-  type Asked,
-  answeredSubjectsOf,
+  type DecodedRequest,
   fieldOf,
   itemsOf,
   levelsOf,
+  responseSubjectsOf,
   type Struct,
   type Subject,
   subjectOf,
@@ -44,13 +44,13 @@ export function askedOf(
   { api, version }: Recorded,
   bytes: Buffer | undefined,
   { topicNames }: Recording,
-): Asked {
+): DecodedRequest {
   const known = apiNamed(api);
   const request = bytes === undefined ? {} : (known.request.at(version).decode(bytes) as Struct);
   return { api: known, version, request, topicName: (id) => topicNames.get(id) };
 }
 
-export function responseOf({ api, version }: Asked, bytes: Buffer | undefined): Struct | undefined {
+export function responseOf({ api, version }: DecodedRequest, bytes: Buffer | undefined): Struct | undefined {
   return bytes === undefined ? undefined : (api.response.at(version).decode(bytes) as Struct);
 }
 
@@ -64,7 +64,7 @@ export function exchangeOf(
   const response = responseOf(asked, recorded.response);
   const subjects = [
     ...subjectsOf(asked),
-    ...(response === undefined ? [] : answeredSubjectsOf(asked, response)),
+    ...(response === undefined ? [] : responseSubjectsOf(asked, response)),
   ];
   const topics = [...new Set(subjects.flatMap(({ topic }) => topic ?? []))];
   const errors = [...new Set(errorsIn(response))];
@@ -80,13 +80,13 @@ function errorsIn(value: unknown): string[] {
   );
 }
 
-function recordsOf(asked: Asked, response: Struct | undefined): TrafficRecord[] {
+function recordsOf(asked: DecodedRequest, response: Struct | undefined): TrafficRecord[] {
   const isProduce = asked.api.name === 'Produce';
   const [outer] = levelsOf(asked);
   const inner = outer?.inner;
   const holder = isProduce ? asked.request : response;
   if (outer === undefined || inner === undefined || holder === undefined) return [];
-  const [side, at] = isProduce ? (['asked', undefined] as const) : (['answered', answeredAt] as const);
+  const [side, at] = isProduce ? (['asked', undefined] as const) : (['answered', responseField] as const);
   if (!isProduce && asked.api.name !== 'Fetch' && asked.api.name !== 'ShareFetch') return [];
   return itemsOf(holder, outer[side]).flatMap((ofTopic) =>
     itemsOf(ofTopic, inner[side]).flatMap((item) => {

@@ -21,7 +21,7 @@ import { batchesIn, type CompressionName } from '../../wire/kafka/records/batch.
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
 import { readAll } from '../../wire/kafka/records/records.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
-import { type Asked, decodedAs, type Struct, TOPIC_RESOURCE } from '../requests/subjects.ts';
+import { type DecodedRequest, decodedAs, type Struct, TOPIC_RESOURCE } from '../requests/subjects.ts';
 import { askedOf, responseOf } from './exchange.ts';
 import type { Done, Recording } from './recording.ts';
 
@@ -86,7 +86,7 @@ export function* stepsOf(recording: Recording): Generator<readonly [atMs: number
 }
 
 function* stepsOfOne(
-  asked: Asked,
+  asked: DecodedRequest,
   response: Struct | undefined,
   done: Done,
   batches: Set<string>,

@@ -1,16 +1,16 @@
 import {
-  type Answer,
   closeConnection,
+  type HandlerReturn,
   noResponse,
   type RequestContext,
 } from '../../kafka/api/common/handler.ts';
 import type { RequestInterceptor } from '../../kafka/network/request-dispatcher.ts';
-import type { BrokerInsides } from '../requests/broker-insides.ts';
+import type { BrokerInternals } from '../requests/broker-internals.ts';
 import { fitsWhere, listOf } from '../requests/choices.ts';
 import { fitsHead, fitsSubject, type RequestFilter, type SeenRequest } from '../requests/request-filter.ts';
 import {
-  type Asked,
-  answeredSubjectsOf,
+  type DecodedRequest,
+  responseSubjectsOf,
   type Struct,
   type Subject,
   subjectsOf,
@@ -25,7 +25,7 @@ export interface Limits {
 /** Keeps the newest requests, while it is told to. */
 export class TrafficLog {
   readonly #monotonicMs: () => number;
-  readonly #brokers: BrokerInsides;
+  readonly #brokers: BrokerInternals;
   #running: { readonly filter: RequestFilter; readonly limits: Limits } | undefined;
   /** With their bytes, the oldest first. */
   readonly #kept = new Map<Recorded, number>();
@@ -38,9 +38,9 @@ export class TrafficLog {
   #topicNames = new Map<string, string>();
   #beganMs: number | undefined;
   #order = 0;
-  readonly #underWay = new WeakMap<RequestContext, { recorded: Recorded; asked: Asked }>();
+  readonly #underWay = new WeakMap<RequestContext, { recorded: Recorded; asked: DecodedRequest }>();
 
-  constructor(monotonicMs: () => number, brokers: BrokerInsides) {
+  constructor(monotonicMs: () => number, brokers: BrokerInternals) {
     this.#monotonicMs = monotonicMs;
     this.#brokers = brokers;
   }
@@ -128,10 +128,10 @@ export class TrafficLog {
       // Without room for slices of files, records that are fetched are in memory.
       const context = { ...given, room: undefined };
       this.#underWay.set(context, { recorded, asked });
-      return looking(next(request, context), (answer) => {
+      return observing(next(request, context), (answer) => {
         if (!isNamed) {
           if (this.#running?.filter !== filter || typeof answer === 'symbol') return;
-          if (!fits(answeredSubjectsOf(asked, answer as Struct))) return;
+          if (!fits(responseSubjectsOf(asked, answer as Struct))) return;
           this.#keep(recorded);
         }
         recorded.outcome =
@@ -158,7 +158,7 @@ export class TrafficLog {
       };
       recorded.done = done;
       this.#count(recorded, done.request);
-      return looking(next(), (answer) => {
+      return observing(next(), (answer) => {
         done.response = this.#encoded(recorded, asked, answer);
       });
     };
@@ -181,17 +181,17 @@ export class TrafficLog {
     this.#count(recorded, recorded.request);
   }
 
-  #encoded(recorded: Recorded, asked: Asked, answer: unknown): Buffer | undefined {
+  #encoded(recorded: Recorded, asked: DecodedRequest, answer: unknown): Buffer | undefined {
     if (typeof answer === 'symbol') return undefined;
     // For the names of its topics.
-    answeredSubjectsOf(asked, answer as Struct);
+    responseSubjectsOf(asked, answer as Struct);
     const bytes = copyOf(asked.api.response.at(asked.version).encode(answer));
     this.#count(recorded, bytes);
     return bytes;
   }
 
   /** Ids are told by their names when their topics are long gone. */
-  #noting(asked: Asked): Asked {
+  #noting(asked: DecodedRequest): DecodedRequest {
     const topicName = (id: string): string | undefined => {
       const name = asked.topicName(id);
       if (name !== undefined) this.#topicNames.set(id, name);
@@ -225,9 +225,12 @@ export class TrafficLog {
 /** What an encoder gives may be a view of a much larger buffer, or of one that changes. */
 const copyOf = (bytes: Buffer): Buffer => Buffer.from(bytes);
 
-function looking(answer: Answer<unknown>, look: (answer: unknown) => void): Answer<unknown> {
+function observing(
+  answer: HandlerReturn<unknown>,
+  observe: (answer: unknown) => void,
+): HandlerReturn<unknown> {
   const seen = (result: unknown): unknown => {
-    look(result);
+    observe(result);
     return result;
   };
   return answer instanceof Promise ? answer.then(seen) : seen(answer);

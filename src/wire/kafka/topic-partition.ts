@@ -7,8 +7,8 @@ export interface TopicPartition {
 }
 
 /** Clients may name whatever they like: the keys that are remembered are bounded in count and length. */
-const MOST_KEYS = 65_536;
-const LONGEST_TOPIC = 249;
+const MAX_KEYS = 65_536;
+const MAX_TOPIC_LENGTH = 249;
 
 /** A request looks its partitions up a dozen times, and a text that is new has to be copied and hashed for each. */
 const keys = new Map<string, Map<number, string>>();
@@ -19,8 +19,8 @@ export function topicPartitionKey({ topic, partition }: TopicPartition): string 
   const known = keys.get(topic)?.get(partition);
   if (known !== undefined) return known;
   const key = `${topic}-${partition}`;
-  if (topic.length > LONGEST_TOPIC) return key;
-  if (keyCount++ % MOST_KEYS === 0) keys.clear();
+  if (topic.length > MAX_TOPIC_LENGTH) return key;
+  if (keyCount++ % MAX_KEYS === 0) keys.clear();
   getOrPut(keys, topic, () => new Map<number, string>()).set(partition, key);
   return key;
 }

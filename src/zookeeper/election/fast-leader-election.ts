@@ -66,7 +66,7 @@ export const FINALIZE_WAIT_MS = 200;
 const MAX_NOTIFICATION_MS = 60_000;
 const CURRENT_VERSION = 2;
 /** How often a server without a vote gives a voter the same answer to the same question. */
-const MOST_EQUAL_ANSWERS = 3;
+const MAX_IDENTICAL_REPLIES = 3;
 /** The zxid of a server that has no data it could vouch for. */
 const NO_ZXID = -1;
 
@@ -115,7 +115,7 @@ export class FastLeaderElection {
   private outOfElection = new Map<number, Vote>();
   private voters: SyncedLearnerTracker | undefined;
   /** Servers without a vote that have asked while there was no leader. */
-  private readonly askers = new Set<number>();
+  private readonly waitingNonVoters = new Set<number>();
   private notificationMs: number;
   /** The last question of each voter with the answer to it, and how often they were exchanged. */
   private readonly exchanges = new Map<number, { readonly exchange: string; readonly times: number }>();
@@ -153,7 +153,7 @@ export class FastLeaderElection {
     this.round++;
     this.proposal = this.ownCandidate();
     this.log.info('new election', { round: this.round, zxid: this.proposal.zxid });
-    this.tellVoters();
+    this.notifyVoters();
     this.considerRound();
   }
 
@@ -195,7 +195,7 @@ export class FastLeaderElection {
 
   timerFired(name: ElectionTimer): void {
     if (name === 'finalize' && this.phase === 'finalizing') this.decide(this.vote, this.voters);
-    if (name === 'notification' && this.phase === 'gathering') this.speakAgain();
+    if (name === 'notification' && this.phase === 'gathering') this.resendNotifications();
   }
 
   /** A notification has come from another server. */
@@ -204,15 +204,15 @@ export class FastLeaderElection {
     if (notification.state === 'LOOKING' && notification.leader === from && this.isVoter(from)) {
       this.candidacies.set(from, notification);
     }
-    if (this.isLooking && this.hearsOfNewServers(from, notification.config)) {
+    if (this.isLooking && this.adoptsNewerConfig(from, notification.config)) {
       this.startLooking();
     } else if (!this.isVoter(from)) {
-      if (notification.state === 'LOOKING') this.answerStranger(from, notification);
+      if (notification.state === 'LOOKING') this.replyToNonVoter(from, notification);
     } else if (this.phase !== 'settled') {
       const isBehind = notification.state === 'LOOKING' && notification.electionEpoch < this.round;
-      this.hear(from, notification);
-      if (isBehind && this.isAnswerDue(from, notification)) this.reply(from, this.round);
-    } else if (notification.state === 'LOOKING' && this.isAnswerDue(from, notification)) {
+      this.handleVote(from, notification);
+      if (isBehind && this.shouldReply(from, notification)) this.reply(from, this.round);
+    } else if (notification.state === 'LOOKING' && this.shouldReply(from, notification)) {
       this.reply(from, this.vote.electionEpoch);
     }
   }
@@ -221,13 +221,13 @@ export class FastLeaderElection {
    * Whether to answer a voter. One that does not count this server as a voter answers every word of it, and that
    * would go on for ever; one that does, by a configuration that this server does not have yet, needs the answer.
    */
-  private isAnswerDue(from: number, question: Notification): boolean {
+  private shouldReply(from: number, notification: Notification): boolean {
     if (this.isVoter(this.peer.id)) return true;
     const { state, leader, electionEpoch } = this.vote;
     const exchange = [
-      question.leader,
-      question.zxid,
-      question.electionEpoch,
+      notification.leader,
+      notification.zxid,
+      notification.electionEpoch,
       state,
       leader,
       electionEpoch,
@@ -235,20 +235,20 @@ export class FastLeaderElection {
     const last = this.exchanges.get(from);
     const times = last?.exchange === exchange ? last.times + 1 : 1;
     this.exchanges.set(from, { exchange, times });
-    return times <= MOST_EQUAL_ANSWERS;
+    return times <= MAX_IDENTICAL_REPLIES;
   }
 
   /**
    * A server without a vote asks. One that looks in a later round would take an answer from this one for that of a
    * server that lags, answer it, be answered, and so on: it has to wait for the outcome.
    */
-  private answerStranger(from: number, notification: Notification): void {
-    if (this.isLooking) this.askers.add(from);
+  private replyToNonVoter(from: number, notification: Notification): void {
+    if (this.isLooking) this.waitingNonVoters.add(from);
     if (!this.isLooking || notification.electionEpoch <= this.round) this.reply(from, this.round);
   }
 
   /** A configuration newer than the own one arrives with the votes of those who know it. */
-  private hearsOfNewServers(from: number, text: string | undefined): boolean {
+  private adoptsNewerConfig(from: number, text: string | undefined): boolean {
     if (text === undefined || text === this.peer.config.toText()) return false;
     try {
       const config = parseQuorumConfig(text, `notification of server ${from}`);
@@ -263,28 +263,28 @@ export class FastLeaderElection {
     }
   }
 
-  private hear(from: number, notification: Notification): void {
+  private handleVote(from: number, notification: Notification): void {
     if (!this.isVoter(notification.leader)) {
       this.log.warn('a vote for a server that has none is passed over', {
         from,
         leader: notification.leader,
       });
     } else if (notification.state === 'LOOKING') {
-      this.hearLooking(from, notification);
+      this.handleLookingVote(from, notification);
     } else if (notification.state !== 'OBSERVING') {
-      this.hearSettled(from, notification);
+      this.handleSettledVote(from, notification);
     }
-    this.waitOn();
+    this.restartTimer();
   }
 
   /** Something has been heard: what is waited for in silence is waited for anew. */
-  private waitOn(): void {
+  private restartTimer(): void {
     if (this.phase === 'gathering') this.ports.setTimer('notification', this.notificationMs);
     if (this.phase === 'finalizing') this.ports.setTimer('finalize', FINALIZE_WAIT_MS);
   }
 
   /** A vote of a server that looks as well. */
-  private hearLooking(from: number, notification: Notification): void {
+  private handleLookingVote(from: number, notification: Notification): void {
     const own = this.ownCandidate();
     if (own.zxid === NO_ZXID || notification.zxid === NO_ZXID) return;
     if (notification.electionEpoch < this.round) return;
@@ -292,17 +292,17 @@ export class FastLeaderElection {
       this.round = notification.electionEpoch;
       this.received = new Map();
       this.proposal = this.isPreferred(notification, own) ? candidateOf(notification) : own;
-      this.tellVoters();
+      this.notifyVoters();
     } else if (this.isPreferred(notification)) {
       this.proposal = candidateOf(notification);
-      this.tellVoters();
+      this.notifyVoters();
     }
     this.received.set(from, { ...voteOf(notification), state: 'LOOKING', version: 0 });
     this.considerRound();
   }
 
   /** A vote of a server that follows or leads. */
-  private hearSettled(from: number, notification: Notification): void {
+  private handleSettledVote(from: number, notification: Notification): void {
     const vote = voteOf(notification);
     if (vote.electionEpoch === this.round) {
       this.received.set(from, { ...vote, version: 0 });
@@ -339,7 +339,7 @@ export class FastLeaderElection {
       this.voters = undefined;
       this.ports.cancelTimer('finalize');
     }
-    this.waitOn();
+    this.restartTimer();
   }
 
   private votersFor(
@@ -371,8 +371,8 @@ export class FastLeaderElection {
     const state = this.stateUnder(vote.leader);
     const settled: Vote = { ...vote, state, version: CURRENT_VERSION };
     this.settle(settled);
-    for (const id of this.askers) this.reply(id, this.round);
-    this.askers.clear();
+    for (const id of this.waitingNonVoters) this.reply(id, this.round);
+    this.waitingNonVoters.clear();
     this.log.info('election is over', { leader: vote.leader, round: this.round, state });
     this.ports.decided({
       vote: settled,
@@ -394,14 +394,14 @@ export class FastLeaderElection {
     return this.peer.role === 'observer' ? 'OBSERVING' : 'FOLLOWING';
   }
 
-  private speakAgain(): void {
-    if (this.ports.hasDelivered()) this.tellVoters();
+  private resendNotifications(): void {
+    if (this.ports.hasDelivered()) this.notifyVoters();
     else this.ports.connectAll();
     this.notificationMs = Math.min(this.notificationMs * 2, this.maxNotificationMs);
     this.ports.setTimer('notification', this.notificationMs);
   }
 
-  private tellVoters(): void {
+  private notifyVoters(): void {
     for (const id of this.voterIds()) {
       if (id === this.peer.id) this.received.set(id, { ...this.vote, version: 0 });
       else this.ports.send(id, { ...this.vote, config: this.peer.config.toText() });

@@ -197,9 +197,9 @@ const LOAD_FACTOR = 0.75;
  */
 function inJavaOrderOf(ids: Iterable<number>): number[] {
   const unique = [...new Set(ids)];
-  let places = 16;
-  while (unique.length > places * LOAD_FACTOR) places *= 2;
-  return unique.sort((a, b) => (a % places) - (b % places) || a - b);
+  let buckets = 16;
+  while (unique.length > buckets * LOAD_FACTOR) buckets *= 2;
+  return unique.sort((a, b) => (a % buckets) - (b % buckets) || a - b);
 }
 
 function inJavaOrder<T>(entries: Iterable<readonly [number, T]>): ReadonlyMap<number, T> {

@@ -6,7 +6,7 @@ import { epochOf } from '../../wire/zookeeper/zxid.ts';
 /** Version of the tree digest that can be compared (DigestCalculator). */
 const DIGEST_VERSION = 2;
 /** Mismatches logged one by one; after a first one nearly every transaction mismatches. */
-const MOST_LOGGED = 10;
+const MAX_LOGGED = 10;
 
 const IN_REPLAY = 'the digest of the tree is not what it was when the transaction was first applied';
 
@@ -72,7 +72,7 @@ export class DigestCheck {
     }
     const mismatch = { zxid: header.zxid, expected, actual };
     if (this.early === undefined) this.report(mismatch);
-    else if (this.early.count++ < MOST_LOGGED) this.early.first.push(mismatch);
+    else if (this.early.count++ < MAX_LOGGED) this.early.first.push(mismatch);
   }
 
   /** Call when the replay is over. */
@@ -105,7 +105,7 @@ export class DigestCheck {
 
   private report({ zxid, expected, actual }: Mismatch): void {
     this.mismatches++;
-    if (this.mismatches > MOST_LOGGED) return;
+    if (this.mismatches > MAX_LOGGED) return;
     this.log.error(this.meaning, {
       zxid: `0x${zxid.toString(16)}`,
       expected: expected.toString(),

@@ -34,8 +34,8 @@ export async function loggedHistory(
   const toMeet = isFromSnapshotOn ? snapshots.filter((each) => each > zxid && each <= last) : [];
   let txns: LoggedTxn[] = [];
   let bytes = 0;
-  for await (const piece of scanTxns(env, logDirectory, first.zxid, maxRecordBytes)) {
-    for (const txn of piece) {
+  for await (const chunk of scanTxns(env, logDirectory, first.zxid, maxRecordBytes)) {
+    for (const txn of chunk) {
       const next = toMeet.at(-1);
       if (next !== undefined && txn.zxid >= next) {
         if (txn.zxid > next) return [];

@@ -1,10 +1,10 @@
 import type { Env } from '../../env/env.ts';
 import { removeAsync } from '../../env/off-thread.ts';
 import { listLogs, listSnapshots, logsFrom, type SnapshotFile } from './file-names.ts';
-import { looksWhole } from './snapshot-reader.ts';
+import { looksComplete } from './snapshot-reader.ts';
 
 /** Fewer snapshots than these are never kept: one or two may turn out damaged. */
-export const LEAST_SNAPSHOTS_KEPT = 3;
+export const MIN_SNAPSHOTS_KEPT = 3;
 
 /**
  * Removes what is older than the newest `retainCount` whole snapshots, and the logs that none of these needs
@@ -21,10 +21,10 @@ export async function purge(
   let oldest: SnapshotFile | undefined;
   let kept = 0;
   for (const snapshot of snapshots) {
-    if (!(await looksWhole(disk, snapshot))) continue;
+    if (!(await looksComplete(disk, snapshot))) continue;
     oldest = snapshot;
     kept++;
-    if (kept >= Math.max(retainCount, LEAST_SNAPSHOTS_KEPT)) break;
+    if (kept >= Math.max(retainCount, MIN_SNAPSHOTS_KEPT)) break;
   }
   if (oldest === undefined) return [];
   const logs = listLogs(disk, directories.logDirectory);

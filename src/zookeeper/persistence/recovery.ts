@@ -12,7 +12,7 @@ import { DigestCheck } from './digest-check.ts';
 import { listLogs, listSnapshots, logsFrom, type SnapshotFile } from './file-names.ts';
 import { HoleCheck } from './hole-check.ts';
 import { PersistenceError } from './persistence-error.ts';
-import { isDamage, looksWhole, readSnapshot, type SnapshotRest } from './snapshot-reader.ts';
+import { isDamage, looksComplete, readSnapshot, type SnapshotRest } from './snapshot-reader.ts';
 import { type LoggedTxn, removeEmptyLog, scanTxns } from './txn-log-scan.ts';
 
 export interface RecoveryOptions {
@@ -120,7 +120,7 @@ async function loadSnapshot(
   const damaged: number[] = [];
   const snapshots = listSnapshots(env.disk, options.snapDirectory);
   for (const snapshot of snapshots) {
-    if (!(await looksWhole(env.disk, snapshot))) {
+    if (!(await looksComplete(env.disk, snapshot))) {
       env.log.warn('skipping a snapshot that was not written to its end', { path: snapshot.path });
       continue;
     }
@@ -176,8 +176,8 @@ async function replay(
 ): Promise<number> {
   let txns = 0;
   const first = tree.lastProcessedZxid + 1;
-  for await (const piece of scanTxns(env, options.logDirectory, first, options.maxBytes)) {
-    for (const logged of piece) {
+  for await (const chunk of scanTxns(env, options.logDirectory, first, options.maxBytes)) {
+    for (const logged of chunk) {
       holes.pass(logged.zxid, logged.path);
       const entry = decode(logged);
       if (logged.zxid < tree.lastProcessedZxid) {

@@ -42,21 +42,21 @@ export interface SnapshotRest {
 /** Each piece of a file is decoded in a turn of its own. */
 const CHUNK_BYTES = 256 * 1024;
 /** No limit makes what is on disk unreadable below this: jute.maxbuffer may have been larger when it was written. */
-const LARGEST_VALUE_BYTES = 256 * 1024 * 1024;
+const MAX_VALUE_BYTES = 256 * 1024 * 1024;
 const LENGTH_BYTES = 4;
 const SESSION_BYTES = 12;
 /** ACL number and stat of a node. */
 const NODE_TAIL_BYTES = 8 + 68;
 const SEAL_BYTES = 13;
-const SHORTEST_BYTES = 10;
+const MIN_SNAPSHOT_BYTES = 10;
 
 /**
  * Cheap test whether a snapshot may be whole: an uncompressed one ends with its seal (`SnapStream`). Damage
  * elsewhere shows when it is read.
  */
-export async function looksWhole(disk: Disk, snapshot: SnapshotFile): Promise<boolean> {
+export async function looksComplete(disk: Disk, snapshot: SnapshotFile): Promise<boolean> {
   const size = disk.stat(snapshot.path)?.size ?? 0;
-  if (size < SHORTEST_BYTES) return false;
+  if (size < MIN_SNAPSHOT_BYTES) return false;
   if (snapshot.compression !== 'none') return true;
   const file = disk.open(snapshot.path, 'read');
   try {
@@ -87,7 +87,7 @@ export async function readSnapshot(
 ): Promise<SnapshotRest> {
   const input = new SnapshotInput(
     decompress(snapshot.compression, fileChunks(disk, snapshot)),
-    Math.max(maxBytes, LARGEST_VALUE_BYTES),
+    Math.max(maxBytes, MAX_VALUE_BYTES),
   );
   try {
     await input.need(16);

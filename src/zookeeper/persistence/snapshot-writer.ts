@@ -53,9 +53,9 @@ export interface TreePace {
 export const TREE_PACE: TreePace = { chunkBytes: 128 * 1024, pauseMs: 0 };
 
 /** Lets others have their turns before the next chunk. */
-export function nextChunk(timers: Timers, { pauseMs }: TreePace, goOn: () => void): void {
-  if (pauseMs > 0) timers.after(pauseMs, goOn);
-  else timers.soon(goOn);
+export function nextChunk(timers: Timers, { pauseMs }: TreePace, resume: () => void): void {
+  if (pauseMs > 0) timers.after(pauseMs, resume);
+  else timers.soon(resume);
 }
 
 export interface SnapshotOptions {

@@ -24,7 +24,7 @@ import { CannotTruncateError, PersistenceError } from './persistence-error.ts';
 import { purge } from './purge.ts';
 import { type Recovered, recover } from './recovery.ts';
 import { snapshotEnd } from './snapshot-end.ts';
-import { looksWhole } from './snapshot-reader.ts';
+import { looksComplete } from './snapshot-reader.ts';
 import {
   type SnapshotInfo,
   type SnapshotOptions,
@@ -90,14 +90,14 @@ export class Store {
   private readonly logDirectory: string;
   private readonly locks: DiskLock[] = [];
   private openLog: TxnLog | undefined;
-  private snapshotUnderWay = false;
+  private snapshotInProgress = false;
   /** What removes files. */
   private readonly removals = new Sequence();
   private lostTo: PersistenceError | undefined;
-  private tellLost: (reason: PersistenceError) => void = () => {};
+  private resolveLost: (reason: PersistenceError) => void = () => {};
   /** Resolves when another process has taken a directory over, as it may when this one stood still: the server must end. */
   readonly lost = new Promise<PersistenceError>((resolve) => {
-    this.tellLost = resolve;
+    this.resolveLost = resolve;
   });
 
   private constructor(env: StoreEnv, options: StoreOptions) {
@@ -163,7 +163,7 @@ export class Store {
 
   /** Whether a snapshot is being written: only one is at a time. */
   get isSnapshotting(): boolean {
-    return this.snapshotUnderWay;
+    return this.snapshotInProgress;
   }
 
   /**
@@ -178,9 +178,9 @@ export class Store {
     sessions: Iterable<readonly [id: bigint, timeoutMs: number]>,
     { isAheadOfLog = false } = {},
   ): Promise<SnapshotInfo> {
-    assert(!this.snapshotUnderWay, 'a snapshot is under way');
+    assert(!this.snapshotInProgress, 'a snapshot is under way');
     this.checkHeld();
-    this.snapshotUnderWay = true;
+    this.snapshotInProgress = true;
     try {
       return await this.writeSnapshot(tree, sessions, {
         // The first zxid of an epoch is no transaction.
@@ -188,7 +188,7 @@ export class Store {
           isAheadOfLog && counterOf(end) !== 0 ? this.log.reaches(end) : undefined,
       });
     } finally {
-      this.snapshotUnderWay = false;
+      this.snapshotInProgress = false;
     }
   }
 
@@ -256,17 +256,17 @@ export class Store {
     onTxn?: (entry: TxnEntry, payload: Buffer) => void,
   ): Promise<Recovered> {
     return this.removals.run(async () => {
-      await this.cutAfter(zxid);
+      await this.removeAfter(zxid);
       return this.recover(tree, onTxn);
     });
   }
 
-  private async cutAfter(zxid: number): Promise<void> {
+  private async removeAfter(zxid: number): Promise<void> {
     const { disk } = this.env;
-    assert(!this.snapshotUnderWay, 'a snapshot is under way');
+    assert(!this.snapshotInProgress, 'a snapshot is under way');
     const snapshots = listSnapshots(disk, this.snapDirectory);
     const later = await this.snapshotsBeyond(zxid, snapshots);
-    const kept = await this.firstWhole(snapshots.filter((snapshot) => !later.includes(snapshot)));
+    const kept = await this.firstComplete(snapshots.filter((snapshot) => !later.includes(snapshot)));
     if (kept === undefined) {
       throw new CannotTruncateError(
         `${this.snapDirectory} has no snapshot that goes back to 0x${zxid.toString(16)}: what is later cannot be ` +
@@ -288,8 +288,8 @@ export class Store {
     });
   }
 
-  private async firstWhole(snapshots: readonly SnapshotFile[]): Promise<SnapshotFile | undefined> {
-    for (const snapshot of snapshots) if (await looksWhole(this.env.disk, snapshot)) return snapshot;
+  private async firstComplete(snapshots: readonly SnapshotFile[]): Promise<SnapshotFile | undefined> {
+    for (const snapshot of snapshots) if (await looksComplete(this.env.disk, snapshot)) return snapshot;
     return undefined;
   }
 
@@ -331,8 +331,8 @@ export class Store {
     const { env, options } = this;
     const later = snapshots.filter((snapshot) => snapshot.zxid > zxid);
     const latest = snapshots[later.length];
-    const isTold = options.guards?.snapshotsTellTheirEnd ?? true;
-    if (latest === undefined || !isTold || !(await looksWhole(env.disk, latest))) return later;
+    const checksEnd = options.guards?.snapshotsTellTheirEnd ?? true;
+    if (latest === undefined || !checksEnd || !(await looksComplete(env.disk, latest))) return later;
     const end = (await snapshotEnd(env.disk, latest, options.maxStoredBytes)) ?? Number.POSITIVE_INFINITY;
     return end > zxid ? [...later, latest] : later;
   }
@@ -347,7 +347,7 @@ export class Store {
     sessions: Iterable<readonly [id: bigint, timeoutMs: number]>,
   ): Promise<void> {
     return this.removals.run(async () => {
-      assert(!this.snapshotUnderWay, 'a snapshot is under way');
+      assert(!this.snapshotInProgress, 'a snapshot is under way');
       this.checkHeld();
       const zxid = tree.lastProcessedZxid;
       await this.openLog?.close();
@@ -497,8 +497,8 @@ export class Store {
     this.lostTo ??= new PersistenceError(
       `another server has taken ${directory} over while this one stood still: nothing more is written to it`,
     );
-    this.openLog?.giveUp(this.lostTo);
-    this.tellLost(this.lostTo);
+    this.openLog?.abort(this.lostTo);
+    this.resolveLost(this.lostTo);
   }
 
   /** Throws PersistenceError once another process has taken a directory over: nothing in there may be changed then. */

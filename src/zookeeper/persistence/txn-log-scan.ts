@@ -61,7 +61,7 @@ async function openLog(
   isNewest: boolean,
   maxRecordBytes: number,
 ): Promise<TxnLogFile | undefined> {
-  const file = await openWhole(env, log, maxRecordBytes);
+  const file = await openWithHeader(env, log, maxRecordBytes);
   if (file !== undefined) return file;
   if (!isNewest) {
     throw new PersistenceError(
@@ -73,7 +73,7 @@ async function openLog(
   return undefined;
 }
 
-async function openWhole(
+async function openWithHeader(
   env: Pick<Env, 'disk'>,
   { path }: LogFile,
   maxRecordBytes: number,
@@ -100,7 +100,7 @@ export async function removeEmptyLog(
 ): Promise<void> {
   const newest = listLogs(env.disk, directory).at(-1);
   if (newest === undefined) return;
-  const file = await openWhole(env, newest, maxRecordBytes);
+  const file = await openWithHeader(env, newest, maxRecordBytes);
   file?.close();
   if (file === undefined) await removeAsync(env.disk, newest.path);
 }

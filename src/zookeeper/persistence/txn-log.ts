@@ -84,7 +84,7 @@ export class TxnLog {
   private failure: PersistenceError | undefined;
   private lastAppended: number;
   /** Wait for transactions that have not been appended yet. */
-  private nothingComes = false;
+  private expectsNoAppends = false;
   private awaited: { readonly zxid: number; readonly waiter: Waiter }[] = [];
   private syncBeganMs = 0;
   private syncMs = 0;
@@ -120,7 +120,7 @@ export class TxnLog {
     const { zxid } = entry.header;
     assert(zxid > this.lastAppended, () => `zxid ${zxid} is not above ${this.lastAppended}`);
     this.lastAppended = zxid;
-    this.nothingComes = false;
+    this.expectsNoAppends = false;
     this.current ??= {
       path: `${this.options.directory}/${logName(zxid)}`,
       file: undefined,
@@ -138,7 +138,7 @@ export class TxnLog {
   /** Resolves when a transaction is durable that is on its way here, or rejects when it does not come. */
   async reaches(zxid: number): Promise<void> {
     if (zxid > this.lastAppended) {
-      if (this.nothingComes) throw notLogged(zxid);
+      if (this.expectsNoAppends) throw notLogged(zxid);
       await new Promise<void>((resolve, reject) => {
         this.awaited.push({ zxid, waiter: { resolve, reject } });
       });
@@ -148,7 +148,7 @@ export class TxnLog {
 
   /** Nothing is on its way here, until the next transaction comes. */
   awaitNothing(): void {
-    this.nothingComes = true;
+    this.expectsNoAppends = true;
     for (const { zxid, waiter } of this.awaited.splice(0)) waiter.reject(notLogged(zxid));
   }
 
@@ -191,7 +191,7 @@ export class TxnLog {
   }
 
   /** Writes nothing more: everything from now on fails with `reason`. */
-  giveUp(reason: PersistenceError): void {
+  abort(reason: PersistenceError): void {
     this.failure ??= reason;
     for (const waiter of this.waiters.splice(0)) waiter.reject(this.failure);
   }

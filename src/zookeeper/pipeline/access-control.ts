@@ -1,5 +1,5 @@
 import type { ACL, ClientInfo, Id } from '../../wire/zookeeper/data.ts';
-import { type Claimant, type Scheme, type SchemeOptions, schemesOf } from './auth-schemes.ts';
+import { type AuthClient, type Scheme, type SchemeOptions, schemesOf } from './auth-schemes.ts';
 
 export interface AccessControlOptions extends SchemeOptions {
   /** zookeeper.skipACL: everybody may do everything. */
@@ -27,7 +27,7 @@ export class AccessControl {
   }
 
   /** The identities that a client proves with an auth packet; undefined when it is refused. */
-  authenticate(scheme: string, auth: Buffer, client: Claimant): Id[] | undefined {
+  authenticate(scheme: string, auth: Buffer, client: AuthClient): Id[] | undefined {
     return this.schemes.get(scheme)?.authenticate(auth, client);
   }
 

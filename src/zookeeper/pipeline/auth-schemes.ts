@@ -23,7 +23,7 @@ export interface SchemeOptions {
 }
 
 /** What is known of a client beside what it says. */
-export interface Claimant {
+export interface AuthClient {
   readonly remoteHost: string;
   /** Of a certificate that is believed. */
   readonly subject?: string | undefined;
@@ -36,7 +36,7 @@ export interface Scheme {
   /** Whether `auth` ACL entries stand for identities of this scheme. */
   readonly isAuthenticated: boolean;
   /** The identities that an auth packet proves; undefined when it is refused. */
-  authenticate(auth: Buffer, client: Claimant): Id[] | undefined;
+  authenticate(auth: Buffer, client: AuthClient): Id[] | undefined;
   isValidId(id: string): boolean;
   matches(identity: string, aclId: string): boolean;
   /** Where it is not the identity itself. */

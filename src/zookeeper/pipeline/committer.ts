@@ -58,7 +58,7 @@ export class Committer {
     const queue = this.waiting.size === 0 ? undefined : this.waiting.get(request.sessionId);
     if (queue === undefined) {
       this.options.metrics.readCommitMs.add(0);
-      this.answerRead(request, request.receivedMs);
+      this.respondToRead(request, request.receivedMs);
     } else {
       this.queueBehind(queue, request);
       this.waitingCount++;
@@ -98,9 +98,9 @@ export class Committer {
     queue.shift();
     this.waitingCount--;
     this.waitingWrites--;
-    this.answerWrite(first, body, result);
+    this.respondToWrite(first, body, result);
     const writeMs = this.since(startMs);
-    const reads = this.answerReady(header.clientId, queue);
+    const reads = this.respondToReady(header.clientId, queue);
     metrics.writeFinalMs.add(writeMs);
     metrics.commitMs.add(reads === 0 ? writeMs : this.since(startMs));
     metrics.readsAfterWrite.add(reads);
@@ -124,25 +124,25 @@ export class Committer {
   synced(request: Request): void {
     request.isPending = false;
     const queue = this.waiting.get(request.sessionId);
-    if (queue !== undefined) this.answerReady(request.sessionId, queue);
+    if (queue !== undefined) this.respondToReady(request.sessionId, queue);
   }
 
   /** Gives how many were answered. */
-  private answerReady(sessionId: bigint, queue: Request[]): number {
-    let answered = 0;
+  private respondToReady(sessionId: bigint, queue: Request[]): number {
+    let responded = 0;
     for (let next = queue[0]; next !== undefined && next.isPending !== true; next = queue[0]) {
       queue.shift();
       this.waitingCount--;
       const nowMs = this.options.monotonicMs();
       this.options.metrics.readCommitMs.add(Math.round(nowMs - next.receivedMs));
-      this.answerRead(next, nowMs);
-      answered++;
+      this.respondToRead(next, nowMs);
+      responded++;
     }
     if (queue.length === 0) this.waiting.delete(sessionId);
-    return answered;
+    return responded;
   }
 
-  private answerWrite(request: Request, body: TxnBody, result: TxnResult): void {
+  private respondToWrite(request: Request, body: TxnBody, result: TxnResult): void {
     const { client } = request;
     if (client !== undefined) {
       if (result.type === OpCode.createSession) client.sessionCreated(request);
@@ -155,7 +155,7 @@ export class Committer {
     this.options.finished(request);
   }
 
-  private answerRead(request: Request, startMs: number): void {
+  private respondToRead(request: Request, startMs: number): void {
     assert(request.entry === undefined, 'a write is answered by its commit');
     const { client, refusal } = request;
     if (client !== undefined) {

@@ -223,12 +223,12 @@ function getEphemerals(context: ReadContext, request: Request, body: protocol.Ge
 /** Every part has its own result: one that fails does not hinder the others. */
 function multiRead(context: ReadContext, request: Request, reader: ByteReader): Reply {
   const results = readMultiRequest(reader).map((op): MultiResult => {
-    let answer: Reply;
-    if (op.type === OpCode.getData) answer = getData(context, request, op.request);
-    else if (op.type === OpCode.getChildren) answer = getChildren(context, request, op.request);
+    let result: Reply;
+    if (op.type === OpCode.getData) result = getData(context, request, op.request);
+    else if (op.type === OpCode.getChildren) result = getChildren(context, request, op.request);
     else throw new MalformedError(`operation ${op.type} in a multiRead`);
-    if (answer.record === undefined) return { type: OpCode.error, response: { err: answer.error } };
-    return { type: op.type, response: answer.record.value } as MultiResult;
+    if (result.record === undefined) return { type: OpCode.error, response: { err: result.error } };
+    return { type: op.type, response: result.record.value } as MultiResult;
   });
   return reply(MultiResponse, results);
 }

@@ -129,7 +129,7 @@ function openStore(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
   });
 }
 
-async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServer> {
+async function serve(given: Omit<ServerDependencies, 'failed'>): Promise<RunningZooKeeperServer> {
   const { env, config, store, security, hooks } = given;
   let hasFailed = false;
   let fail: (error: unknown) => void = () => {};
@@ -142,9 +142,9 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
     fail(error);
   };
   void store.lost.then(failed);
-  const parts = { failed, ...given };
+  const dependencies = { failed, ...given };
   const { ensemble } = config;
-  const server = await (ensemble === undefined ? standalone(parts) : member(parts, ensemble));
+  const server = await (ensemble === undefined ? standalone(dependencies) : member(dependencies, ensemble));
   const { core, listener } = server;
   const { tree } = core;
   const host = reachableHost(listener.host);
@@ -193,7 +193,7 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
   };
 }
 
-interface Parts {
+interface ServerDependencies {
   env: Env;
   config: ZooKeeperServerConfig;
   store: Store;
@@ -210,7 +210,14 @@ interface Started {
   stop(): Promise<void>;
 }
 
-async function standalone({ env, config, store, security, hooks, failed }: Parts): Promise<Started> {
+async function standalone({
+  env,
+  config,
+  store,
+  security,
+  hooks,
+  failed,
+}: ServerDependencies): Promise<Started> {
   const tree = emptyTree(env, config, hooks);
   const recovered = await store.recover(tree);
   const sessionTimeouts = recovered.sessions;
@@ -229,8 +236,8 @@ async function standalone({ env, config, store, security, hooks, failed }: Parts
   return { core, listener, storage, ensemble: undefined, stop };
 }
 
-async function member(parts: Parts, ensemble: EnsembleConfig): Promise<Started> {
-  const { env, config, store, security, hooks, failed } = parts;
+async function member(dependencies: ServerDependencies, ensemble: EnsembleConfig): Promise<Started> {
+  const { env, config, store, security, hooks, failed } = dependencies;
   const { observer, guards } = hooks;
   // The other members go on when this one's disk stalls, and so must its clients.
   for (const directory of [config.dataDir, config.dataLogDir]) env.disk.distrust?.(`${directory}/version-2`);

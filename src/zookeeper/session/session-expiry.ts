@@ -23,8 +23,8 @@ export class SessionExpiry {
   private readonly options: SessionExpiryOptions;
   private timer: Timer | undefined;
   private leaps: Timer | undefined;
-  private lookedMs = 0;
-  private listeningUntilMs = Number.NEGATIVE_INFINITY;
+  private lastCheckMs = 0;
+  private graceUntilMs = Number.NEGATIVE_INFINITY;
   private isStopped = false;
 
   constructor(options: SessionExpiryOptions) {
@@ -34,14 +34,14 @@ export class SessionExpiry {
   start(): void {
     const { clock, timers, tracker, tickMs } = this.options;
     const nowMs = clock.monotonicMs();
-    this.lookedMs = nowMs;
+    this.lastCheckMs = nowMs;
     // A leap is no standstill: all who live have been heard before the next look.
     this.leaps ??= timers.onLeap?.('signs', () => {
-      this.lookedMs = clock.monotonicMs();
+      this.lastCheckMs = clock.monotonicMs();
     });
-    const waitMs = Math.max(tracker.msToNextExpiry(nowMs), this.listeningUntilMs - nowMs);
+    const waitMs = Math.max(tracker.msToNextExpiry(nowMs), this.graceUntilMs - nowMs);
     // Often enough to notice when nobody was here.
-    this.timer = timers.after(Math.max(1, Math.ceil(Math.min(waitMs, tickMs / 2))), () => this.look());
+    this.timer = timers.after(Math.max(1, Math.ceil(Math.min(waitMs, tickMs / 2))), () => this.check());
   }
 
   stop(): void {
@@ -50,11 +50,11 @@ export class SessionExpiry {
     this.leaps?.cancel();
   }
 
-  private look(): void {
+  private check(): void {
     const { clock, timers, tickMs } = this.options;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.lookedMs > tickMs * 0.75) this.listeningUntilMs = nowMs + tickMs;
-    if (nowMs < this.listeningUntilMs) {
+    if (nowMs - this.lastCheckMs > tickMs * 0.75) this.graceUntilMs = nowMs + tickMs;
+    if (nowMs < this.graceUntilMs) {
       this.start();
       return;
     }

@@ -92,25 +92,25 @@ export class WatchTable<W extends object> {
    */
   trigger(path: string): Set<W> | undefined {
     if (this.watchersByPath.size === 0) return undefined;
-    let told = this.triggerAt(path);
-    if (this.recursiveCount === 0) return told;
+    let triggered = this.triggerAt(path);
+    if (this.recursiveCount === 0) return triggered;
     for (const above of pathAndParents(path)) {
       if (above === path) continue;
       for (const watcher of this.watchersByPath.get(above) ?? []) {
         if (!this.has(above, watcher, WatchMode.persistentRecursive)) continue;
-        told ??= new Set();
-        told.add(watcher);
+        triggered ??= new Set();
+        triggered.add(watcher);
       }
     }
-    return told;
+    return triggered;
   }
 
   private triggerAt(path: string): Set<W> | undefined {
     const watchers = this.watchersByPath.get(path);
     if (watchers === undefined) return undefined;
-    const told = new Set(watchers);
-    for (const watcher of told) this.remove(path, watcher, WatchMode.standard);
-    return told;
+    const triggered = new Set(watchers);
+    for (const watcher of triggered) this.remove(path, watcher, WatchMode.standard);
+    return triggered;
   }
 
   /** Every watched path with its watchers. */

@@ -133,26 +133,26 @@ export class Watches<W extends Watcher> implements TreeListener {
   }
 
   nodeCreated({ path, acl, parentPath, parentAcl, zxid }: NodeChange): void {
-    this.tell(this.data.trigger(path), { type: EventType.nodeCreated, path, zxid, acl });
+    this.notify(this.data.trigger(path), { type: EventType.nodeCreated, path, zxid, acl });
     const type = EventType.nodeChildrenChanged;
-    this.tell(this.children.trigger(parentPath), { type, path: parentPath, zxid, acl: parentAcl });
+    this.notify(this.children.trigger(parentPath), { type, path: parentPath, zxid, acl: parentAcl });
   }
 
   /** Who watches both the data and the children of a node hears of its deletion once. */
   nodeDeleted({ path, acl, parentPath, parentAcl, zxid }: NodeChange): void {
     const event: WatchEvent = { type: EventType.nodeDeleted, path, zxid, acl };
-    const told = this.data.trigger(path);
-    this.tell(told, event);
-    this.tell(this.children.trigger(path), event, told);
+    const notified = this.data.trigger(path);
+    this.notify(notified, event);
+    this.notify(this.children.trigger(path), event, notified);
     const type = EventType.nodeChildrenChanged;
-    this.tell(this.children.trigger(parentPath), { type, path: parentPath, zxid, acl: parentAcl });
+    this.notify(this.children.trigger(parentPath), { type, path: parentPath, zxid, acl: parentAcl });
   }
 
   dataChanged(path: string, acl: readonly ACL[], zxid: number): void {
-    this.tell(this.data.trigger(path), { type: EventType.nodeDataChanged, path, zxid, acl });
+    this.notify(this.data.trigger(path), { type: EventType.nodeDataChanged, path, zxid, acl });
   }
 
-  private tell(watchers: Set<W> | undefined, event: WatchEvent, except?: Set<W>): void {
+  private notify(watchers: Set<W> | undefined, event: WatchEvent, except?: Set<W>): void {
     if (watchers === undefined || watchers.size === 0) return;
     this.onFired?.(event.type, watchers.size);
     for (const watcher of watchers) if (!except?.has(watcher)) watcher.watchEvent(event);

@@ -201,7 +201,7 @@ export class Leader implements LearnerMaster {
       this.considerEpoch();
     }
     const historyEpoch = this.ports.takeVotedEpoch(handler.id);
-    if (this.phase === 'broadcast' && this.shutsOut(handler, acceptedEpoch, historyEpoch)) {
+    if (this.phase === 'broadcast' && this.excludes(handler, acceptedEpoch, historyEpoch)) {
       // Whoever leads next, this server for example, hears of that epoch from a quorum and goes beyond it.
       const reason = `server ${handler.id} has accepted epoch ${acceptedEpoch}, and can follow in later ones alone`;
       this.ports.acceptEpoch(acceptedEpoch, () => this.end(reason));
@@ -215,7 +215,7 @@ export class Leader implements LearnerMaster {
    * Apache's leader leaves it outside until there is an election for another reason. A server with a later history is
    * left outside here as well: it would win that election, and may have the data of another ensemble.
    */
-  private shutsOut(
+  private excludes(
     { id, isObserver }: LearnerHandler,
     acceptedEpoch: number,
     historyEpoch: number | undefined,
@@ -491,14 +491,14 @@ export class Leader implements LearnerMaster {
     this.syncs.add(done);
   }
 
-  pingAnswered(): void {
-    if (this.phase === 'broadcast') this.syncs.answered();
+  pingAcked(): void {
+    if (this.phase === 'broadcast') this.syncs.pingAcked();
   }
 
   // Learners
 
   /** Departs from 3.9, where a quorum has initLimit for this, however large the tree is. */
-  syncGoesOn(): void {
+  syncProgressed(): void {
     if (this.phase === 'synchronisation') this.phaseSinceMs = this.monotonicMs();
   }
 

@@ -32,7 +32,7 @@ export interface LearnerLink {
    * Sends a long row of bytes piece by piece, in the course of several turns; `taken` hears of each piece that the network
    * takes.
    */
-  sendRow(pieces: Iterator<Buffer>, taken: () => void): void;
+  sendStream(chunks: Iterator<Buffer>, taken: () => void): void;
   /** Sends SNAP with the present zxid, the tree, and the signature behind it, as a row. */
   sendTree(taken: () => void): void;
   /** Closes at once. */
@@ -75,13 +75,13 @@ export interface LearnerMaster {
   /** A learner is about to log anew what comes after `zxid`: what it had acknowledged of that counts no more. */
   takeBackAcks(id: number, zxid: number): void;
   /** A learner takes what it is being sent of the history. */
-  syncGoesOn(): void;
+  syncProgressed(): void;
   touch(sessionId: bigint, timeoutMs: number): void;
   /** Whether the session lives. */
   revalidate(handler: LearnerHandler, sessionId: bigint, timeoutMs: number): boolean;
   forwarded(handler: LearnerHandler, request: ForwardedRequest): void;
   left(handler: LearnerHandler): void;
-  pingAnswered(): void;
+  pingAcked(): void;
 }
 
 /** A peer that does not keep to the protocol, or that cannot be served: its connection is closed. */
@@ -124,20 +124,20 @@ export class LearnerHandler {
     | 'serving'
     | 'closed' = 'connected';
   private lastZxid = 0;
-  private heardMs: number;
+  private lastReceivedMs: number;
   /** When it had acknowledged NEWLEADER. */
   private syncedMs = 0;
   /** Proposals sent and not acknowledged, with the time of sending; from `unackedHead` on. */
   private unacked: { readonly zxid: number; readonly sentMs: number }[] = [];
   private unackedHead = 0;
   private pingCount = 0;
-  private pingAnswers = 0;
+  private pingAckCount = 0;
   private syncEnded: (() => void) | undefined;
 
   constructor(master: LearnerMaster, link: LearnerLink) {
     this.master = master;
     this.link = link;
-    this.heardMs = master.monotonicMs();
+    this.lastReceivedMs = master.monotonicMs();
   }
 
   /** Whether proposals and commits go to this learner. */
@@ -160,8 +160,8 @@ export class LearnerHandler {
     return this.pingCount;
   }
 
-  get pingsAnswered(): number {
-    return this.pingAnswers;
+  get pingsAcked(): number {
+    return this.pingAckCount;
   }
 
   get isClosed(): boolean {
@@ -170,7 +170,7 @@ export class LearnerHandler {
 
   receive(packet: QuorumPacket): void {
     if (this.state === 'closed') return;
-    this.heardMs = this.master.monotonicMs();
+    this.lastReceivedMs = this.master.monotonicMs();
     this.traffic.packets++;
     try {
       this.handle(packet);
@@ -199,7 +199,7 @@ export class LearnerHandler {
         if (epochOf(zxid) !== this.master.epoch)
           throw new ProtocolError(`it acknowledges 0x${zxid.toString(16)}`);
         this.state = 'synced';
-        this.syncedMs = this.heardMs;
+        this.syncedMs = this.lastReceivedMs;
         this.endSync();
         this.master.newLeaderAcked(this);
         return;
@@ -236,9 +236,9 @@ export class LearnerHandler {
         this.master.acked(this.id, zxid);
         return;
       case PacketType.PING:
-        this.pingAnswers++;
+        this.pingAckCount++;
         for (const { sessionId, timeoutMs } of readPingReply(data)) this.master.touch(sessionId, timeoutMs);
-        this.master.pingAnswered();
+        this.master.pingAcked();
         return;
       case PacketType.REVALIDATE: {
         const { sessionId, timeoutMs } = readRevalidate(data);
@@ -266,7 +266,7 @@ export class LearnerHandler {
     if (this.state === 'waiting' && isElectionFinished && epoch !== undefined) this.synchronise(epoch);
     if (this.state === 'synced' && isServing) {
       this.state = 'serving';
-      this.heardMs = this.master.monotonicMs();
+      this.lastReceivedMs = this.master.monotonicMs();
       this.link.send(plainPacket(PacketType.UPTODATE, -1));
     }
   }
@@ -292,14 +292,14 @@ export class LearnerHandler {
     this.syncEnded = master.metrics.syncBegins(plan.type);
     // It can say nothing before it has everything, which may take longer than initLimit.
     const taken = (): void => {
-      this.heardMs = master.monotonicMs();
-      master.syncGoesOn();
+      this.lastReceivedMs = master.monotonicMs();
+      master.syncProgressed();
     };
     if (plan.type === 'SNAP') {
       link.sendTree(taken);
     } else {
       link.send(plainPacket(plan.type === 'DIFF' ? PacketType.DIFF : PacketType.TRUNC, plan.zxid));
-      if (plan.txns.length > 0) link.sendRow(committedPackets(plan.txns), taken);
+      if (plan.txns.length > 0) link.sendStream(committedPackets(plan.txns), taken);
       sentZxid = Math.max(plan.zxid, plan.txns.at(-1)?.zxid ?? 0);
     }
     const { countsWhatLearnersKeep, proposalsOutliveNewLeader } = master.history.guards ?? ZAB_GUARDS;
@@ -350,7 +350,7 @@ export class LearnerHandler {
 
   /** How long the learner has said nothing, in milliseconds. */
   get silentMs(): number {
-    return this.master.monotonicMs() - this.heardMs;
+    return this.master.monotonicMs() - this.lastReceivedMs;
   }
 
   /** Closes the connection of a learner that has been silent, or that owes an acknowledgement, for too long. */

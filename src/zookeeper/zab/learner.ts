@@ -196,15 +196,15 @@ export class Learner {
     this.syncSinceMs = this.options.metrics.monotonicMs();
     // Who says that it has nothing gets the tree. Not as a vote for the epoch, which has to name all that it has.
     this.asksForTree = !isNew && needsTree;
-    const answer = (): void => {
+    const sendAckEpoch = (): void => {
       this.ports.send(ackEpochPacket(isNew ? currentEpoch : -1, this.asksForTree ? 0 : lastZxid));
       this.state = 'choosing';
     };
-    if (!isNew) answer();
+    if (!isNew) sendAckEpoch();
     else {
       this.work((done) =>
         this.ports.acceptEpoch(epoch, () => {
-          answer();
+          sendAckEpoch();
           done();
         }),
       );

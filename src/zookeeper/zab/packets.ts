@@ -10,7 +10,7 @@ import { decodeTxnEntry, type EncodedTxn } from '../../wire/zookeeper/txn-entry.
 /** ZAB 1.0, as since ZooKeeper 3.4: older leaders and learners are not spoken with. */
 const PROTOCOL_VERSION = 0x10000;
 /** What goes to the network at once of a long row of packets. */
-const PIECE_BYTES = 128 * 1024;
+const CHUNK_BYTES = 128 * 1024;
 
 /** The name of a packet's type, for logs. */
 export function packetName(type: number): string {
@@ -87,7 +87,7 @@ export function* committedPackets(
     const proposal = proposalPacket(txn, txn.zxid);
     packets.push(proposal, plainPacket(PacketType.COMMIT, txn.zxid));
     bytes += proposal.length;
-    if (bytes < PIECE_BYTES) continue;
+    if (bytes < CHUNK_BYTES) continue;
     yield Buffer.concat(packets);
     packets = [];
     bytes = 0;

@@ -50,8 +50,8 @@ export class SyncRounds {
   }
 
   /** A learner has answered a ping. */
-  answered(): void {
-    if (this.asked.length > 0) this.look();
+  pingAcked(): void {
+    if (this.asked.length > 0) this.checkQuorum();
   }
 
   /** Pings have gone out for other reasons: who was not asked yet, for it has come only now, is asked with them. */
@@ -90,13 +90,13 @@ export class SyncRounds {
       this.options.ping(handler);
       this.expected.set(handler, handler.pingsSent);
     }
-    this.look();
+    this.checkQuorum();
   }
 
-  private look(): void {
+  private checkQuorum(): void {
     const votes = this.options.newTracker();
     for (const [handler, count] of this.expected) {
-      if (!handler.isClosed && handler.pingsAnswered >= count) votes.add(handler.id);
+      if (!handler.isClosed && handler.pingsAcked >= count) votes.add(handler.id);
     }
     if (!votes.hasAllQuorums()) return;
     this.confirmed.push(...this.asked);

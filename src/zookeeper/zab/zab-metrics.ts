@@ -29,7 +29,7 @@ export class ZabMetrics {
   // Of both
   /** Until a transaction was on this server's disk. */
   readonly ackCreationMs = new Summary({ detailed: true });
-  private readonly underWay = { DIFF: 0, SNAP: 0 };
+  private readonly inFlight = { DIFF: 0, SNAP: 0 };
   private readonly clock: Clock;
 
   constructor(clock: Clock) {
@@ -51,16 +51,16 @@ export class ZabMetrics {
     const kind = type === 'SNAP' ? 'SNAP' : 'DIFF';
     if (kind === 'SNAP') this.snaps++;
     else this.diffs++;
-    this.underWay[kind]++;
-    this.seeInflight(kind);
+    this.inFlight[kind]++;
+    this.recordInFlight(kind);
     return () => {
-      this.underWay[kind]--;
-      this.seeInflight(kind);
+      this.inFlight[kind]--;
+      this.recordInFlight(kind);
     };
   }
 
-  private seeInflight(kind: 'DIFF' | 'SNAP'): void {
-    (kind === 'SNAP' ? this.inflightSnaps : this.inflightDiffs).add(this.underWay[kind]);
+  private recordInFlight(kind: 'DIFF' | 'SNAP'): void {
+    (kind === 'SNAP' ? this.inflightSnaps : this.inflightDiffs).add(this.inFlight[kind]);
   }
 
   /** `srst` */

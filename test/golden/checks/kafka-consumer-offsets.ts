@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Pace } from '../../../src/base/time-slicer.ts';
+import { TimeSlicer } from '../../../src/base/time-slicer.ts';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import { GroupCoordinator } from '../../../src/kafka/coordinator/group/group-coordinator.ts';
@@ -58,7 +58,7 @@ async function load(archive: GoldenFile): Promise<GroupCoordinator> {
   const time = new VirtualTime();
   const coordinator = new GroupCoordinator({
     env: { clock: time, timers: time, random: new SimRandom(1), log: quietLog },
-    pace: new Pace(time, Number.POSITIVE_INFINITY),
+    pace: new TimeSlicer(time, Number.POSITIVE_INFINITY),
     config: { ...DEFAULT_GROUP_CONFIG, offsetsTopicPartitions },
     partitionLog: logOf(offsetsPartitions(archive)),
     ...new Surroundings().options,

@@ -54,7 +54,7 @@ for (const { name } of conversations.filter(({ groupLog }) => groupLog)) {
       const last = exchanges.filter(({ step }) => step.startsWith('at the end')).flatMap(({ answer }) => answer.groups);
       assert(last.length > 0);
       for (const { groupId, groupState, members } of last) {
-        const group = harness.shard.findEpochGroup(groupId);
+        const group = harness.shard.findModernGroup(groupId);
         assert(group !== undefined);
         assert.equal(group.state, groupState);
         const held = Array.from(group.members.keys(), (memberId) => {

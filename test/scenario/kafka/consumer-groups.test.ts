@@ -29,7 +29,7 @@ async function started(config: Partial<GroupConfig> = {}, shareUs?: number) {
   const h = await GroupHarness.started({ initialRebalanceDelayMs: 0, ...config }, 1, shareUs);
   h.around.setTopic('orders', 4);
   const member = (memberId: string, own = {}) => new EpochMember(h, 'consumer', memberId, own);
-  const members = () => [...(h.shard.findEpochGroup(GROUP)?.members.keys() ?? [])];
+  const members = () => [...(h.shard.findModernGroup(GROUP)?.members.keys() ?? [])];
   const listed = () =>
     h.coordinator.list([], []).groups.map(({ groupType, state }) => `${groupType} ${state}`);
   return { h, member, members, listed };
@@ -211,7 +211,7 @@ describe('a consumer group of KIP-848', () => {
     assert.deepEqual(h.committed(), { 'orders-0': 5 });
     for (let i = 0; i < 4; i++) await h.pass(1000);
     assert.deepEqual([h.committed(), listed()], [{}, []]);
-    assert.equal(h.log.replay().epochGroups.consumer.size, 0);
+    assert.equal(h.log.replay().modernGroups.consumer.size, 0);
   });
 });
 
@@ -428,7 +428,7 @@ describe('between the protocols', () => {
     const again = await h.join({ memberId, groupInstanceId: 'one', ...joining() }).promise;
     assert.equal(again.leader, memberId);
     await h.pass(DAY_MS);
-    assert.deepEqual(h.log.replay().epochGroups.consumer.size, 0);
+    assert.deepEqual(h.log.replay().modernGroups.consumer.size, 0);
   });
 
   it('a JoinGroup that comes to nothing does not shorten the life of offsets', async () => {
@@ -568,7 +568,7 @@ describe('a share group', () => {
     await h.failOver();
     assert.equal((await remove().promise).get(GROUP), 0);
     assert.equal(h.around.asked.at(-1), `delete ${ALL.join(' ')}`);
-    assert.equal(h.log.replay().epochGroups.share.size, 0);
+    assert.equal(h.log.replay().modernGroups.share.size, 0);
   });
 
   it('forgets the state of a deleted topic', async () => {
@@ -577,6 +577,6 @@ describe('a share group', () => {
     h.around.setTopic('orders', 0);
     h.coordinator.partitionsDeleted([{ topic: 'orders', partitions: [0, 1, 2, 3] }]);
     await h.pass(0);
-    assert.equal(h.log.replay().epochGroups.share.get(GROUP)?.keptStates.initialized.size, 0);
+    assert.equal(h.log.replay().modernGroups.share.get(GROUP)?.keptStates.initialized.size, 0);
   });
 });

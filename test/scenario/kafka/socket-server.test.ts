@@ -3,9 +3,9 @@ import { describe, it } from 'node:test';
 import type { Connection } from '../../../src/env/net.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import {
-  type Answer,
   closeConnection,
   type Handler,
+  type HandlerReturn,
   handler,
 } from '../../../src/kafka/api/common/handler.ts';
 import { HandlerTable } from '../../../src/kafka/api/table.ts';
@@ -29,7 +29,7 @@ class Server {
   /** Groups of the requests that have come to the handler, in order. */
   readonly served: string[] = [];
   /** By group: how the handler answers; at once, without error, when nothing is said. */
-  readonly answers = new Map<string, () => Answer<{ errorCode: number }>>();
+  readonly answers = new Map<string, () => HandlerReturn<{ errorCode: number }>>();
   sockets: SocketServer | undefined;
   private readonly limits: ConnectionLimits;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import {
   type ConsumerHeartbeat,
-  type HeartbeatAnswer,
+  type HeartbeatResult,
   Refusal,
 } from '../../../src/kafka/coordinator/group/modern/requests.ts';
 import type { TopicIdPartitions } from '../../../src/kafka/coordinator/group/state/partitions.ts';
@@ -39,7 +39,7 @@ export class EpochMember {
   }
 
   /** The answer is not acted on. */
-  send(over: Partial<ConsumerHeartbeat> = {}): Watched<HeartbeatAnswer | Refusal> {
+  send(over: Partial<ConsumerHeartbeat> = {}): Watched<HeartbeatResult | Refusal> {
     const request: ConsumerHeartbeat = {
       groupId: GROUP,
       memberId: this.memberId,
@@ -61,7 +61,7 @@ export class EpochMember {
     return watch(this.kind === 'share' ? epochs.shareHeartbeat(request) : epochs.consumerHeartbeat(request));
   }
 
-  take(answer: HeartbeatAnswer | Refusal): void {
+  take(answer: HeartbeatResult | Refusal): void {
     this.error = answer instanceof Refusal ? answer.error : 0;
     if (answer instanceof Refusal) return;
     this.epoch = answer.memberEpoch;

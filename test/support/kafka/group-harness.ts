@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Pace } from '../../../src/base/time-slicer.ts';
+import { TimeSlicer } from '../../../src/base/time-slicer.ts';
 import type { Env } from '../../../src/env/env.ts';
 import type { Log } from '../../../src/env/log.ts';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
@@ -253,7 +253,7 @@ export class GroupHarness {
 
   private newCoordinator(): GroupCoordinator {
     const { env, config, log } = this;
-    const pace = new Pace(env.timers, this.shareUs);
+    const pace = new TimeSlicer(env.timers, this.shareUs);
     const coordinator = new GroupCoordinator({
       env,
       pace,

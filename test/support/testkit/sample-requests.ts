@@ -1,4 +1,4 @@
-import type { Asked, Struct } from '../../../src/testkit/requests/subjects.ts';
+import type { DecodedRequest, Struct } from '../../../src/testkit/requests/subjects.ts';
 import type { Api } from '../../../src/wire/kafka/apis.ts';
 import { defaultOf } from '../../../src/wire/kafka/schema/defaults.ts';
 import type { Fields, FieldType } from '../../../src/wire/kafka/schema/field.ts';
@@ -8,7 +8,7 @@ const IDS = ['AAAAAAAAAAAAAAAAAAAAAQ', 'AAAAAAAAAAAAAAAAAAAAAg'];
 const NAMES = ['a', 'b'];
 
 /** A request with two items in every list: topics, groups and all else are called `a` and `b`, and partitions 0 and 1. */
-export function sampleRequest(api: Api, version: number): Asked {
+export function sampleRequest(api: Api, version: number): DecodedRequest {
   const sampleOf = (name: string, type: FieldType, index: number): unknown => {
     if (typeof type !== 'string') {
       return type.kind === 'array'

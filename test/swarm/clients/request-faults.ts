@@ -1,6 +1,10 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
-import { type Answer, closeConnection, type RequestContext } from '../../../src/kafka/api/common/handler.ts';
+import {
+  closeConnection,
+  type HandlerReturn,
+  type RequestContext,
+} from '../../../src/kafka/api/common/handler.ts';
 import type { Authorizer } from '../../../src/kafka/authorizer/access.ts';
 import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
 import { respondWithError } from '../../../src/testkit/faults/kafka-effects.ts';
@@ -125,8 +129,8 @@ export class RequestFaults {
     context: RequestContext,
     next: Parameters<RequestInterceptor>[2],
     wait: (delayMs: number) => Promise<void>,
-  ): Answer<unknown> {
-    const serve = (changed: unknown = request): Answer<unknown> =>
+  ): HandlerReturn<unknown> {
+    const serve = (changed: unknown = request): HandlerReturn<unknown> =>
       next(changed, { ...context, authorizer: this.authorizer });
     const fault = this.active.find(
       ({ api, untilMs, remaining }) =>

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { mapInLanes } from '../../../src/base/concurrency-limiter.ts';
+import { mapConcurrently } from '../../../src/base/concurrency-limiter.ts';
 
 describe('work in lanes', () => {
   it('begins no more than there are lanes, and gives results in the order of the items', async () => {
     const begun: number[] = [];
-    const results = mapInLanes([0, 1, 2, 3], 2, async (item) => {
+    const results = mapConcurrently([0, 1, 2, 3], 2, async (item) => {
       begun.push(item);
       if (item === 0) await nextTurn();
       return item * 10;
@@ -17,7 +17,7 @@ describe('work in lanes', () => {
 
   it('begins nothing after a failure, which it throws when the rest has ended', async () => {
     const ended: number[] = [];
-    const results = mapInLanes([0, 1, 2, 3], 2, async (item) => {
+    const results = mapConcurrently([0, 1, 2, 3], 2, async (item) => {
       if (item === 1) throw new Error('refused');
       await nextTurn();
       ended.push(item);

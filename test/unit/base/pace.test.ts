@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { MUCH_MEMORY, type Steps } from '../../../src/base/steps.ts';
-import { Pace } from '../../../src/base/time-slicer.ts';
+import { TimeSlicer } from '../../../src/base/time-slicer.ts';
 import { logEnv } from '../../support/kafka/log-env.ts';
 import { inTurns } from '../../support/virtual-time.ts';
 
 it('does work that takes much memory one at a time, however each ends, and other work beside it', async () => {
   const { time } = logEnv();
-  const pace = new Pace(time, 1);
+  const pace = new TimeSlicer(time, 1);
   const seen: string[] = [];
   function* work(name: string): Steps<void> {
     yield 1;

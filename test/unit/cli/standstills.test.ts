@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { reportStandstills } from '../../../src/cli/process/pause-monitor.ts';
+import { startPauseMonitor } from '../../../src/cli/process/pause-monitor.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 
 it('a server that stood still says so itself, once, and not when it was only a little late', async () => {
   const simulation = new Simulation({ seed: 1 });
   const host = simulation.host('broker');
-  reportStandstills(host.env);
+  startPauseMonitor(host.env);
   await simulation.advance(10_500);
   for (const standstillMs of [1500, 20_000]) {
     const goOn = host.suspend();

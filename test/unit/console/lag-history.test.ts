@@ -13,16 +13,16 @@ test('lag is sampled past failures, half an hour is kept, and sampling ends when
     if (++samples === 2) throw new KafkaError('TIMED_OUT', 'no answer');
     return samples;
   });
-  history.look('g', 0);
+  history.track('g', 0);
   await sim.advance(16_000);
   assert.deepEqual(
-    history.look('g', 9).map(({ value }) => value),
+    history.track('g', 9).map(({ value }) => value),
     [0, 1, 3, 9],
   );
   await sim.advance(20 * MINUTE_MS);
-  history.look('g', 0);
+  history.track('g', 0);
   await sim.advance(20 * MINUTE_MS);
-  assert.equal(history.look('g', null).length, 360);
+  assert.equal(history.track('g', null).length, 360);
   await sim.advance(31 * MINUTE_MS);
   const before = samples;
   await sim.advance(MINUTE_MS);
@@ -34,7 +34,7 @@ test('only the groups last looked at are sampled', async () => {
   const sampled: string[] = [];
   const history = new LagHistory(sim.host('console').env, async (id) => sampled.push(id));
   const ids = Array.from({ length: 25 }, (_, at) => `g${at}`);
-  for (const id of ids) history.look(id, 0);
+  for (const id of ids) history.track(id, 0);
   await sim.advance(6000);
   assert.deepEqual(sampled.sort(), ids.slice(5).sort());
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { LoginTurns } from '../../../src/security/pre-auth/login-turns.ts';
+import { LoginScheduler } from '../../../src/security/pre-auth/login-scheduler.ts';
 
 const HANDSHAKE_MS = 10.5;
 
@@ -10,7 +10,10 @@ function server() {
   const sim = new Simulation({ seed: 1 });
   const { timers } = sim.host('server').env;
   let busyMs = 0;
-  const turns = new LoginTurns({ timers, clock: { nowMs: () => 0, monotonicMs: () => sim.nowMs + busyMs } });
+  const turns = new LoginScheduler({
+    timers,
+    clock: { nowMs: () => 0, monotonicMs: () => sim.nowMs + busyMs },
+  });
   const order: string[] = [];
   const add = (host: string, what: 'handshake' | number, afterwards?: () => void) => {
     const run = () => {

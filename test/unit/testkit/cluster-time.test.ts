@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import type { Connection } from '../../../src/env/net.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { ClusterTime } from '../../../src/testkit/time/cluster-time.ts';
-import { FrameCutter } from '../../../src/testkit/time/frame-cutter.ts';
+import { FrameSplitter } from '../../../src/testkit/time/frame-splitter.ts';
 
 const newTime = () => new ClusterTime(createNodeEnv({ logLevel: 'silent' }));
 
@@ -111,7 +111,7 @@ test('a frozen machine neither sends nor hears, and one that is cut reaches nobo
 test('a stream is handed on unchanged however it is cut, with frames or without', () => {
   const stream = Buffer.from('\0\0\0\x02ab\0\0\0\0\0\0\0\x01cruok and more');
   for (let size = 1; size <= stream.length; size++) {
-    const cutter = new FrameCutter();
+    const cutter = new FrameSplitter();
     const [frames, passed]: [string[], Buffer[]] = [[], []];
     for (let at = 0; at < stream.length; at += size)
       passed.push(

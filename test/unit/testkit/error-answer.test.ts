@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ErrorAnswer } from '../../../src/testkit/faults/error-answer.ts';
+import { ErrorResponse } from '../../../src/testkit/faults/error-response.ts';
 import { apiNamed, fitsSubject, type RequestFilter } from '../../../src/testkit/requests/request-filter.ts';
 import { NOT_SERVED, shapeOf } from '../../../src/testkit/requests/shapes.ts';
 import {
-  type Asked,
-  answeredSubjectsOf,
+  type DecodedRequest,
+  responseSubjectsOf,
   type Struct,
   subjectsOf,
 } from '../../../src/testkit/requests/subjects.ts';
@@ -24,7 +24,7 @@ const samples = [...apis.values()]
     return Array.from({ length: max - min + 1 }, (_, index) => sampleRequest(api, min + index));
   });
 
-function overTheWire({ api, version }: Asked, answer: Struct): Struct {
+function overTheWire({ api, version }: DecodedRequest, answer: Struct): Struct {
   const codec = api.response.at(version);
   return codec.decode(codec.encode(answer)) as Struct;
 }
@@ -41,14 +41,14 @@ test('every version of every API has an answer with the error', () => {
     // Its answer is the broker's, overwritten.
     if (
       api.name === 'Metadata' ||
-      (shapeOf(api.name).lists && !new ErrorAnswer(asked, {}, INJECTED).isOfWhole)
+      (shapeOf(api.name).lists && !new ErrorResponse(asked, {}, INJECTED).isOfWhole)
     )
       continue;
 
-    const error = new ErrorAnswer(asked, {}, INJECTED);
+    const error = new ErrorResponse(asked, {}, INJECTED);
     assert.equal(error.rest(), undefined, `${api.name} v${version}`);
     assert.notDeepEqual(
-      placesOf(INJECTED, overTheWire(asked, error.answer())),
+      placesOf(INJECTED, overTheWire(asked, error.response())),
       [],
       `${api.name} v${version}`,
     );
@@ -68,7 +68,7 @@ test('what is chosen of a request has the error, and the rest is served, in ever
       const all = subjectsOf(asked);
       if (!all.some((subject) => fitsSubject(filter, subject))) continue;
       const what = `${asked.api.name} v${asked.version} ${JSON.stringify(filter)}`;
-      const error = new ErrorAnswer(asked, filter, INJECTED);
+      const error = new ErrorResponse(asked, filter, INJECTED);
       const rest = { ...asked, request: error.rest() ?? {} };
       assert.deepEqual(
         subjectsOf(rest),
@@ -79,19 +79,19 @@ test('what is chosen of a request has the error, and the rest is served, in ever
       const everything = Object.fromEntries(
         Object.keys(filter).map((role) => [role, role === 'partition' ? [0, 1] : /./]),
       );
-      const served = new ErrorAnswer(rest, everything, SERVED).answer();
-      const answer = overTheWire(asked, error.answer(served));
-      const whole = overTheWire(asked, new ErrorAnswer(asked, everything, SERVED).answer());
+      const served = new ErrorResponse(rest, everything, SERVED).response();
+      const answer = overTheWire(asked, error.response(served));
+      const whole = overTheWire(asked, new ErrorResponse(asked, everything, SERVED).response());
       const sorted = (struct: Struct) =>
-        answeredSubjectsOf(asked, struct)
+        responseSubjectsOf(asked, struct)
           .map((each) => JSON.stringify(each))
           .sort();
       assert.deepEqual(sorted(answer), sorted(whole), what);
-      const chosen = answeredSubjectsOf(asked, answer).filter((subject) => fitsSubject(filter, subject));
+      const chosen = responseSubjectsOf(asked, answer).filter((subject) => fitsSubject(filter, subject));
       assert.equal(placesOf(INJECTED, answer).length, chosen.length, what);
       assert.equal(placesOf(SERVED, answer).length, sorted(whole).length - chosen.length, what);
       // After the whole request has been served, likewise.
-      assert.equal(placesOf(INJECTED, overTheWire(asked, error.answer(whole))).length, chosen.length, what);
+      assert.equal(placesOf(INJECTED, overTheWire(asked, error.response(whole))).length, chosen.length, what);
       count++;
     }
   }
@@ -115,7 +115,7 @@ test('an error stands where clients look for it', () => {
   ];
   for (const [name, version, code, places] of table) {
     const asked = sampleRequest(apiNamed(name), version);
-    const answer = overTheWire(asked, new ErrorAnswer(asked, {}, code).answer());
+    const answer = overTheWire(asked, new ErrorResponse(asked, {}, code).response());
     assert.deepEqual(placesOf(code, answer), places, `${name} v${version}`);
   }
 });
@@ -128,7 +128,7 @@ test('a version that does not know an error is told its older name', () => {
     ['ListOffsets', 5, ErrorCode.OFFSET_NOT_AVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE],
   ] as const) {
     const told = [since - 1, since].map((version) => {
-      const answer = new ErrorAnswer(sampleRequest(apiNamed(name), version), {}, code).answer();
+      const answer = new ErrorResponse(sampleRequest(apiNamed(name), version), {}, code).response();
       return [older, code].filter((each) => placesOf(each, answer).length > 0);
     });
     assert.deepEqual(told, [[older], [code]], name);

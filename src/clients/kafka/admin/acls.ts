@@ -56,7 +56,7 @@ function wireFilter(filter: AclBindingFilter, version: number) {
   };
 }
 
-interface BindingAnswer {
+interface BindingResponse {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly patternType: number;
@@ -66,21 +66,21 @@ interface BindingAnswer {
   readonly permissionType: number;
 }
 
-function bindingOf(answer: BindingAnswer): AclBinding {
+function bindingOf(result: BindingResponse): AclBinding {
   return {
-    resourceType: RESOURCE_TYPES[answer.resourceType] ?? 'UNKNOWN',
-    resourceName: answer.resourceName,
-    patternType: PATTERN_TYPES[answer.patternType] ?? 'UNKNOWN',
-    principal: answer.principal,
-    host: answer.host,
-    operation: operationOf(answer.operation),
-    permissionType: PERMISSION_TYPES[answer.permissionType] ?? 'UNKNOWN',
+    resourceType: RESOURCE_TYPES[result.resourceType] ?? 'UNKNOWN',
+    resourceName: result.resourceName,
+    patternType: PATTERN_TYPES[result.patternType] ?? 'UNKNOWN',
+    principal: result.principal,
+    host: result.host,
+    operation: operationOf(result.operation),
+    permissionType: PERMISSION_TYPES[result.permissionType] ?? 'UNKNOWN',
   };
 }
 
 /** @internal */
 export function describeAcls(call: AdminCall, filter: AclBindingFilter): Promise<readonly AclBinding[]> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: DescribeAclsRequest, response: DescribeAclsResponse },
@@ -128,8 +128,8 @@ export function deleteAcls(
       { request: DeleteAclsRequest, response: DeleteAclsResponse },
       (version) => ({ filters: [...open.values()].map((filter) => wireFilter(filter, version)) }),
     );
-    return inOrder(open, filterResults, (answer): readonly AclBinding[] | KafkaError => {
-      const { errorCode, errorMessage, matchingAcls } = answer;
+    return inOrder(open, filterResults, (result): readonly AclBinding[] | KafkaError => {
+      const { errorCode, errorMessage, matchingAcls } = result;
       if (errorCode !== ErrorCode.NONE) return new BrokerError(errorCode, 'ACLs', errorMessage);
       const failed = matchingAcls.find((acl) => acl.errorCode !== ErrorCode.NONE);
       if (failed === undefined) return matchingAcls.map(bindingOf);
@@ -141,13 +141,13 @@ export function deleteAcls(
 /** Answers that come in the order of the questions. */
 function inOrder<T, A, V>(
   items: ReadonlyMap<number, T>,
-  answers: readonly A[],
-  outcome: (answer: A, item: T) => V | KafkaError,
+  responses: readonly A[],
+  outcome: (result: A, item: T) => V | KafkaError,
 ): ReadonlyMap<number, V | KafkaError> {
   const outcomes = new Map<number, V | KafkaError>();
   for (const [index, [key, item]] of [...items].entries()) {
-    const answer = answers[index];
-    if (answer !== undefined) outcomes.set(key, outcome(answer, item));
+    const result = responses[index];
+    if (result !== undefined) outcomes.set(key, outcome(result, item));
   }
   return outcomes;
 }

@@ -3,7 +3,7 @@ import { unlessAborted } from '../../../base/unless-aborted.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts';
 import { backoffMs } from '../cluster/backoff.ts';
-import type { Answered, Cluster, CoordinatorType, Target } from '../cluster/cluster.ts';
+import type { BrokerResponse, Cluster, CoordinatorType, Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import type { CallOptions } from '../common/call-options.ts';
 import { BrokerError, isKafkaError, KafkaError } from '../common/kafka-error.ts';
@@ -13,7 +13,7 @@ import { gatheredResults, type ItemResults, itemResults, partitionKey } from './
 export type Outcomes<K, V> = ReadonlyMap<K, V | KafkaError>;
 
 /** Asks one broker about some items. What it throws, which is how sending and routing fail, counts for all of them. */
-export type AskItems<K, T, V> = (target: Target, items: ReadonlyMap<K, T>) => Promise<Outcomes<K, V>>;
+export type RequestItems<K, T, V> = (target: Target, items: ReadonlyMap<K, T>) => Promise<Outcomes<K, V>>;
 
 /** Where each item goes. */
 interface Route<K, T> {
@@ -29,19 +29,19 @@ interface Attempted<V> {
 }
 
 /** Whether an error in an answer passes. */
-type Passes = (error: BrokerError) => boolean;
+type RetryPredicate = (error: BrokerError) => boolean;
 
-const passesAtController: Passes = ({ code }) =>
+const retriableAtController: RetryPredicate = ({ code }) =>
   code === 'NOT_CONTROLLER' || code === 'THROTTLING_QUOTA_EXCEEDED';
-const passesWithoutQuota: Passes = ({ code }) => code === 'NOT_CONTROLLER';
-const passesAtLeader: Passes = ({ retriable }) => retriable;
-const passesAtCoordinator: Passes = ({ code }) =>
+const retriableWithoutQuota: RetryPredicate = ({ code }) => code === 'NOT_CONTROLLER';
+const retriableAtLeader: RetryPredicate = ({ retriable }) => retriable;
+const retriableAtCoordinator: RetryPredicate = ({ code }) =>
   code === 'COORDINATOR_LOAD_IN_PROGRESS' ||
   code === 'COORDINATOR_NOT_AVAILABLE' ||
   code === 'NOT_COORDINATOR';
 
 /** Of the time that an answer may take, what the broker may take. */
-const BROKER_SHARE = 0.9;
+const BROKER_TIMEOUT_FRACTION = 0.9;
 
 /** Which versions of a request the caller can make use of. Default: all of the schema. */
 export interface Versions {
@@ -68,7 +68,7 @@ export class AdminCall {
 
   /** How long the answer to a request of this call may take now. */
   get requestTimeoutMs(): number {
-    return Math.max(1, Math.min(this.cluster.settings.requestTimeoutMs, Math.ceil(this.leftMs())));
+    return Math.max(1, Math.min(this.cluster.settings.requestTimeoutMs, Math.ceil(this.remainingMs())));
   }
 
   /**
@@ -76,7 +76,7 @@ export class AdminCall {
    * is still heard. Without it a change that has been begun would be asked for again, and refused as made already.
    */
   get brokerTimeoutMs(): number {
-    return Math.ceil(this.requestTimeoutMs * BROKER_SHARE);
+    return Math.ceil(this.requestTimeoutMs * BROKER_TIMEOUT_FRACTION);
   }
 
   /** Sends a request. Rejects with a {@link KafkaError}. */
@@ -85,7 +85,7 @@ export class AdminCall {
     messages: ApiMessages<Q, R>,
     body: Draft<Q> | ((version: number) => Draft<Q>),
     { min, max }: Versions = {},
-  ): Promise<Answered<Infer<R>>> {
+  ): Promise<BrokerResponse<Infer<R>>> {
     const { versions } = messages.request;
     const answered = await this.cluster.ask(target, messages, body, {
       signal: this.signal,
@@ -109,7 +109,7 @@ export class AdminCall {
   }
 
   /** Something that succeeds or fails as a whole, repeated while its failures are `retriable`. */
-  whole<T>(attempt: () => Promise<T>): Promise<T> {
+  withRetries<T>(attempt: () => Promise<T>): Promise<T> {
     let before: unknown;
     const attemptAndLearn = async (): Promise<T> => {
       try {
@@ -117,37 +117,37 @@ export class AdminCall {
       } catch (error) {
         if (isKafkaError(error, 'NOT_CONTROLLER')) this.cluster.forgetController();
         // The last attempt has next to no time for its answer: what failed before says more.
-        if (this.leftMs() <= 0 && isKafkaError(error, 'TIMED_OUT')) throw before ?? error;
+        if (this.remainingMs() <= 0 && isKafkaError(error, 'TIMED_OUT')) throw before ?? error;
         before = error;
         throw error;
       }
     };
-    return this.cluster.retry(attemptAndLearn, { timeoutMs: this.leftMs(), signal: this.signal });
+    return this.cluster.retry(attemptAndLearn, { timeoutMs: this.remainingMs(), signal: this.signal });
   }
 
   /** One request to the controller for all items. */
   toController<K, T, V>(
     items: ReadonlyMap<K, T>,
-    ask: AskItems<K, T, V>,
+    ask: RequestItems<K, T, V>,
     options: { readonly retryOnQuotaViolation?: boolean | undefined } = {},
   ): ItemResults<K, V> {
-    const passes = options.retryOnQuotaViolation === false ? passesWithoutQuota : passesAtController;
+    const passes = options.retryOnQuotaViolation === false ? retriableWithoutQuota : retriableAtController;
     return itemResults(this.settle(items, this.sameFor('controller'), ask, passes));
   }
 
   /** One request to any broker for all items. */
-  toAny<K, T, V>(items: ReadonlyMap<K, T>, ask: AskItems<K, T, V>): ItemResults<K, V> {
-    return itemResults(this.settle(items, this.sameFor('any'), ask, passesAtController));
+  toAny<K, T, V>(items: ReadonlyMap<K, T>, ask: RequestItems<K, T, V>): ItemResults<K, V> {
+    return itemResults(this.settle(items, this.sameFor('any'), ask, retriableAtController));
   }
 
   /** To each item the broker that `brokerOf` says. */
   toBrokers<K, T, V>(
     items: ReadonlyMap<K, T>,
     brokerOf: (item: T) => Target,
-    ask: AskItems<K, T, V>,
+    ask: RequestItems<K, T, V>,
   ): ItemResults<K, V> {
     const route = { targets: async (open: ReadonlyMap<K, T>) => mapValues(open, brokerOf) };
-    return itemResults(this.settle(items, route, ask, passesAtController));
+    return itemResults(this.settle(items, route, ask, retriableAtController));
   }
 
   /** To each broker of the cluster. `gather` makes of the answers, broker by broker, what the caller awaits. */
@@ -156,12 +156,12 @@ export class AdminCall {
     gather: (values: ReadonlyMap<number, V>) => All,
   ): ItemResults<number, V, All> {
     const settleAll = async (): Promise<Outcomes<number, V>> => {
-      const { brokers } = await this.whole(() => this.cluster.refresh());
+      const { brokers } = await this.withRetries(() => this.cluster.refresh());
       const items = new Map([...brokers.keys()].sort((a, b) => a - b).map((id) => [id, id] as const));
       const route = { targets: async (open: ReadonlyMap<number, number>) => open };
       const askOne = async (_: Target, asked: ReadonlyMap<number, number>): Promise<Map<number, V>> => {
-        const answers = [...asked.keys()].map(async (id): Promise<[number, V]> => [id, await ask(id)]);
-        return new Map(await Promise.all(answers));
+        const responses = [...asked.keys()].map(async (id): Promise<[number, V]> => [id, await ask(id)]);
+        return new Map(await Promise.all(responses));
       };
       return this.settle(items, route, askOne, () => false);
     };
@@ -171,11 +171,11 @@ export class AdminCall {
   /** To each partition its leader, which is looked up before each attempt. Keys are {@link partitionKey}s. */
   toLeaders<T extends TopicPartition, V>(
     partitions: readonly T[],
-    ask: AskItems<string, T, V>,
+    ask: RequestItems<string, T, V>,
   ): ItemResults<string, V> {
     const items = new Map(partitions.map((partition) => [partitionKey(partition), partition]));
     const route = { targets: (open: ReadonlyMap<string, T>) => this.leadersOf(open) };
-    return itemResults(this.settle(items, route, ask, passesAtLeader));
+    return itemResults(this.settle(items, route, ask, retriableAtLeader));
   }
 
   /**
@@ -186,10 +186,13 @@ export class AdminCall {
   toCoordinators<T, V>(
     coordinator: CoordinatorType,
     items: ReadonlyMap<string, T>,
-    ask: AskItems<string, T, V>,
-    { alsoPasses = () => false, needs }: { readonly alsoPasses?: Passes; readonly needs?: Message } = {},
+    ask: RequestItems<string, T, V>,
+    {
+      alsoPasses = () => false,
+      needs,
+    }: { readonly alsoPasses?: RetryPredicate; readonly needs?: Message } = {},
   ): ItemResults<string, V> {
-    const passes: Passes = (error) => passesAtCoordinator(error) || alsoPasses(error);
+    const passes: RetryPredicate = (error) => retriableAtCoordinator(error) || alsoPasses(error);
     const route = this.coordinatorRoute<T>(coordinator, (key) => key);
     const targets: Route<string, T>['targets'] = async (open) => {
       if (needs !== undefined) await this.cluster.requireServed(needs);
@@ -202,15 +205,15 @@ export class AdminCall {
   toCoordinatorOf<T, V>(
     group: { readonly coordinator: CoordinatorType; readonly key: string },
     items: ReadonlyMap<string, T>,
-    ask: AskItems<string, T, V>,
-    alsoPasses: Passes = () => false,
+    ask: RequestItems<string, T, V>,
+    alsoPasses: RetryPredicate = () => false,
   ): ItemResults<string, V> {
-    const passes: Passes = (error) => passesAtCoordinator(error) || alsoPasses(error);
+    const passes: RetryPredicate = (error) => retriableAtCoordinator(error) || alsoPasses(error);
     const route = this.coordinatorRoute<T>(group.coordinator, () => group.key);
     return itemResults(this.settle(items, route, ask, passes));
   }
 
-  private leftMs(): number {
+  private remainingMs(): number {
     return this.endMs - this.cluster.env.clock.monotonicMs();
   }
 
@@ -255,18 +258,21 @@ export class AdminCall {
   private async settle<K, T, V>(
     items: ReadonlyMap<K, T>,
     route: Route<K, T>,
-    ask: AskItems<K, T, V>,
-    passesHere: Passes,
+    ask: RequestItems<K, T, V>,
+    isRetriableHere: RetryPredicate,
   ): Promise<Outcomes<K, V>> {
     const { env, settings } = this.cluster;
     const outcomes = new Map<K, V | KafkaError>();
     let open = items;
     for (let failures = 1; open.size > 0; failures++) {
       this.signal?.throwIfAborted();
-      const attempted = await unlessAborted(this.attempt(open, route, ask, passesHere), this.signal);
+      const attempted = await unlessAborted(this.attempt(open, route, ask, isRetriableHere), this.signal);
       const again = new Map<K, T>();
       for (const [key, item] of open) {
-        const { outcome, passes } = attempted.get(key) ?? { outcome: unmentioned(key), passes: false };
+        const { outcome, passes } = attempted.get(key) ?? {
+          outcome: missingFromResponse(key),
+          passes: false,
+        };
         outcomes.set(key, outcome);
         if (!passes || !(outcome instanceof KafkaError)) continue;
         route.failed?.(key, outcome);
@@ -277,7 +283,7 @@ export class AdminCall {
       const throttle = this.throttledUntilMs - env.clock.monotonicMs();
       const waitMs = Math.max(backoff, throttle);
       // No time would be left for an answer, and that is no better reason than what is known.
-      if (waitMs >= this.leftMs()) break;
+      if (waitMs >= this.remainingMs()) break;
       await pause(env.timers, waitMs, this.signal);
       open = again;
     }
@@ -287,8 +293,8 @@ export class AdminCall {
   private async attempt<K, T, V>(
     items: ReadonlyMap<K, T>,
     route: Route<K, T>,
-    ask: AskItems<K, T, V>,
-    passesHere: Passes,
+    ask: RequestItems<K, T, V>,
+    isRetriableHere: RetryPredicate,
   ): Promise<Map<K, Attempted<V>>> {
     const attempted = new Map<K, Attempted<V>>();
     const fail = (keys: Iterable<K>, error: unknown): void => {
@@ -308,7 +314,7 @@ export class AdminCall {
         [...groups].map(async ([target, group]) => {
           try {
             for (const [key, outcome] of await ask(target, group)) {
-              const passes = outcome instanceof BrokerError && passesHere(outcome);
+              const passes = outcome instanceof BrokerError && isRetriableHere(outcome);
               attempted.set(key, { outcome, passes });
             }
           } catch (error) {
@@ -380,6 +386,6 @@ async function mapAsync<K, T, U>(
   return new Map(await Promise.all(entries));
 }
 
-function unmentioned(key: unknown): KafkaError {
+function missingFromResponse(key: unknown): KafkaError {
   return new KafkaError('MALFORMED', `the broker's answer says nothing of ${key}`);
 }

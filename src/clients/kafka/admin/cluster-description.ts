@@ -36,7 +36,7 @@ export function describeCluster(
   call: AdminCall,
   options: DescribeClusterOptions,
 ): Promise<ClusterDescription> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     try {
       return await byDescribeCluster(call, options);
     } catch (error) {

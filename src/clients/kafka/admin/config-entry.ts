@@ -49,7 +49,7 @@ export interface ConfigEntry {
   readonly documentation: string | null;
 }
 
-interface EntryAnswer {
+interface EntryResponse {
   readonly name: string;
   readonly value: string | null;
   readonly readOnly: boolean;
@@ -62,23 +62,23 @@ interface EntryAnswer {
 }
 
 /** @internal */
-export function configEntry(answer: EntryAnswer): ConfigEntry {
+export function configEntry(response: EntryResponse): ConfigEntry {
   // Version 0 tells only whether it is the default.
-  const source = answer.isDefault ? 'DEFAULT_CONFIG' : sourceOf(answer.configSource);
+  const source = response.isDefault ? 'DEFAULT_CONFIG' : sourceOf(response.configSource);
   return {
-    name: answer.name,
-    value: answer.value,
+    name: response.name,
+    value: response.value,
     source,
     isDefault: source === 'DEFAULT_CONFIG',
-    isSensitive: answer.isSensitive,
-    isReadOnly: answer.readOnly,
-    synonyms: (answer.synonyms ?? []).map(({ name, value, source }) => ({
+    isSensitive: response.isSensitive,
+    isReadOnly: response.readOnly,
+    synonyms: (response.synonyms ?? []).map(({ name, value, source }) => ({
       name,
       value,
       source: sourceOf(source),
     })),
-    type: TYPES[answer.configType ?? 0] ?? 'UNKNOWN',
-    documentation: answer.documentation ?? null,
+    type: TYPES[response.configType ?? 0] ?? 'UNKNOWN',
+    documentation: response.documentation ?? null,
   };
 }
 

@@ -128,25 +128,25 @@ const wireResource = ({ type, name }: ConfigResource) => ({
   resourceName: name,
 });
 
-function outcomes<A extends ResourceAnswer, V>(
+function outcomes<A extends ResourceResponse, V>(
   answers: readonly A[],
-  value: (answer: A, resource: ConfigResource) => V,
+  value: (result: A, resource: ConfigResource) => V,
 ): Outcomes<string, V> {
   return new Map(
-    answers.map((answer) => {
+    answers.map((result) => {
       // A type that was not asked about has a key that nobody looks for.
-      const type = resourceTypeOf(answer.resourceType) ?? 'TOPIC';
-      const resource = { type, name: answer.resourceName };
-      const what = `${type.toLowerCase().replace('_', ' ')} ${answer.resourceName}`;
+      const type = resourceTypeOf(result.resourceType) ?? 'TOPIC';
+      const resource = { type, name: result.resourceName };
+      const what = `${type.toLowerCase().replace('_', ' ')} ${result.resourceName}`;
       return [
         configResourceKey(resource),
-        outcomeOf(answer.errorCode, what, answer.errorMessage, () => value(answer, resource)),
+        outcomeOf(result.errorCode, what, result.errorMessage, () => value(result, resource)),
       ];
     }),
   );
 }
 
-interface ResourceAnswer {
+interface ResourceResponse {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly resourceType: number;
@@ -233,7 +233,7 @@ export function listConfigResources(
 ): Promise<readonly ConfigResource[]> {
   // Version 0 knows of client metrics alone.
   const onlyMetrics = types.length === 1 && types[0] === 'CLIENT_METRICS';
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: ListConfigResourcesRequest, response: ListConfigResourcesResponse },

@@ -74,7 +74,7 @@ const nameOf = ({ principalType, principalName }: Principal): string => `${princ
 
 /** @internal */
 export function createToken(call: AdminCall, options: CreateTokenOptions): Promise<DelegationToken> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const renewers = options.renewers ?? [];
     const owner = options.owner === undefined ? undefined : principal(options.owner);
     const { response, version } = await call.ask(
@@ -119,7 +119,7 @@ export function renewToken(
   hmac: Buffer,
   { renewPeriodMs = -1 }: RenewTokenOptions,
 ): Promise<number> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: RenewDelegationTokenRequest, response: RenewDelegationTokenResponse },
@@ -136,7 +136,7 @@ export function expireToken(
   hmac: Buffer,
   { expiryPeriodMs = -1 }: ExpireTokenOptions,
 ): Promise<number> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: ExpireDelegationTokenRequest, response: ExpireDelegationTokenResponse },
@@ -152,7 +152,7 @@ export function describeTokens(
   call: AdminCall,
   { owners }: DescribeTokensOptions,
 ): Promise<readonly DelegationToken[]> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const { response, version } = await call.ask(
       'any',
       { request: DescribeDelegationTokenRequest, response: DescribeDelegationTokenResponse },

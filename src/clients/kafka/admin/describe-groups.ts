@@ -34,33 +34,33 @@ export interface DescribeGroupsOptions extends CallOptions {
 }
 
 /** Who is asked, about which groups, and whether for the operations as well. */
-interface Question {
+interface GroupQuery {
   readonly target: Target;
   readonly groupIds: readonly string[];
   readonly includeAuthorizedOperations: boolean;
 }
 
-type ClassicAnswer = Infer<typeof DescribeGroupsResponse>['groups'][number];
-type ConsumerAnswer = Infer<typeof ConsumerGroupDescribeResponse>['groups'][number];
-type ShareAnswer = Infer<typeof ShareGroupDescribeResponse>['groups'][number];
+type ClassicGroupResponse = Infer<typeof DescribeGroupsResponse>['groups'][number];
+type ConsumerGroupResponse = Infer<typeof ConsumerGroupDescribeResponse>['groups'][number];
+type ShareGroupResponse = Infer<typeof ShareGroupDescribeResponse>['groups'][number];
 interface Assignment {
   readonly topicPartitions: readonly { readonly topicName: string; readonly partitions: readonly number[] }[];
 }
 
-interface GroupAnswer {
+interface GroupResponse {
   readonly groupId: string;
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
 /** How groups of one kind are asked for, and what an answer is to the caller. */
-interface GroupKind<A extends GroupAnswer, V> {
-  readonly ask: (question: Question) => Promise<{ readonly groups: readonly A[] }>;
+interface GroupKind<A extends GroupResponse, V> {
+  readonly ask: (question: GroupQuery) => Promise<{ readonly groups: readonly A[] }>;
   readonly describe: (group: A, coordinator: BrokerNode | undefined) => V | KafkaError;
 }
 
 /** @internal Asks the coordinators of groups about them. */
-export function describeGroups<A extends GroupAnswer, V>(
+export function describeGroups<A extends GroupResponse, V>(
   call: AdminCall,
   groupIds: readonly string[],
   { includeAuthorizedOperations = false }: DescribeGroupsOptions,
@@ -74,9 +74,9 @@ export function describeGroups<A extends GroupAnswer, V>(
   );
 }
 
-async function describeBy<A extends GroupAnswer, V>(
+async function describeBy<A extends GroupResponse, V>(
   call: AdminCall,
-  question: Question,
+  question: GroupQuery,
   { ask, describe }: GroupKind<A, V>,
 ): Promise<Outcomes<string, V>> {
   const { groups } = await ask(question);
@@ -99,7 +99,7 @@ export function describeClassicGroups(
   options: DescribeGroupsOptions,
 ): ItemResults<string, ClassicGroupDescription> {
   return describeGroups(call, groupIds, options, {
-    ask: (question) => askClassic(call, question),
+    ask: (question) => requestClassicGroups(call, question),
     describe: classicGroup,
   });
 }
@@ -119,14 +119,14 @@ export function describeConsumerGroups(
     keyed(groupIds, (id) => id),
     async (target, open) => {
       const question = { target, groupIds: [...open.keys()], includeAuthorizedOperations };
-      const found = new Map(await askConsumer(call, question));
+      const found = new Map(await requestConsumerGroups(call, question));
       const notFound = [...found].filter(([, outcome]) => isOfAnotherKind(outcome));
       if (notFound.length === 0) return found;
       const classicIds = notFound.map(([groupId]) => groupId);
       const classic = await describeBy(
         call,
         { ...question, groupIds: classicIds },
-        { ask: (asked) => askClassic(call, asked), describe: classicConsumerGroup },
+        { ask: (asked) => requestClassicGroups(call, asked), describe: classicConsumerGroup },
       );
       for (const [groupId, outcome] of classic) {
         // Where neither knows the group, the first says more about why.
@@ -164,9 +164,9 @@ function isOfAnotherKind(outcome: unknown): boolean {
   );
 }
 
-async function askConsumer(
+async function requestConsumerGroups(
   call: AdminCall,
-  question: Question,
+  question: GroupQuery,
 ): Promise<Outcomes<string, ConsumerGroupDescription>> {
   try {
     return await describeBy(call, question, {
@@ -184,9 +184,9 @@ async function askConsumer(
   }
 }
 
-function askClassic(
+function requestClassicGroups(
   call: AdminCall,
-  { target, groupIds, includeAuthorizedOperations }: Question,
+  { target, groupIds, includeAuthorizedOperations }: GroupQuery,
 ): Promise<Infer<typeof DescribeGroupsResponse>> {
   return call.request(
     target,
@@ -196,7 +196,7 @@ function askClassic(
 }
 
 function classicGroup(
-  group: ClassicAnswer,
+  group: ClassicGroupResponse,
   coordinator: BrokerNode | undefined,
 ): ClassicGroupDescription | KafkaError {
   const members = membersOf(group);
@@ -213,7 +213,7 @@ function classicGroup(
 }
 
 function classicConsumerGroup(
-  group: ClassicAnswer,
+  group: ClassicGroupResponse,
   coordinator: BrokerNode | undefined,
 ): ConsumerGroupDescription | KafkaError {
   const { groupId, protocolType } = group;
@@ -244,7 +244,7 @@ function classicConsumerGroup(
   };
 }
 
-function membersOf(group: ClassicAnswer): ClassicGroupMember[] | KafkaError {
+function membersOf(group: ClassicGroupResponse): ClassicGroupMember[] | KafkaError {
   try {
     return group.members.map((member) => ({
       memberId: member.memberId,
@@ -277,7 +277,10 @@ function assignmentIn(bytes: Buffer): TopicPartition[] {
   );
 }
 
-function consumerGroup(group: ConsumerAnswer, coordinator: BrokerNode | undefined): ConsumerGroupDescription {
+function consumerGroup(
+  group: ConsumerGroupResponse,
+  coordinator: BrokerNode | undefined,
+): ConsumerGroupDescription {
   return {
     groupId: group.groupId,
     type: 'Consumer',
@@ -306,7 +309,7 @@ function consumerGroup(group: ConsumerAnswer, coordinator: BrokerNode | undefine
   };
 }
 
-function shareGroup(group: ShareAnswer, coordinator: BrokerNode | undefined): ShareGroupDescription {
+function shareGroup(group: ShareGroupResponse, coordinator: BrokerNode | undefined): ShareGroupDescription {
   return {
     groupId: group.groupId,
     state: group.groupState,

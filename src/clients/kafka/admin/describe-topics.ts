@@ -18,7 +18,7 @@ export interface DescribeTopicsOptions extends CallOptions {
   readonly partitionsPerPage?: number;
 }
 
-type TopicAnswer = Infer<typeof DescribeTopicPartitionsResponse>['topics'][number];
+type TopicResponse = Infer<typeof DescribeTopicPartitionsResponse>['topics'][number];
 type Cursor = Infer<typeof DescribeTopicPartitionsResponse>['nextCursor'];
 
 /** @internal By name page by page (KIP-966) where the broker knows that; otherwise, and by id, from metadata. */
@@ -78,7 +78,7 @@ function isAhead(next: Cursor, before: Cursor): boolean {
   return next.partitionIndex > before.partitionIndex;
 }
 
-function addTo(described: Map<string, TopicDescription | KafkaError>, topic: TopicAnswer): void {
+function addTo(described: Map<string, TopicDescription | KafkaError>, topic: TopicResponse): void {
   const name = topic.name ?? '';
   if (topic.errorCode !== ErrorCode.NONE) {
     described.set(name, new BrokerError(topic.errorCode, `topic ${name}`));
@@ -95,7 +95,7 @@ function addTo(described: Map<string, TopicDescription | KafkaError>, topic: Top
   });
 }
 
-function partitionOf(partition: TopicAnswer['partitions'][number]): PartitionDescription {
+function partitionOf(partition: TopicResponse['partitions'][number]): PartitionDescription {
   return {
     partition: partition.partitionIndex,
     leader: partition.leaderId,

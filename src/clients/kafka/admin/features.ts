@@ -7,7 +7,7 @@ import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { Target } from '../cluster/cluster.ts';
 import type { CallOptions } from '../common/call-options.ts';
 import { throwIfError } from '../common/kafka-error.ts';
-import { askForVersions } from '../network/api-versions.ts';
+import { apiVersionsRequestBody } from '../network/api-versions.ts';
 import { type AdminCall, keyed, outcomeOf } from './admin-call.ts';
 import type { ItemResults } from './item-results.ts';
 
@@ -55,7 +55,7 @@ export interface UpdateFeaturesOptions extends CallOptions {
 export function apiVersions(call: AdminCall): ItemResults<number, BrokerApis> {
   return call.toAllBrokers(
     async (brokerId) => {
-      const response = await askVersions(call, brokerId);
+      const response = await requestVersions(call, brokerId);
       return {
         versions: new Map(
           response.apiKeys.map(({ apiKey, minVersion, maxVersion }) => [
@@ -75,14 +75,14 @@ export function describeFeatures(
   call: AdminCall,
   { brokerId }: DescribeFeaturesOptions,
 ): Promise<FeatureMetadata> {
-  return call.whole(async () => featuresOf(await askVersions(call, brokerId ?? 'any')));
+  return call.withRetries(async () => featuresOf(await requestVersions(call, brokerId ?? 'any')));
 }
 
-async function askVersions(call: AdminCall, target: Target): Promise<Infer<typeof ApiVersionsResponse>> {
+async function requestVersions(call: AdminCall, target: Target): Promise<Infer<typeof ApiVersionsResponse>> {
   const response = await call.request(
     target,
     { request: ApiVersionsRequest, response: ApiVersionsResponse },
-    askForVersions,
+    apiVersionsRequestBody,
   );
   throwIfError(response.errorCode, 'versions of the broker');
   return response;

@@ -31,7 +31,7 @@ export interface ListGroupOffsetsOptions extends CallOptions {
   readonly requireStable?: boolean;
 }
 
-interface GroupAnswer {
+interface GroupResponse {
   readonly errorCode: number;
   readonly topics: readonly {
     readonly name: string;
@@ -63,11 +63,11 @@ export function listGroupOffsets(
     keyed(queries, ({ groupId }) => groupId, 'groupId'),
     async (target, open) => {
       const asked = [...open.values()];
-      const first = await askForOffsets(call, target, asked, requireStable);
+      const first = await requestOffsets(call, target, asked, requireStable);
       if (first.version >= BATCHED || asked.length === 1) return first.outcomes;
       // An old broker was asked about the first only.
       const others = await Promise.all(
-        asked.slice(1).map((query) => askForOffsets(call, target, [query], requireStable)),
+        asked.slice(1).map((query) => requestOffsets(call, target, [query], requireStable)),
       );
       return new Map([first, ...others].flatMap(({ outcomes }) => [...outcomes]));
     },
@@ -75,7 +75,7 @@ export function listGroupOffsets(
   );
 }
 
-async function askForOffsets(
+async function requestOffsets(
   call: AdminCall,
   target: Target,
   queries: readonly GroupOffsetsQuery[],
@@ -95,11 +95,11 @@ async function askForOffsets(
     },
     { ...BY_NAME, min: 2 },
   );
-  const answers: [string, GroupAnswer][] =
+  const responses: [string, GroupResponse][] =
     version < BATCHED ? [[first, response]] : response.groups.map((group) => [group.groupId, group]);
   return {
     version,
-    outcomes: new Map(answers.map(([groupId, answer]) => [groupId, committedOffsets(groupId, answer)])),
+    outcomes: new Map(responses.map(([groupId, answer]) => [groupId, committedOffsets(groupId, answer)])),
   };
 }
 
@@ -114,11 +114,11 @@ function topicsOf(query: GroupOffsetsQuery | undefined) {
 /** A group's offsets; the error of one partition is that of the group, which would seem to lack the offset otherwise. */
 function committedOffsets(
   groupId: string,
-  answer: GroupAnswer,
+  result: GroupResponse,
 ): ReadonlyMap<string, CommittedOffset> | KafkaError {
-  if (answer.errorCode !== ErrorCode.NONE) return new BrokerError(answer.errorCode, `group ${groupId}`);
+  if (result.errorCode !== ErrorCode.NONE) return new BrokerError(result.errorCode, `group ${groupId}`);
   const offsets = new Map<string, CommittedOffset>();
-  for (const { name: topic, partitions } of answer.topics) {
+  for (const { name: topic, partitions } of result.topics) {
     for (const { partitionIndex: partition, committedOffset, ...told } of partitions) {
       const key = partitionKey({ topic, partition });
       if (told.errorCode !== ErrorCode.NONE) {

@@ -65,19 +65,19 @@ export function listOffsets(
       group.push(query);
       byVersion.set(minVersion, group);
     }
-    const answers = [...byVersion].map(async ([minVersion, group]) => {
+    const responses = [...byVersion].map(async ([minVersion, group]) => {
       const min = isCommitted ? Math.max(2, minVersion) : minVersion;
       try {
-        return await askOffsets(call, target, group, min);
+        return await requestOffsets(call, target, group, min);
       } catch (error) {
         if (!isKafkaError(error, 'UNSUPPORTED')) throw error;
         return new Map(group.map((query) => [partitionKey(query), error] as const));
       }
     });
-    return new Map((await Promise.all(answers)).flatMap((answer) => [...answer]));
+    return new Map((await Promise.all(responses)).flatMap((response) => [...response]));
   });
 
-  async function askOffsets(
+  async function requestOffsets(
     call: AdminCall,
     target: Target,
     queries: readonly OffsetQuery[],

@@ -92,8 +92,8 @@ function topicsOf(partitions: Iterable<TopicPartition>) {
   }));
 }
 
-function logDir(answer: Infer<typeof DescribeLogDirsResponse>['results'][number]): LogDirDescription {
-  const { errorCode, logDir: path, totalBytes, usableBytes, topics } = answer;
+function logDir(result: Infer<typeof DescribeLogDirsResponse>['results'][number]): LogDirDescription {
+  const { errorCode, logDir: path, totalBytes, usableBytes, topics } = result;
   return {
     path,
     error: errorCode === ErrorCode.NONE ? undefined : new BrokerError(errorCode, `log directory ${path}`),

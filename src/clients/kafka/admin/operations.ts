@@ -3,7 +3,7 @@ import { OPERATIONS } from '../../../wire/kafka/acl.ts';
 /** What a principal may do to a resource. */
 export type AclOperation = (typeof OPERATIONS)[number];
 
-const NOT_ASKED = -0x8000_0000;
+const NOT_REQUESTED = -0x8000_0000;
 
 /** @internal */
 export function operationCode(operation: AclOperation): number {
@@ -17,6 +17,6 @@ export function operationOf(code: number): AclOperation {
 
 /** @internal The operations of a bit set (KIP-430); undefined where it was not asked for. */
 export function authorizedOperations(bits: number | undefined): readonly AclOperation[] | undefined {
-  if (bits === undefined || bits === NOT_ASKED) return undefined;
+  if (bits === undefined || bits === NOT_REQUESTED) return undefined;
   return OPERATIONS.filter((_, code) => ((bits >>> code) & 1) === 1);
 }

@@ -58,13 +58,13 @@ export interface RaftVoterOptions extends CallOptions {
   readonly clusterId?: string;
 }
 
-type ReplicaAnswer = Infer<
+type ReplicaResponse = Infer<
   typeof DescribeQuorumResponse
 >['topics'][number]['partitions'][number]['observers'];
 
 /** @internal */
 export function describeQuorum(call: AdminCall): Promise<MetadataQuorum> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: DescribeQuorumRequest, response: DescribeQuorumResponse },
@@ -88,9 +88,9 @@ export function describeQuorum(call: AdminCall): Promise<MetadataQuorum> {
   });
 }
 
-function replicas(answers: ReplicaAnswer): QuorumReplica[] {
+function replicas(responses: ReplicaResponse): QuorumReplica[] {
   const known = (timestamp: number): number | undefined => (timestamp < 0 ? undefined : timestamp);
-  return answers.map((replica) => ({
+  return responses.map((replica) => ({
     replicaId: replica.replicaId,
     directoryId: replica.replicaDirectoryId === ZERO_UUID ? undefined : replica.replicaDirectoryId,
     logEndOffset: replica.logEndOffset,
@@ -101,7 +101,7 @@ function replicas(answers: ReplicaAnswer): QuorumReplica[] {
 
 /** @internal */
 export function unregisterBroker(call: AdminCall, brokerId: number): Promise<void> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const { errorCode, errorMessage } = await call.request(
       'any',
       { request: UnregisterBrokerRequest, response: UnregisterBrokerResponse },
@@ -117,7 +117,7 @@ export function addRaftVoter(
   { voterId, directoryId, listeners }: NewRaftVoter,
   { clusterId }: RaftVoterOptions,
 ): Promise<void> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const { errorCode, errorMessage } = await call.request(
       'any',
       { request: AddRaftVoterRequest, response: AddRaftVoterResponse },
@@ -139,7 +139,7 @@ export function removeRaftVoter(
   { voterId, directoryId }: RaftVoter,
   { clusterId }: RaftVoterOptions,
 ): Promise<void> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const { errorCode, errorMessage } = await call.request(
       'any',
       { request: RemoveRaftVoterRequest, response: RemoveRaftVoterResponse },

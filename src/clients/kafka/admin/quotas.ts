@@ -50,7 +50,7 @@ export function describeClientQuotas(
   call: AdminCall,
   { components = [], strict = false }: DescribeQuotasOptions,
 ): Promise<readonly ClientQuotas[]> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: DescribeClientQuotasRequest, response: DescribeClientQuotasResponse },
@@ -91,13 +91,13 @@ export function alterClientQuotas(
         validateOnly,
       },
     );
-    const answers = new Map(entries.map((entry) => [entityKey(entityOf(entry.entity)), entry]));
+    const responses = new Map(entries.map((entry) => [entityKey(entityOf(entry.entity)), entry]));
     return new Map(
       [...open].flatMap(([index, { entity }]) => {
         const key = entityKey(entity);
-        const answer = answers.get(key);
-        if (answer === undefined) return [];
-        const { errorCode, errorMessage } = answer;
+        const result = responses.get(key);
+        if (result === undefined) return [];
+        const { errorCode, errorMessage } = result;
         return [[index, outcomeOf(errorCode, `quotas of ${key}`, errorMessage, () => undefined)] as const];
       }),
     );

@@ -80,7 +80,7 @@ export function electLeaders(
       ),
     );
   };
-  if (partitions === undefined) return itemResults(call.whole(ask));
+  if (partitions === undefined) return itemResults(call.withRetries(ask));
   return call.toController(keyed(partitions, partitionKey), ask);
 }
 
@@ -123,7 +123,7 @@ export function listReassignments(
   call: AdminCall,
   { partitions }: ListReassignmentsOptions,
 ): Promise<ReadonlyMap<string, OngoingReassignment>> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'controller',
       { request: ListPartitionReassignmentsRequest, response: ListPartitionReassignmentsResponse },

@@ -64,7 +64,7 @@ export function describeScramCredentials(
       ]),
     );
   };
-  if (users === undefined) return itemResults(call.whole(() => ask(undefined)));
+  if (users === undefined) return itemResults(call.withRetries(() => ask(undefined)));
   return call.toAny(
     keyed(users, (user) => user),
     (_, open) => ask([...open.keys()]),

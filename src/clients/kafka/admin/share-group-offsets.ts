@@ -36,7 +36,7 @@ export interface ShareGroupOffsetToSet extends TopicPartition {
   readonly startOffset: number;
 }
 
-const passes = ({ code }: BrokerError): boolean => code === 'REBALANCE_IN_PROGRESS';
+const isRebalancing = ({ code }: BrokerError): boolean => code === 'REBALANCE_IN_PROGRESS';
 
 /** @internal */
 export function listShareGroupOffsets(
@@ -130,7 +130,7 @@ export function alterShareGroupOffsets(
         ),
       );
     },
-    passes,
+    isRebalancing,
   );
 }
 
@@ -157,6 +157,6 @@ export function deleteShareGroupOffsets(
         }),
       );
     },
-    passes,
+    isRebalancing,
   );
 }

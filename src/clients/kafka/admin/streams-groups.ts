@@ -69,9 +69,9 @@ export interface StreamsGroupDescription extends GroupState {
   readonly members: readonly StreamsGroupMember[];
 }
 
-type GroupAnswer = Infer<typeof StreamsGroupDescribeResponse>['groups'][number];
-type TopicAnswer = NonNullable<
-  NonNullable<GroupAnswer['topology']>['subtopologies']
+type GroupResponse = Infer<typeof StreamsGroupDescribeResponse>['groups'][number];
+type TopicResponse = NonNullable<
+  NonNullable<GroupResponse['topology']>['subtopologies']
 >[number]['stateChangelogTopics'][number];
 
 /** @internal */
@@ -91,7 +91,7 @@ export function describeStreamsGroups(
   });
 }
 
-function streamsGroup(group: GroupAnswer): Omit<StreamsGroupDescription, 'coordinator'> {
+function streamsGroup(group: GroupResponse): Omit<StreamsGroupDescription, 'coordinator'> {
   return {
     groupId: group.groupId,
     state: group.groupState,
@@ -126,7 +126,7 @@ function streamsGroup(group: GroupAnswer): Omit<StreamsGroupDescription, 'coordi
   };
 }
 
-function topicOf({ name, partitions, replicationFactor, topicConfigs }: TopicAnswer): StreamsTopic {
+function topicOf({ name, partitions, replicationFactor, topicConfigs }: TopicResponse): StreamsTopic {
   return { name, partitions, replicationFactor, configs: byKey(topicConfigs) };
 }
 

@@ -127,21 +127,21 @@ export function createTopics(
 
 function countsOf({ assignments, partitions, replicationFactor }: NewTopic, version: number) {
   // Before version 4 there is no way to say "the broker's default" (KIP-464); 1 is what Java's client takes then.
-  const unsaid = version >= 4 || assignments !== undefined ? -1 : 1;
-  return { numPartitions: partitions ?? unsaid, replicationFactor: replicationFactor ?? unsaid };
+  const fallback = version >= 4 || assignments !== undefined ? -1 : 1;
+  return { numPartitions: partitions ?? fallback, replicationFactor: replicationFactor ?? fallback };
 }
 
 function createdTopic(
   topic: Infer<typeof CreateTopicsResponse>['topics'][number],
   version: number,
 ): CreatedTopic {
-  const isTold = version >= 5 && topic.topicConfigErrorCode === ErrorCode.NONE;
+  const isReported = version >= 5 && topic.topicConfigErrorCode === ErrorCode.NONE;
   return {
     name: topic.name,
     topicId: topic.topicId === ZERO_UUID ? undefined : topic.topicId,
-    partitions: isTold ? topic.numPartitions : undefined,
-    replicationFactor: isTold ? topic.replicationFactor : undefined,
-    configs: isTold
+    partitions: isReported ? topic.numPartitions : undefined,
+    replicationFactor: isReported ? topic.replicationFactor : undefined,
+    configs: isReported
       ? topic.configs?.map((config) => configEntry({ ...config, isDefault: false }))
       : undefined,
   };
@@ -254,7 +254,7 @@ export function listTopics(
   call: AdminCall,
   { includeInternal = false }: ListTopicsOptions,
 ): Promise<ReadonlyMap<string, TopicDescription>> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: MetadataRequest, response: MetadataResponse },

@@ -22,7 +22,7 @@ import {
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import type { CallOptions } from '../common/call-options.ts';
 import { throwIfError } from '../common/kafka-error.ts';
-import { type AdminCall, type AskItems, byTopic, keyed, outcomeOf } from './admin-call.ts';
+import { type AdminCall, byTopic, keyed, outcomeOf, type RequestItems } from './admin-call.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
 /** What a partition's log knows of a producer. */
@@ -88,7 +88,7 @@ export function describeProducers(
   partitions: readonly TopicPartition[],
   { brokerId }: DescribeProducersOptions,
 ): ItemResults<string, readonly ProducerState[]> {
-  const ask: AskItems<string, TopicPartition, readonly ProducerState[]> = async (target, open) => {
+  const ask: RequestItems<string, TopicPartition, readonly ProducerState[]> = async (target, open) => {
     const { topics } = await call.request(
       target,
       { request: DescribeProducersRequest, response: DescribeProducersResponse },
@@ -207,12 +207,12 @@ export async function abortTransaction(call: AdminCall, transaction: HangingTran
         ],
       },
     );
-    const answers = markers
+    const responses = markers
       .filter((marker) => marker.producerId === producerId)
       .flatMap((marker) => marker.topics.flatMap(({ partitions }) => partitions));
     return new Map(
       [...open.keys()].flatMap((key) =>
-        answers.map(({ errorCode }) => [
+        responses.map(({ errorCode }) => [
           key,
           outcomeOf(errorCode, `transaction of producer ${producerId} in ${key}`, null, () => undefined),
         ]),
@@ -230,7 +230,7 @@ export function fenceProducers(
     'transaction',
     keyed(transactionalIds, (id) => id),
     async (target, open) => {
-      const answers = [...open.keys()].map(async (transactionalId) => {
+      const responses = [...open.keys()].map(async (transactionalId) => {
         const { errorCode, producerId, producerEpoch } = await call.request(
           target,
           { request: InitProducerIdRequest, response: InitProducerIdResponse },
@@ -241,7 +241,7 @@ export function fenceProducers(
         const outcome = outcomeOf(errorCode, `transactional id ${transactionalId}`, null, value);
         return [transactionalId, outcome] as const;
       });
-      return new Map(await Promise.all(answers));
+      return new Map(await Promise.all(responses));
     },
     {
       alsoPasses: ({ code }) => code === 'CONCURRENT_TRANSACTIONS',

@@ -4,7 +4,7 @@ import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../../wire/kafka/messages/18-api-versions.ts';
 import { KafkaError } from '../common/kafka-error.ts';
-import { askForVersions, type BrokerApiVersions } from '../network/api-versions.ts';
+import { apiVersionsRequestBody, type BrokerApiVersions } from '../network/api-versions.ts';
 import { BrokerConnection } from '../network/broker-connection.ts';
 import { NetworkError } from '../network/network-error.ts';
 import type { SecuritySource } from '../security/security-source.ts';
@@ -36,7 +36,7 @@ interface Slot {
   lastUsedMs: number;
 }
 
-interface Securing {
+interface PoolSecurity {
   /** Closed with the pool. */
   readonly security?: SecuritySource | undefined;
   readonly troubles?: ConnectionTroubles;
@@ -46,7 +46,7 @@ interface Securing {
 export class BrokerPool {
   private readonly env: Env;
   private readonly settings: ConnectionSettings;
-  private readonly securing: Securing;
+  private readonly securing: PoolSecurity;
   private readonly slots = new Map<string, Slot>();
   /** Of connections that are being made: a handshake or a login would keep the process. */
   private readonly attempts = new Set<AbortController>();
@@ -56,7 +56,7 @@ export class BrokerPool {
   /** The newest that a broker told when it was connected to. */
   private newestFeatures: BrokerApiVersions | undefined;
 
-  constructor(env: Env, settings: ConnectionSettings, securing: Securing = {}) {
+  constructor(env: Env, settings: ConnectionSettings, securing: PoolSecurity = {}) {
     this.env = env;
     this.securing = securing;
     this.settings = settings;
@@ -74,7 +74,7 @@ export class BrokerPool {
   }
 
   /** Resolves when the broker has answered once more: a connection stays open to one that has frozen. */
-  async answering(open: OpenConnection): Promise<OpenConnection> {
+  async ensureResponsive(open: OpenConnection): Promise<OpenConnection> {
     await getOrPut(this.probes, open, () => probe(open).finally(() => this.probes.delete(open)));
     return open;
   }
@@ -204,7 +204,7 @@ export class BrokerPool {
 function probe({ connection, versions }: OpenConnection): Promise<unknown> {
   const version = versions.highest(ApiVersionsRequest);
   const messages = { request: ApiVersionsRequest, response: ApiVersionsResponse };
-  return connection.request(messages, version, askForVersions(version));
+  return connection.request(messages, version, apiVersionsRequestBody(version));
 }
 
 function closedError(): KafkaError {

@@ -114,9 +114,9 @@ export function clusterSettings(options: ClusterOptions): ClusterSettings {
 }
 
 /** A number of the options, checked against its least value. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
-export function atLeast(name: string, least: number, value: number): number {
-  if (Number.isFinite(value) && value >= least) return value;
-  throw new KafkaError('INVALID_ARGUMENT', `${name} is ${value}: give a number from ${least} on`);
+export function atLeast(name: string, min: number, value: number): number {
+  if (Number.isFinite(value) && value >= min) return value;
+  throw new KafkaError('INVALID_ARGUMENT', `${name} is ${value}: give a number from ${min} on`);
 }
 
 /** `host:port`, `PLAINTEXT://host:port`, `[::1]:9092`; several with commas between them, or in a list. */

@@ -22,7 +22,7 @@ import { BrokerPool, type Channel, type OpenConnection } from './broker-pool.ts'
 import { type BrokerNode, ClusterMetadata, type NewLeader, type TopicInfo } from './cluster-metadata.ts';
 import { type ClusterOptions, type ClusterSettings, clusterSettings } from './cluster-options.ts';
 import { ConnectionTroubles } from './connection-troubles.ts';
-import { firstReachable, type Way } from './first-reachable.ts';
+import { type ConnectCandidate, firstReachable } from './first-reachable.ts';
 import { metadataAfter } from './metadata-after.ts';
 
 export type CoordinatorType = 'group' | 'transaction' | 'share';
@@ -78,7 +78,7 @@ export interface TopicOptions extends RetryOptions {
 }
 
 /** An answer, and in which version and by whom it was given. */
-export interface Answered<R> {
+export interface BrokerResponse<R> {
   readonly response: R;
   readonly version: number;
   readonly nodeId: number | undefined;
@@ -103,9 +103,9 @@ export class Cluster {
   private refreshing: Promise<ClusterMetadata> | undefined;
   private refreshedAtMs = Number.NEGATIVE_INFINITY;
   /** The most brokers that any answer has told of, or that were named at the beginning. */
-  private mostBrokers: number;
+  private maxBrokers: number;
   /** How many the last answer has told of, and since when that many. */
-  private told = { brokers: 0, sinceMs: Number.NEGATIVE_INFINITY };
+  private reported = { brokers: 0, sinceMs: Number.NEGATIVE_INFINITY };
   private readonly coordinators = new Map<string, number>();
   private readonly listeners = new Set<(metadata: ClusterMetadata) => void>();
   private closed = false;
@@ -123,7 +123,7 @@ export class Cluster {
       security: securitySource(env, options),
       troubles: this.troubles,
     });
-    this.mostBrokers = this.settings.bootstrap.length;
+    this.maxBrokers = this.settings.bootstrap.length;
   }
 
   /** What was heard last; empty before the first answer. */
@@ -180,7 +180,7 @@ export class Cluster {
     allowAutoTopicCreation: boolean,
     target: Target = 'any',
   ): Promise<ClusterMetadata> {
-    return this.takeMetadata(topics, allowAutoTopicCreation, target);
+    return this.loadMetadata(topics, allowAutoTopicCreation, target);
   }
 
   /**
@@ -203,7 +203,7 @@ export class Cluster {
     };
     return this.retry(attempt, {
       ...options,
-      isTransient: (error) => isTransient(error) || this.isFromNewcomer(error),
+      isTransient: (error) => isTransient(error) || this.isFromStartingBroker(error),
     });
   }
 
@@ -211,12 +211,12 @@ export class Cluster {
    * A broker that has just started knows few others yet, and finds too few for the replicas of a topic. So it may go on where
    * one broker was named by two addresses, or others have gone for good.
    */
-  private isFromNewcomer(error: unknown): boolean {
-    const { brokers, sinceMs } = this.told;
+  private isFromStartingBroker(error: unknown): boolean {
+    const { brokers, sinceMs } = this.reported;
     if (!isKafkaError(error, 'INVALID_REPLICATION_FACTOR')) return false;
     // One that knows not even itself has heard from no controller, however long that takes, and knows no topic either.
     if (brokers === 0) return true;
-    return brokers < this.mostBrokers && this.env.clock.monotonicMs() - sinceMs < BROKERS_SETTLED_MS;
+    return brokers < this.maxBrokers && this.env.clock.monotonicMs() - sinceMs < BROKERS_SETTLED_MS;
   }
 
   /** Sends a request to its target and gives the answer, whatever errors stand in that. Rejects with a {@link KafkaError}. */
@@ -235,23 +235,23 @@ export class Cluster {
     messages: ApiMessages<Q, R>,
     body: Draft<Q> | ((version: number) => Draft<Q>),
     options: RequestOptions = {},
-  ): Promise<Answered<Infer<R>>> {
+  ): Promise<BrokerResponse<Infer<R>>> {
     const { signal, timeoutMs, inBackground = false } = options;
     signal?.throwIfAborted();
     const nodeId = await unlessAborted(this.nodeOf(target), signal);
     const channel = options.channel ?? (typeof target === 'object' ? 'coordinator' : 'data');
     try {
-      const connecting = this.connectInTime(nodeId, channel, timeoutMs);
+      const connecting = this.connectWithTimeout(nodeId, channel, timeoutMs);
       const { connection, versions } = await unlessAborted(connecting, signal);
       const version = versions.highest(messages.request, options.versions);
       const draft = typeof body === 'function' ? (body as (version: number) => Draft<Q>)(version) : body;
-      const answer = connection.request(
+      const result = connection.request(
         messages,
         version,
         draft,
         timeoutMs === undefined ? { inBackground } : { timeoutMs, inBackground },
       );
-      return { response: await unlessAborted(answer, signal), version, nodeId };
+      return { response: await unlessAborted(result, signal), version, nodeId };
     } catch (error) {
       if (error instanceof UnsupportedVersionError) throw new NetworkError('unsupported', error.message);
       if (typeof target === 'object' && isKafkaError(error, 'BROKER_NOT_AVAILABLE')) {
@@ -355,7 +355,7 @@ export class Cluster {
   /** Takes in leaders that an answer has told of (KIP-951), and the brokers that they are. */
   learnLeaders(leaders: readonly NewLeader[], nodes: readonly BrokerNode[]): void {
     this.known = this.known.withLeaders(leaders, nodes);
-    this.tellListeners();
+    this.notifyListeners();
   }
 
   /** Closes all connections; what is under way rejects. */
@@ -366,7 +366,7 @@ export class Cluster {
     for (const end of this.backoffs) end();
   }
 
-  private async takeMetadata(
+  private async loadMetadata(
     topics: readonly string[] | null,
     autoCreate: boolean,
     target: Target,
@@ -380,16 +380,16 @@ export class Cluster {
         ...(version >= 4 ? { allowAutoTopicCreation: autoCreate } : {}),
       }),
     );
-    this.troubles.answered();
+    this.troubles.responded();
     throwIfError(response.errorCode, 'metadata of the cluster');
     const asked = topics === null ? undefined : new Set(topics);
     this.known = metadataAfter(this.known, response, (topic) => asked !== undefined && !asked.has(topic));
     const nowMs = this.env.clock.monotonicMs();
     const brokers = response.brokers.length;
-    this.mostBrokers = Math.max(this.mostBrokers, brokers);
-    if (brokers !== this.told.brokers) this.told = { brokers, sinceMs: nowMs };
+    this.maxBrokers = Math.max(this.maxBrokers, brokers);
+    if (brokers !== this.reported.brokers) this.reported = { brokers, sinceMs: nowMs };
     if (topics === null || topics.length === this.tracked?.size) this.refreshedAtMs = nowMs;
-    this.tellListeners();
+    this.notifyListeners();
     return this.known;
   }
 
@@ -405,7 +405,7 @@ export class Cluster {
   }
 
   /** Connecting goes on after the time is over, so that a slow login serves a later request. */
-  private connectInTime(nodeId: number | undefined, channel: Channel, timeoutMs: number | undefined) {
+  private connectWithTimeout(nodeId: number | undefined, channel: Channel, timeoutMs: number | undefined) {
     const connecting = this.connect(nodeId, channel);
     if (!this.isImpatient || nodeId === undefined || timeoutMs === undefined) return connecting;
     // A refusal says more than a timeout, and is heard only after the pause between attempts.
@@ -435,16 +435,20 @@ export class Cluster {
   }
 
   private connectToAny(): Promise<OpenConnection> {
-    return firstReachable(this.env.timers, this.waysIn(), this.isImpatient ? HEAD_START_MS : undefined);
+    return firstReachable(
+      this.env.timers,
+      this.connectCandidates(),
+      this.isImpatient ? HEAD_START_MS : undefined,
+    );
   }
 
   /** Brokers that are connected, the least busy first; those that may be connected to; the bootstrap servers again. */
-  private *waysIn(): Generator<Way, void> {
+  private *connectCandidates(): Generator<ConnectCandidate, void> {
     const { pool, isImpatient } = this;
     const { random } = this.env;
-    const way = (isBootstrap: boolean, connect: Way['connect']): Way => ({
+    const way = (isBootstrap: boolean, connect: ConnectCandidate['connect']): ConnectCandidate => ({
       isBootstrap,
-      connect: isImpatient ? async () => pool.answering(await connect()) : connect,
+      connect: isImpatient ? async () => pool.ensureResponsive(await connect()) : connect,
     });
     const nodes = [...this.known.brokers.values()];
     const connected = nodes
@@ -463,7 +467,7 @@ export class Cluster {
       yield way(true, () => pool.toBootstrap(address));
   }
 
-  private tellListeners(): void {
+  private notifyListeners(): void {
     for (const listener of [...this.listeners]) listener(this.known);
   }
 

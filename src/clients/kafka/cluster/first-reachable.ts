@@ -4,7 +4,7 @@ import { NetworkError } from '../network/network-error.ts';
 import type { OpenConnection } from './broker-pool.ts';
 
 /** One way into a cluster. */
-export interface Way {
+export interface ConnectCandidate {
   /** Only these are named when all fail: they are what the user has given. */
   readonly isBootstrap: boolean;
   connect(): Promise<OpenConnection>;
@@ -16,11 +16,11 @@ export interface Way {
  */
 export function firstReachable(
   timers: Timers,
-  ways: Iterator<Way, void>,
+  candidates: Iterator<ConnectCandidate, void>,
   headStartMs: number | undefined,
 ): Promise<OpenConnection> {
   const failures: string[] = [];
-  let underWay = 0;
+  let pending = 0;
   let isDecided = false;
   let headStart: Timer | undefined;
   return new Promise((resolve, reject) => {
@@ -29,8 +29,8 @@ export function firstReachable(
       headStart?.cancel();
       settle(outcome);
     };
-    const failed = (way: Way, error: unknown): void => {
-      underWay--;
+    const failed = (way: ConnectCandidate, error: unknown): void => {
+      pending--;
       if (isDecided) return;
       if (isOfOneBroker(error)) {
         if (way.isBootstrap) failures.push(error.message);
@@ -39,13 +39,13 @@ export function firstReachable(
     };
     const takeNext = (): void => {
       headStart?.cancel();
-      const { done, value: way } = ways.next();
+      const { done, value: way } = candidates.next();
       if (done) {
         const text = `no broker of bootstrapServers answers: ${failures.join('; ')}`;
-        if (underWay === 0) reject(new NetworkError('unreachable', text));
+        if (pending === 0) reject(new NetworkError('unreachable', text));
         return;
       }
-      underWay++;
+      pending++;
       if (headStartMs !== undefined) headStart = timers.after(headStartMs, takeNext);
       way.connect().then(
         (open) => decide(resolve, open),

@@ -3,7 +3,7 @@ import type { MetadataResponse } from '../../../wire/kafka/messages/03-metadata.
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import { type BrokerNode, ClusterMetadata, type PartitionInfo, type TopicInfo } from './cluster-metadata.ts';
 
-const NOT_ASKED = -0x8000_0000;
+const NOT_REQUESTED = -0x8000_0000;
 
 /**
  * What is known after an answer: its brokers, its topics, and of the topics that it does not mention those that
@@ -12,16 +12,16 @@ const NOT_ASKED = -0x8000_0000;
  */
 export function metadataAfter(
   before: ClusterMetadata,
-  answer: Infer<typeof MetadataResponse>,
+  response: Infer<typeof MetadataResponse>,
   keep: (topic: string) => boolean,
 ): ClusterMetadata {
-  const brokers = answer.brokers.map(({ nodeId, host, port, rack }): [number, BrokerNode] => [
+  const brokers = response.brokers.map(({ nodeId, host, port, rack }): [number, BrokerNode] => [
     nodeId,
     { id: nodeId, host, port, rack },
   ]);
   const topics = new Map([...before.topics].filter(([name]) => keep(name)));
   const topicErrors = new Map([...before.topicErrors].filter(([name]) => keep(name)));
-  for (const topic of answer.topics) {
+  for (const topic of response.topics) {
     if (topic.name === null) continue;
     const known = before.topics.get(topic.name);
     topics.delete(topic.name);
@@ -29,28 +29,28 @@ export function metadataAfter(
     if (topic.errorCode === ErrorCode.NONE) topics.set(topic.name, topicInfo(topic, topic.name, known));
     else topicErrors.set(topic.name, topic.errorCode);
   }
-  const clusterId = answer.clusterId ?? before.clusterId;
-  return new ClusterMetadata(clusterId, answer.controllerId, new Map(brokers), topics, topicErrors);
+  const clusterId = response.clusterId ?? before.clusterId;
+  return new ClusterMetadata(clusterId, response.controllerId, new Map(brokers), topics, topicErrors);
 }
 
-type TopicAnswer = Infer<typeof MetadataResponse>['topics'][number];
+type TopicResponse = Infer<typeof MetadataResponse>['topics'][number];
 
 /** `before` is what was known of the topic, if anything. */
-export function topicInfo(topic: TopicAnswer, name: string, before: TopicInfo | undefined): TopicInfo {
+export function topicInfo(topic: TopicResponse, name: string, before: TopicInfo | undefined): TopicInfo {
   const isSame = before !== undefined && before.topicId === topic.topicId && topic.topicId !== ZERO_UUID;
   const partitions = topic.partitions
     .toSorted((a, b) => a.partitionIndex - b.partitionIndex)
-    .map((answer): PartitionInfo => {
-      const known = isSame ? before.partitions[answer.partitionIndex] : undefined;
-      if (known !== undefined && known.leaderEpoch > answer.leaderEpoch && answer.leaderEpoch >= 0)
+    .map((response): PartitionInfo => {
+      const known = isSame ? before.partitions[response.partitionIndex] : undefined;
+      if (known !== undefined && known.leaderEpoch > response.leaderEpoch && response.leaderEpoch >= 0)
         return known;
       return {
-        partition: answer.partitionIndex,
-        leader: answer.leaderId,
-        leaderEpoch: answer.leaderEpoch,
-        replicas: answer.replicaNodes,
-        isr: answer.isrNodes,
-        offlineReplicas: answer.offlineReplicas,
+        partition: response.partitionIndex,
+        leader: response.leaderId,
+        leaderEpoch: response.leaderEpoch,
+        replicas: response.replicaNodes,
+        isr: response.isrNodes,
+        offlineReplicas: response.offlineReplicas,
       };
     });
   return {
@@ -60,7 +60,7 @@ export function topicInfo(topic: TopicAnswer, name: string, before: TopicInfo | 
     // Old brokers leave out what they cannot tell; nothing behind the hole could be found by its number.
     partitions: partitions.slice(0, firstHole(partitions)),
     authorizedOperations:
-      topic.topicAuthorizedOperations === NOT_ASKED ? undefined : topic.topicAuthorizedOperations,
+      topic.topicAuthorizedOperations === NOT_REQUESTED ? undefined : topic.topicAuthorizedOperations,
   };
 }
 

@@ -63,7 +63,7 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
 }
 
 /** Whether a serde says by this error that the same call may succeed later. */
-export function mayPass(error: unknown): boolean {
+export function isRetriableSerdeError(error: unknown): boolean {
   return (error as { retriable?: unknown } | null | undefined)?.retriable === true;
 }
 

@@ -11,7 +11,7 @@ import { isSecretKey } from '../../../security/secret-settings.ts';
 import { strayKeys, strayKeysMessage } from '../../../security/stray-settings.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import { commonDefs } from './common-defs.ts';
-import { discreetMap, discreetValues } from './hide-secrets.ts';
+import { redactedMap, redactedValues } from './hide-secrets.ts';
 import { securityDefs } from './security-defs.ts';
 import { LIBRDKAFKA_KEYS, securityConfigOf, securityWarnings } from './security-properties.ts';
 
@@ -46,7 +46,7 @@ export function parseClientConfig<D extends ConfigDefs & SharedDefs>(
   defs: D,
   properties: ClientProperties,
 ): ClientConfig<D> {
-  const given = discreetMap(properties instanceof Map ? properties : Object.entries(properties));
+  const given = redactedMap(properties instanceof Map ? properties : Object.entries(properties));
   const checked = new Map<string, CheckedValue>();
   for (const [key, definition] of Object.entries(defs)) {
     const raw = given.get(key);
@@ -57,7 +57,7 @@ export function parseClientConfig<D extends ConfigDefs & SharedDefs>(
   const strays = strayKeys(given, (key) => Object.hasOwn(defs, key) || LIBRDKAFKA_KEYS.has(key));
   const settings = new Map([...given].filter(([key]) => !strays.has(key)));
   return {
-    values: discreetValues(configValues(defs, checked), given.keys()),
+    values: redactedValues(configValues(defs, checked), given.keys()),
     given,
     notes: [
       ...backoffNotes(shared, given),
@@ -92,12 +92,12 @@ export function clusterOptionsOf(
     // As CommonClientConfigs.postProcessReconnectBackoffConfigs: who sets one alone wants no growth.
     reconnectBackoffMaxMs: isFixedReconnect(given) ? reconnectBackoffMs : values.reconnectBackoffMaxMs,
     metadataMaxAgeMs: values.metadataMaxAgeMs,
-    connectionsMaxIdleMs: values.connectionsMaxIdleMs < 0 ? LONGEST_MS : values.connectionsMaxIdleMs,
+    connectionsMaxIdleMs: values.connectionsMaxIdleMs < 0 ? MAX_TIMER_MS : values.connectionsMaxIdleMs,
   };
 }
 
 /** The longest that timers can measure; 24 days. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** `ClientUtils.parseAndValidateAddresses`. */
 function bootstrapServersOf(servers: readonly string[]): readonly string[] {

@@ -17,7 +17,7 @@ type ConsumerDefs = typeof consumerDefs;
 export type ConsumerConfig = ClientConfig<ConsumerDefs> & { readonly options: ConsumerOptions };
 
 /** What brokers decide in groups of the new protocol. */
-const CLASSIC_ALONE = ['partition.assignment.strategy', 'heartbeat.interval.ms', 'session.timeout.ms'];
+const CLASSIC_ONLY_KEYS = ['partition.assignment.strategy', 'heartbeat.interval.ms', 'session.timeout.ms'];
 
 /** The settings of a consumer, with the rules of Apache's `ConsumerConfig`. Throws ConfigError. */
 export function parseConsumerConfig(
@@ -34,7 +34,7 @@ export function parseConsumerConfig(
   if (isClassic && (groupRemoteAssignor ?? '') !== '') {
     throw new ConfigError('group.remote.assignor cannot be set when group.protocol=CLASSIC');
   }
-  const foreign = isClassic ? undefined : CLASSIC_ALONE.find((key) => given.has(key));
+  const foreign = isClassic ? undefined : CLASSIC_ONLY_KEYS.find((key) => given.has(key));
   if (foreign !== undefined) throw new ConfigError(`${foreign} cannot be set when group.protocol=CONSUMER`);
   return { ...config, options: optionsOf(config, system) };
 }

@@ -4,14 +4,14 @@ import { isSecretKey, shownValue } from '../../../security/secret-settings.ts';
 const INSPECT = Symbol.for('nodejs.util.inspect.custom');
 
 /** Settings that are printed without their secrets. */
-export function discreetMap(entries: Iterable<readonly [string, string]>): ReadonlyMap<string, string> {
+export function redactedMap(entries: Iterable<readonly [string, string]>): ReadonlyMap<string, string> {
   const map = new Map(entries);
   const shown = () => new Map([...map].map(([key, value]) => [key, shownValue(key, value)]));
   return Object.defineProperty(map, INSPECT, { value: shown });
 }
 
 /** Values whose secrets can be asked for by name, and are neither printed nor in JSON. */
-export function discreetValues<V extends object>(values: V, givenKeys: Iterable<string>): V {
+export function redactedValues<V extends object>(values: V, givenKeys: Iterable<string>): V {
   const copy = { ...values };
   for (const name of [...givenKeys].filter(isSecretKey).map(camelCase)) {
     if (!Object.hasOwn(values, name)) continue;

@@ -99,11 +99,11 @@ function deliveryTimeout({ values, given }: ClientConfig<ProducerDefs>): {
   notes: readonly ConfigNote[];
 } {
   const { deliveryTimeoutMs, lingerMs, requestTimeoutMs } = values;
-  const leastMs = lingerMs + requestTimeoutMs;
-  if (deliveryTimeoutMs >= leastMs) return { timeoutMs: Math.max(1, deliveryTimeoutMs), notes: [] };
+  const minMs = lingerMs + requestTimeoutMs;
+  if (deliveryTimeoutMs >= minMs) return { timeoutMs: Math.max(1, deliveryTimeoutMs), notes: [] };
   const rule = 'delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms';
   if (given.has('delivery.timeout.ms')) throw new ConfigError(rule, 'delivery.timeout.ms');
-  return { timeoutMs: leastMs, notes: [{ level: 'warn', text: `${rule}. Setting it to ${leastMs}.` }] };
+  return { timeoutMs: minMs, notes: [{ level: 'warn', text: `${rule}. Setting it to ${minMs}.` }] };
 }
 
 /** What keeps a producer from being idempotent, and how that is said when nobody asked for idempotence. */

@@ -23,8 +23,8 @@ import { batchSettings, runSettings } from '../handlers/settings.ts';
 import { isRefusal } from '../network/authentication-error.ts';
 import { type CloseOptions, DEFAULT_CLOSE_TIMEOUT_MS } from './close-options.ts';
 import { Fetcher } from './fetch/fetcher.ts';
-import { GroupSide } from './group/group-side.ts';
-import { MetadataKeeper } from './metadata-keeper.ts';
+import { ConsumerGroup } from './group/consumer-group.ts';
+import { MetadataRefresher } from './metadata-refresher.ts';
 import { type PauseOptions, Pauses } from './pauses.ts';
 import { Reader } from './polling/reader.ts';
 import { RecordSource } from './polling/record-source.ts';
@@ -73,10 +73,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly settings: ConsumerSettings<K, V>;
   private readonly subscription = new Subscription();
   private readonly counters = new ClientMetrics();
-  private readonly metadata: MetadataKeeper;
+  private readonly metadata: MetadataRefresher;
   private readonly fetcher: Fetcher;
   private readonly source: RecordSource<K, V>;
-  private readonly group: GroupSide | undefined;
+  private readonly group: ConsumerGroup | undefined;
   private readonly found: Positions;
   private readonly pauses: Pauses;
   /** Those who wait for something to change. */
@@ -98,9 +98,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.settings = consumerSettings(options, env.log);
     this.cluster = new Cluster(env, options);
     this.sleepers = new Sleepers(env);
-    this.driver = new Driver(env, () => this.lookForWork());
+    this.driver = new Driver(env, () => this.startDueWork());
     const { cluster, settings, subscription } = this;
-    this.metadata = new MetadataKeeper(cluster, subscription, {
+    this.metadata = new MetadataRefresher(cluster, subscription, {
       ...settings,
       refreshed: () => this.metadataRefreshed(),
       fail: (error) => this.reader.fail(error),
@@ -120,7 +120,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.fetcher = new Fetcher(context);
     this.pauses = new Pauses(context, this.fetcher);
     this.source = new RecordSource(context, this.fetcher, settings);
-    this.group = settings.groupId === undefined ? undefined : new GroupSide(context, settings.groupId);
+    this.group = settings.groupId === undefined ? undefined : new ConsumerGroup(context, settings.groupId);
     this.found = new Positions(context, this.fetcher, this.group?.offsets);
     const { source, fetcher, group, sleepers } = this;
     const reader = new Reader({ context, source, group, sleepers });
@@ -169,7 +169,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.checkOpen();
     this.nextTopics = undefined;
     if (this.group === undefined) return this.subscription.clear();
-    this.unsubscribing ??= this.giveBack(this.group);
+    this.unsubscribing ??= this.leaveAndClear(this.group);
     await this.handlers.outside(this.unsubscribing);
   }
 
@@ -213,7 +213,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const take = (): ConsumerRecord<K, V> | undefined => source.next();
     const iterator: AsyncIterableIterator<ConsumerRecord<K, V>> = {
       next: () => {
-        if (this.reader.mayGoOn(options.signal)) {
+        if (this.reader.canReadImmediately(options.signal)) {
           source.consume();
           try {
             const record = source.next();
@@ -441,7 +441,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     await this.close();
   }
 
-  private async giveBack(group: GroupSide): Promise<void> {
+  private async leaveAndClear(group: ConsumerGroup): Promise<void> {
     try {
       await group.leave('the consumer has unsubscribed', 'if-dynamic');
     } finally {
@@ -483,7 +483,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.driver.drive();
   }
 
-  private lookForWork(): void {
+  private startDueWork(): void {
     if (isRefusal(this.reader.error)) return;
     this.metadata.refreshIfMissing();
     this.found.advance();
@@ -518,7 +518,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return found.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
   }
 
-  private groupFor(call: string): GroupSide {
+  private groupFor(call: string): ConsumerGroup {
     if (this.group !== undefined) return this.group;
     throw new KafkaError('INVALID_STATE', `${call} needs a group: give a groupId`);
   }
@@ -546,7 +546,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       timer = timers.after(options.timeoutMs ?? DEFAULT_CLOSE_TIMEOUT_MS, resolve);
     });
     try {
-      await Promise.race([this.sayGoodbye(options), late]);
+      await Promise.race([this.closeGracefully(options), late]);
     } finally {
       timer?.cancel();
       this.isGone = true;
@@ -557,7 +557,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  private async sayGoodbye({ leaveGroup }: CloseOptions): Promise<void> {
+  private async closeGracefully({ leaveGroup }: CloseOptions): Promise<void> {
     if (this.handlers.isActive) await this.handlers.stop();
     await this.reader.turning;
     const goodbye = leaveGroup === undefined ? 'if-dynamic' : leaveGroup ? 'always' : 'never';

@@ -12,7 +12,7 @@ export interface PauseOptions {
 }
 
 const PAUSE_OPTIONS: OptionNames<PauseOptions> = { resumeAfter: true };
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
  * Holds partitions back, until further notice or for a time.
@@ -49,7 +49,7 @@ export class Pauses {
       const partition = this.context.subscription.get(one);
       partition.paused = false;
       this.endsMs.delete(partition);
-      this.fetcher.lineUp(partition);
+      this.fetcher.enqueueIfReady(partition);
     }
     this.context.wake();
     this.context.drive();
@@ -61,7 +61,7 @@ export class Pauses {
       const leftMs = endMs - this.context.cluster.env.clock.monotonicMs();
       if (partition.gone) this.endsMs.delete(partition);
       else if (leftMs <= 0) this.resume([partition]);
-      else this.context.drive(Math.min(leftMs, LONGEST_TIMER_MS));
+      else this.context.drive(Math.min(leftMs, MAX_TIMER_MS));
     }
   }
 }

@@ -19,7 +19,7 @@ export class Positions {
   private readonly fetcher: Fetcher;
   private readonly committed: CommittedOffsets | undefined;
   /** Partitions that are being looked up. */
-  private readonly underWay = new Set<AssignedPartition>();
+  private readonly inFlight = new Set<AssignedPartition>();
 
   /** `committed` is undefined for a consumer without a group. */
   constructor(context: ConsumerContext, fetcher: Fetcher, committed: CommittedOffsets | undefined) {
@@ -43,7 +43,7 @@ export class Positions {
       if (partition.isSought && partition.recheck !== undefined) this.endRecheck(partition);
       const needsOffset =
         partition.phase === 'unknown' || partition.recheck === 'due' || partition.recheck === 'in-flight';
-      if ((partition.phase === 'fetching' && !needsOffset) || this.underWay.has(partition)) continue;
+      if ((partition.phase === 'fetching' && !needsOffset) || this.inFlight.has(partition)) continue;
       if (partition.notBeforeMs > nowMs) this.context.drive(partition.notBeforeMs - nowMs);
       else if (needsOffset) unknown.push(partition);
       else {
@@ -95,13 +95,13 @@ export class Positions {
     partitions: readonly AssignedPartition[],
     lookUp: (jumps: ReadonlyMap<AssignedPartition, number>) => Promise<void>,
   ): Promise<void> {
-    for (const partition of partitions) this.underWay.add(partition);
+    for (const partition of partitions) this.inFlight.add(partition);
     try {
       await lookUp(new Map(partitions.map((partition) => [partition, partition.jumps])));
     } catch (error) {
       this.failed(partitions.map((partition) => ({ partition, error })));
     } finally {
-      for (const partition of partitions) this.underWay.delete(partition);
+      for (const partition of partitions) this.inFlight.delete(partition);
       this.context.wake();
       this.context.drive();
     }
@@ -147,7 +147,7 @@ export class Positions {
 
   private endRecheck(partition: AssignedPartition): void {
     partition.recheck = undefined;
-    this.fetcher.lineUp(partition);
+    this.fetcher.enqueueIfReady(partition);
   }
 
   private async lookUpReset(

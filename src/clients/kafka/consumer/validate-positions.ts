@@ -52,25 +52,25 @@ export async function validatePositions(
             cluster.metadata.partition(partition.topic, partition.partition)?.leaderEpoch ?? -1,
           ]),
         );
-        const answers = await ask(cluster, nodeId, epochs);
+        const responses = await ask(cluster, nodeId, epochs);
         for (const [partition, epoch] of epochs) {
-          const answer = answers.get(`${partition.topic}-${partition.partition}`);
+          const result = responses.get(`${partition.topic}-${partition.partition}`);
           if (!stillAsked(partition)) continue;
-          if (answer === undefined || answer.errorCode !== ErrorCode.NONE) {
-            const errorCode = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+          if (result === undefined || result.errorCode !== ErrorCode.NONE) {
+            const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
             failed.push({ partition, error: new BrokerError(errorCode, `leader epoch of ${partition}`) });
             continue;
           }
           partition.phase = 'fetching';
           partition.leaderEpoch = epoch;
-          if (answer.endOffset < 0 || answer.leaderEpoch < 0)
+          if (result.endOffset < 0 || result.leaderEpoch < 0)
             truncated.push({ partition, endOffset: undefined });
-          else if (answer.endOffset < partition.fetchOffset) {
-            if (answer.endOffset >= partition.position) {
+          else if (result.endOffset < partition.fetchOffset) {
+            if (result.endOffset >= partition.position) {
               partition.forgetFetched();
               // What was handed out is of another epoch, perhaps.
               partition.leaderEpoch = -1;
-            } else truncated.push({ partition, endOffset: answer.endOffset });
+            } else truncated.push({ partition, endOffset: result.endOffset });
           }
         }
       } catch (error) {
@@ -103,7 +103,7 @@ async function ask(cluster: Cluster, nodeId: number, epochs: ReadonlyMap<Assigne
   );
   return new Map(
     response.topics.flatMap(({ topic, partitions }) =>
-      partitions.map((answer) => [`${topic}-${answer.partition}`, answer] as const),
+      partitions.map((result) => [`${topic}-${result.partition}`, result] as const),
     ),
   );
 }

@@ -18,7 +18,7 @@ export type Handle<K, V> = (
 export function byRecord<K, V>({ context }: Feed<K, V>, handler: RecordHandler<K, V>): Handle<K, V> {
   checkHandler(handler);
   return ([record], _partition, call) =>
-    context.traces.processed({ record }, () => call.make(() => handler(record, call)));
+    context.traces.processed({ record }, () => call.invoke(() => handler(record, call)));
 }
 
 export function byBatch<K, V>({ context }: Feed<K, V>, handler: BatchHandler<K, V>): Handle<K, V> {
@@ -37,7 +37,7 @@ export function byBatch<K, V>({ context }: Feed<K, V>, handler: BatchHandler<K, 
       nextOffset,
       highWatermark,
     };
-    return context.traces.processed({ batch }, () => call.make(() => handler(batch, call)));
+    return context.traces.processed({ batch }, () => call.invoke(() => handler(batch, call)));
   };
 }
 
@@ -86,7 +86,7 @@ export class Attempts<K, V> {
     if (delayMs !== undefined) return delayMs;
     if (letters === undefined) throw error;
     if (job.records.length === 1) await letters.write(job.records[0], { error, attempts }, call.signal);
-    else await this.singleOut(job, partition, call, letters);
+    else await this.retryIndividually(job, partition, call, letters);
     return undefined;
   }
 
@@ -95,7 +95,7 @@ export class Attempts<K, V> {
   }
 
   /** One bad record is not to take its whole batch along. */
-  private async singleOut(
+  private async retryIndividually(
     job: Job<K, V>,
     partition: AssignedPartition,
     call: Call,

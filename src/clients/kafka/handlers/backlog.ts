@@ -69,14 +69,14 @@ export class Backlog<K, V> {
   }
 
   /** Whether it holds enough; `mostBytes` are of fetched data, which stays in memory for the sake of any record in it. */
-  isFull(mostBytes: number): boolean {
+  isFull(maxBytes: number): boolean {
     const { first, partition } = this;
     if (this.isEnding) return true;
     if (first === undefined) return false;
     const { readAhead } = this.ports.settings;
     // Who has had to stop goes on with many at once.
     const isLong = partition.isHeld ? this.count > readAhead / 2 : this.count >= readAhead;
-    return isLong || partition.handedBytes - first.bytesBefore >= mostBytes;
+    return isLong || partition.handedBytes - first.bytesBefore >= maxBytes;
   }
 
   add(record: ReceivedRecord<K, V>): void {

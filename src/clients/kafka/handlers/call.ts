@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { inspect } from 'node:util';
+import { checkedSignal } from '../../../base/checked-signal.ts';
 import { shortened } from '../../../base/shortened.ts';
-import { watchfulSignal } from '../../../base/watchful-signal.ts';
 import type { HandlerContext } from './handler-types.ts';
 
 export const LOST = 'the partition may belong to another member by now';
@@ -9,7 +9,7 @@ export const LOST = 'the partition may belong to another member by now';
 /** Who makes calls. */
 export interface Caller {
   /** Aborts its calls if their partitions may be gone by the clock. */
-  checkTenure(): void;
+  checkOwnership(): void;
 }
 
 /** Nothing else tells a `stop()` that may wait for handlers from one that would wait for itself. */
@@ -38,7 +38,7 @@ export class Call implements HandlerContext {
   get signal(): AbortSignal {
     if (this.#abort === undefined) {
       this.#abort = new AbortController();
-      watchfulSignal(this.#abort, () => this.#caller.checkTenure());
+      checkedSignal(this.#abort, () => this.#caller.checkOwnership());
       if (this.#reason !== undefined) this.#abort.abort(this.#reason);
     }
     return this.#abort.signal;
@@ -48,7 +48,7 @@ export class Call implements HandlerContext {
     return this.#reason !== undefined;
   }
 
-  make<T>(handle: () => T): T {
+  invoke<T>(handle: () => T): T {
     return current.run(this, handle);
   }
 

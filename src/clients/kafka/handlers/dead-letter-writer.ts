@@ -17,7 +17,7 @@ interface DeadLetterSource {
 export class DeadLetterWriter {
   private readonly deadLetters: DeadLetters;
   private readonly source: DeadLetterSource;
-  private box: LetterBox | undefined;
+  private producer: LetterBox | undefined;
 
   constructor(deadLetters: DeadLetters, source: DeadLetterSource) {
     this.deadLetters = deadLetters;
@@ -35,10 +35,10 @@ export class DeadLetterWriter {
     signal.throwIfAborted();
     const letter = letterOf(record, failure, this.deadLetters, groupId);
     const what = `${placeOf(record)} (${reasonOf(failure.error)})`;
-    this.box ??= this.deadLetters.connect(env, options);
+    this.producer ??= this.deadLetters.connect(env, options);
     for (;;) {
       try {
-        await this.box.send(letter, { signal });
+        await this.producer.send(letter, { signal });
         env.log.warn(`put aside in ${letter.topic}: ${what}`);
         return;
       } catch (error) {
@@ -53,6 +53,6 @@ export class DeadLetterWriter {
 
   async close(): Promise<void> {
     // Letters that are not acknowledged by now belong to records that are delivered again.
-    await this.box?.close({ timeoutMs: 0 });
+    await this.producer?.close({ timeoutMs: 0 });
   }
 }

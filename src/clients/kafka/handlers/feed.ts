@@ -1,6 +1,6 @@
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { Fetcher } from '../consumer/fetch/fetcher.ts';
-import type { GroupSide } from '../consumer/group/group-side.ts';
+import type { ConsumerGroup } from '../consumer/group/consumer-group.ts';
 import type { Reader } from '../consumer/polling/reader.ts';
 import type { RecordSource } from '../consumer/polling/record-source.ts';
 import type { Sleepers } from '../consumer/polling/rhythm.ts';
@@ -14,7 +14,7 @@ export interface Feed<K, V> {
   readonly options: ClusterOptions;
   readonly source: RecordSource<K, V>;
   readonly fetcher: Fetcher;
-  readonly group: GroupSide | undefined;
+  readonly group: ConsumerGroup | undefined;
   readonly sleepers: Sleepers;
   readonly reader: Reader;
 }
@@ -36,6 +36,6 @@ export interface Run extends StoppableRun {
 }
 
 /** Until when no other member can have been given this consumer's partitions, on the monotonic clock. */
-export function sureUntilMs({ group }: Pick<Feed<unknown, unknown>, 'group'>): number {
+export function ownedUntilMs({ group }: Pick<Feed<unknown, unknown>, 'group'>): number {
   return group?.member?.tenure.untilMs ?? Number.POSITIVE_INFINITY;
 }

@@ -1,26 +1,26 @@
 import { Bell } from '../cluster/bell.ts';
-import type { AtHand } from '../consumer/group/group-side.ts';
+import type { ActiveHandlers } from '../consumer/group/consumer-group.ts';
 import { Driver } from '../consumer/polling/rhythm.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import { received } from '../consumer/state/consumer-record.ts';
 import { Attempts, type Handle } from './attempts.ts';
 import { Backlog } from './backlog.ts';
 import { Call, type Caller, LOST } from './call.ts';
-import { type Feed, type Run, sureUntilMs, type Unfinished } from './feed.ts';
+import { type Feed, ownedUntilMs, type Run, type Unfinished } from './feed.ts';
 import type { Job } from './job.ts';
 import type { RunSettings } from './settings.ts';
 
 /** Handlers that never wait would keep heartbeats from being sent: after so long, sockets and timers get their turn. */
 const TURN_MS = 10;
 /** So often a member that is not sure of its partitions looks whether it is again. */
-const DOUBT_MS = 50;
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const OWNERSHIP_POLL_MS = 50;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
  * Calls a handler with the records of a consumer, several at a time. It waits for records all the while, as far as the
  * membership can tell, so no handler is too slow for the group; in return it is asked before a partition goes.
  */
-export class HandlerRun<K, V> implements Run, AtHand, Caller {
+export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   running = 0;
   isStopping = false;
   private readonly feed: Feed<K, V>;
@@ -47,7 +47,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     this.settings = settings;
     this.handle = handle;
     this.attempts = new Attempts(feed, settings, handle);
-    this.driver = new Driver(env, () => this.look());
+    this.driver = new Driver(env, () => this.update());
     this.bell = new Bell(env.timers);
   }
 
@@ -64,7 +64,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     feed.source.consume();
     feed.source.keepBytesOf(deadLetters !== undefined ? 'all' : order === 'key' ? 'keys' : 'nothing');
     feed.sleepers.onWake = () => this.driver.drive();
-    if (feed.group !== undefined) feed.group.atHand = this;
+    if (feed.group !== undefined) feed.group.activeHandlers = this;
     this.driver.drive();
     try {
       await feed.reader.read(() => undefined, { signal: reading.signal });
@@ -108,7 +108,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     );
   }
 
-  checkTenure(): void {
+  checkOwnership(): void {
     if (this.isSure(this.nowMs)) return;
     for (const { calls } of this.backlogs.values()) for (const call of calls) call.abort(LOST);
   }
@@ -118,11 +118,11 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
   }
 
   private isSure(nowMs: number): boolean {
-    return nowMs < sureUntilMs(this.feed);
+    return nowMs < ownedUntilMs(this.feed);
   }
 
   /** Anything may have changed: records, the assignment, positions, pauses, the time. */
-  private look(): void {
+  private update(): void {
     for (const backlog of this.backlogs.values()) {
       if (!backlog.partition.gone) {
         if (backlog.next !== undefined) this.line.add(backlog);
@@ -132,12 +132,12 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
       backlog.giveUp(LOST);
       if (backlog.calls.size === 0) this.backlogs.delete(backlog.partition);
     }
-    this.checkTenure();
+    this.checkOwnership();
     this.fill();
     this.beginCalls();
     if (this.running > 0 || this.line.size > 0) {
-      const leftMs = sureUntilMs(this.feed) - this.nowMs;
-      this.driver.driveIn(leftMs > 0 ? Math.min(leftMs, LONGEST_TIMER_MS) : DOUBT_MS);
+      const leftMs = ownedUntilMs(this.feed) - this.nowMs;
+      this.driver.driveIn(leftMs > 0 ? Math.min(leftMs, MAX_TIMER_MS) : OWNERSHIP_POLL_MS);
     }
     if (this.finishing > 0) this.bell.ring();
   }
@@ -149,7 +149,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     if (feed.group?.isLeaving === true) return;
     // Listeners may seek before the first record; partitions that stay need not wait while others are finished.
     if (this.isStopping || (feed.reader.turning !== undefined && this.finishing === 0)) return;
-    const mostBytes = this.mostBytes;
+    const maxBytes = this.maxBytes;
     let backlog: Backlog<K, V> | undefined;
     try {
       for (
@@ -162,7 +162,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
           this.line.add(backlog);
         }
         backlog.add(record);
-        if (backlog.isFull(mostBytes)) backlog.partition.isHeld = true;
+        if (backlog.isFull(maxBytes)) backlog.partition.isHeld = true;
       }
     } catch (error) {
       this.failure ??= { error };
@@ -171,7 +171,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     }
   }
 
-  private get mostBytes(): number {
+  private get maxBytes(): number {
     const { settings, subscription } = this.feed.context;
     return Math.max(2 * settings.maxPartitionFetchBytes, settings.fetchMaxBytes / subscription.size);
   }
@@ -179,14 +179,14 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
   /** Reads on where there is room again. */
   private regulate(backlog: Backlog<K, V>): void {
     const { partition } = backlog;
-    if (!partition.isHeld || backlog.isFull(this.mostBytes)) return;
+    if (!partition.isHeld || backlog.isFull(this.maxBytes)) return;
     this.release(partition);
     this.driver.drive();
   }
 
   private release(partition: AssignedPartition): void {
     partition.isHeld = false;
-    this.feed.fetcher.lineUp(partition);
+    this.feed.fetcher.enqueueIfReady(partition);
     this.feed.context.drive();
   }
 
@@ -205,12 +205,12 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
 
   private beginCalls(): void {
     while (this.running < this.settings.concurrency) {
-      const backlog = this.whoseTurn();
+      const backlog = this.nextBacklog();
       const job = backlog?.next;
       if (backlog === undefined || job === undefined) return;
       const { nowMs } = this;
       if (!this.isSure(nowMs)) {
-        this.driver.driveIn(DOUBT_MS);
+        this.driver.driveIn(OWNERSHIP_POLL_MS);
         return;
       }
       this.turnEndMs ??= this.beginTurn(nowMs);
@@ -232,7 +232,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
   }
 
   /** The partition with the fewest calls, so that a slow one does not come to have them all. */
-  private whoseTurn(): Backlog<K, V> | undefined {
+  private nextBacklog(): Backlog<K, V> | undefined {
     let best: Backlog<K, V> | undefined;
     for (const backlog of this.line) {
       if (backlog.next === undefined) this.line.delete(backlog);
@@ -251,7 +251,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     } catch (error) {
       // Not within the loop that begins calls, also when the handler throws at once.
       await undefined;
-      this.checkTenure();
+      this.checkOwnership();
       try {
         if (!call.isAborted) restMs = await this.attempts.failed(job, backlog.partition, call, error);
       } catch (fatal) {
@@ -291,7 +291,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
       backlog.calls.size > 0 || (backlog.next !== undefined && this.isSure(this.nowMs));
     const waitUntil = async (afterMs: number): Promise<void> => {
       while (!this.isAbandoned && backlogs.some(isBusy) && this.nowMs < startMs + afterMs) {
-        await this.bell.wait(Math.min(LONGEST_TIMER_MS, Math.ceil(startMs + afterMs - this.nowMs)));
+        await this.bell.wait(Math.min(MAX_TIMER_MS, Math.ceil(startMs + afterMs - this.nowMs)));
       }
     };
     for (const backlog of backlogs) backlog.windDown(upTo);
@@ -320,7 +320,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     }
     this.backlogs.clear();
     feed.source.keepBytesOf('nothing');
-    if (feed.group !== undefined) feed.group.atHand = undefined;
+    if (feed.group !== undefined) feed.group.activeHandlers = undefined;
     await Promise.all([feed.group?.autoCommit(), this.attempts.close()]);
   }
 }

@@ -26,12 +26,12 @@ export class Handlers<K, V> extends RunSlot<Run> {
   }
 
   /** Settles as the run does that `make` gives. */
-  start(make: (feed: Feed<K, V>) => Run): Promise<void> {
+  start(create: (feed: Feed<K, V>) => Run): Promise<void> {
     const { feed } = this;
     return this.occupy(() => {
       feed.reader.check();
       this.sinceMs = feed.context.cluster.env.clock.monotonicMs();
-      return make(feed);
+      return create(feed);
     });
   }
 

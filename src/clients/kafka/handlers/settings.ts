@@ -23,7 +23,7 @@ const SHARE = [...HANDLING, 'concurrency', 'readAhead', 'onError'] satisfies (ke
 const RETRY: OptionNames<RetryOptions> = { attempts: true, backoff: true, maxBackoff: true, when: true };
 
 /** With a fifth of jitter on top a timer still takes it. */
-const LONGEST_MS = 20 * 24 * 3_600_000;
+const MAX_DURATION_MS = 20 * 24 * 3_600_000;
 /** Leaves time to commit within the 30 s that `close()` and Kubernetes allow. */
 const FINISH_WITHIN_MS = 20_000;
 const READ_AHEAD = 1000;
@@ -108,8 +108,8 @@ function parallel(
   const concurrency = countOf('concurrency', 1, options.concurrency ?? 1);
   const inCalls = common.size * (order === 'partition' ? 1 : concurrency);
   // Reading goes on when half of it is finished, and a batch has to fit into the other half.
-  const least = common.size === 1 ? 1 : 2 * common.size;
-  const readAhead = countOf('readAhead', least, options.readAhead ?? Math.max(READ_AHEAD, 2 * inCalls));
+  const min = common.size === 1 ? 1 : 2 * common.size;
+  const readAhead = countOf('readAhead', min, options.readAhead ?? Math.max(READ_AHEAD, 2 * inCalls));
   return { ...common, concurrency, order, readAhead, waitMs };
 }
 
@@ -161,9 +161,9 @@ function checkNames(who: string, options: object, known: readonly string[]): voi
   throw invalid(`${who} has no option ${unknown}: ${hint}`);
 }
 
-function countOf(name: string, least: number, value: number): number {
-  if (Number.isSafeInteger(value) && value >= least) return value;
-  throw invalid(`${name} is ${inspect(value)}: give a whole number from ${least} on`);
+function countOf(name: string, min: number, value: number): number {
+  if (Number.isSafeInteger(value) && value >= min) return value;
+  throw invalid(`${name} is ${inspect(value)}: give a whole number from ${min} on`);
 }
 
 function timeOf(name: string, duration: Duration): number {
@@ -173,7 +173,7 @@ function timeOf(name: string, duration: Duration): number {
   } catch (error) {
     throw error instanceof RangeError ? invalid(error.message) : error;
   }
-  if (ms > LONGEST_MS) throw invalid(`${name} is ${duration}: give at most 20 days`);
+  if (ms > MAX_DURATION_MS) throw invalid(`${name} is ${duration}: give at most 20 days`);
   return ms;
 }
 

@@ -1,9 +1,9 @@
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import { reasonOf } from './call.ts';
-import { type Feed, type Run, sureUntilMs } from './feed.ts';
+import { type Feed, ownedUntilMs, type Run } from './feed.ts';
 import type { ConsumerStatus, PartitionStatus } from './handler-types.ts';
 
-type Sight = Pick<Feed<unknown, unknown>, 'context' | 'group'>;
+type StatusSource = Pick<Feed<unknown, unknown>, 'context' | 'group'>;
 
 interface Active {
   readonly run: Run;
@@ -11,7 +11,7 @@ interface Active {
 }
 
 /** Of what is known without asking anybody. */
-export function statusOf(feed: Sight, active: Active | undefined, limitMs: number): ConsumerStatus {
+export function statusOf(feed: StatusSource, active: Active | undefined, limitMs: number): ConsumerStatus {
   const { subscription, settings } = feed.context;
   const partitions = [...subscription.partitions].map((one): PartitionStatus => {
     const offset = one.hasPosition ? (active?.run.unfinished(one)?.offset ?? one.position) : undefined;
@@ -36,18 +36,22 @@ export function statusOf(feed: Sight, active: Active | undefined, limitMs: numbe
   };
 }
 
-function stateOf(feed: Sight, run: Run, partitions: readonly PartitionStatus[]): ConsumerStatus['state'] {
+function stateOf(
+  feed: StatusSource,
+  run: Run,
+  partitions: readonly PartitionStatus[],
+): ConsumerStatus['state'] {
   const { cluster } = feed.context;
   if (run.isStopping) return 'stopping';
   if (run.running > 0) return 'working';
-  if (cluster.env.clock.monotonicMs() >= sureUntilMs(feed)) return 'joining';
+  if (cluster.env.clock.monotonicMs() >= ownedUntilMs(feed)) return 'joining';
   if (partitions.length > 0 && partitions.every(({ isPaused }) => isPaused)) return 'paused';
   if (partitions.some(({ isPaused, lag = 0 }) => !isPaused && lag > 0)) return 'working';
   return partitions.every(({ lag }) => lag !== undefined) ? 'idle' : 'joining';
 }
 
 function whyStalled(
-  { context, group }: Sight,
+  { context, group }: StatusSource,
   { run, sinceMs }: Active,
   limitMs: number,
 ): string | undefined {

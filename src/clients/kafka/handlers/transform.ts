@@ -1,13 +1,13 @@
 import { backoffMs } from '../cluster/backoff.ts';
 import { isKafkaError, isRetriable, KafkaError } from '../common/kafka-error.ts';
-import type { GroupSide } from '../consumer/group/group-side.ts';
+import type { ConsumerGroup } from '../consumer/group/consumer-group.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import { type ReceivedRecord, received } from '../consumer/state/consumer-record.ts';
 import type { ProducerRecord } from '../producer/state/producer-record.ts';
 import type { GroupMembership, TransactionOffset } from '../producer/state/transaction-offsets.ts';
 import type { TransactionState } from '../producer/state/transaction-state.ts';
 import { Call, type Caller, LOST, reasonOf } from './call.ts';
-import { type Feed, type Run, sureUntilMs, type Unfinished } from './feed.ts';
+import { type Feed, ownedUntilMs, type Run, type Unfinished } from './feed.ts';
 import type { TransformHandler, TransformOptions } from './handler-types.ts';
 import { letterOf, placeOf } from './letter.ts';
 import { checkHandler, type HandlingSettings, transformSettings } from './settings.ts';
@@ -30,7 +30,7 @@ interface Output<K, V> {
 }
 
 /** A record whose handler has failed. */
-interface Trouble {
+interface RecordFailure {
   readonly partition: AssignedPartition;
   readonly error: unknown;
   readonly attempts: number;
@@ -48,10 +48,10 @@ interface Round<A, B> {
 }
 
 /** No more records are taken into a transaction that is so old: readers of its results wait for it. */
-const LONGEST_ROUND_MS = 1000;
+const MAX_ROUND_MS = 1000;
 
 /** What says nothing of the records: the next transaction may succeed. */
-const PASSING: ReadonlySet<string> = new Set<KafkaError['code']>([
+const TRANSIENT_ERRORS: ReadonlySet<string> = new Set<KafkaError['code']>([
   'TRANSACTION_ABORTABLE',
   'TRANSACTION_ABORTED',
   'INVALID_PRODUCER_EPOCH',
@@ -71,13 +71,13 @@ const PASSING: ReadonlySet<string> = new Set<KafkaError['code']>([
  */
 export class Transform<A, B, K, V> implements Run, Caller {
   private readonly feed: Feed<A, B>;
-  private readonly group: GroupSide;
+  private readonly group: ConsumerGroup;
   private readonly output: Output<K, V>;
   private readonly handler: TransformHandler<A, B, K, V>;
   private readonly settings: HandlingSettings;
   private readonly stopping = new AbortController();
   /** By place, until the record is committed. */
-  private readonly troubles = new Map<string, Trouble>();
+  private readonly troubles = new Map<string, RecordFailure>();
   /** Since when each partition has had records that are not committed. */
   private readonly begun = new WeakMap<AssignedPartition, { offset: number; sinceMs: number }>();
   private call: Call | undefined;
@@ -129,7 +129,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     this.group.isTransformed = true;
     feed.source.consume();
     feed.source.keepBytesOf(deadLetters === undefined ? 'nothing' : 'all');
-    feed.sleepers.onWake = () => this.checkTenure();
+    feed.sleepers.onWake = () => this.checkOwnership();
     try {
       await this.initialize();
       // Until now the previous producer could commit.
@@ -174,8 +174,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
     return { ...begun, failures: this.aborts, lastError: this.lastError };
   }
 
-  checkTenure(): void {
-    if (this.nowMs >= sureUntilMs(this.feed)) this.call?.abort(LOST);
+  checkOwnership(): void {
+    if (this.nowMs >= ownedUntilMs(this.feed)) this.call?.abort(LOST);
   }
 
   private get nowMs(): number {
@@ -224,7 +224,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
 
   private rewind(round: Round<A, B>, error: unknown): void {
     // A producer that is closed or shut out does not learn what has become of its commit; its successor must not repeat it.
-    const isInDoubt = round.isWritten === true && (this.output.state.phase === 'fatal' || !passes(error));
+    const isInDoubt =
+      round.isWritten === true && (this.output.state.phase === 'fatal' || !isTransient(error));
     for (const partition of this.feed.context.subscription.partitions) {
       const { hasPosition, position, consumed, consumedEpoch } = partition;
       if (!hasPosition || position <= consumed) continue;
@@ -266,7 +267,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
 
   private async write(round: Round<A, B>, first: ReceivedRecord<A, B>): Promise<void> {
     const { producer, transactionTimeoutMs } = this.output;
-    const endMs = this.nowMs + Math.min(LONGEST_ROUND_MS, transactionTimeoutMs / 4);
+    const endMs = this.nowMs + Math.min(MAX_ROUND_MS, transactionTimeoutMs / 4);
     const sends: Promise<unknown>[] = [];
     for (
       let record: typeof first | undefined = first;
@@ -322,14 +323,14 @@ export class Transform<A, B, K, V> implements Run, Caller {
     this.call = call;
     try {
       const handle = async () =>
-        traces.processed({ record }, () => call.make(() => this.handler(record, call)));
+        traces.processed({ record }, () => call.invoke(() => this.handler(record, call)));
       const results = await handle();
       if (!call.isAborted)
         return results === undefined || results === null ? [] : [results].flat().filter(isUnsent);
     } catch (error) {
       if (!call.isAborted) {
         // A send that fails for want of brokers spoils the transaction. While that is whole, the error is the handler's own.
-        if (this.output.state.phase === 'open' || this.tellsOfRecord(error)) round.culprit = record;
+        if (this.output.state.phase === 'open' || this.isCausedByRecord(error)) round.culprit = record;
         throw error;
       }
     } finally {
@@ -347,14 +348,14 @@ export class Transform<A, B, K, V> implements Run, Caller {
     try {
       await sent;
     } catch (error) {
-      if (this.tellsOfRecord(error)) round.culprit = record;
+      if (this.isCausedByRecord(error)) round.culprit = record;
       throw error;
     }
   }
 
   /** Whether what a send has failed with is to be held against the record at hand. */
-  private tellsOfRecord(error: unknown): boolean {
-    return !(error instanceof KafkaError) || (this.careful > 0 && !passes(error));
+  private isCausedByRecord(error: unknown): boolean {
+    return !(error instanceof KafkaError) || (this.careful > 0 && !isTransient(error));
   }
 
   private async failed(round: Round<A, B>, error: unknown): Promise<void> {
@@ -362,7 +363,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     if (state.phase === 'fatal') throw state.error;
     if (round.culprit !== undefined) return this.blame(round.culprit, error);
     if (isKafkaError(error, 'CLOSED')) throw error;
-    if (!passes(error)) {
+    if (!isTransient(error)) {
       // Nobody is to blame even one by one: the offsets are refused, or the commit is in doubt.
       if (this.careful > 0 || isKafkaError(error, 'TIMED_OUT')) throw firstCause(error);
       this.careful = round.records.length;
@@ -425,7 +426,7 @@ function firstCause(error: unknown): unknown {
     : error;
 }
 
-function passes(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   const cause = firstCause(error);
-  return cause instanceof KafkaError && (cause.retriable || PASSING.has(cause.code));
+  return cause instanceof KafkaError && (cause.retriable || TRANSIENT_ERRORS.has(cause.code));
 }

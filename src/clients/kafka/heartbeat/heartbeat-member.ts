@@ -8,7 +8,7 @@ export interface HeartbeatBody {
 }
 
 /** What the answers to heartbeats of both protocols have in common (KIP-848, KIP-932). */
-export interface HeartbeatAnswer {
+export interface HeartbeatResult {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly memberEpoch: number;
@@ -22,17 +22,17 @@ export type AssignedPartitions = ReadonlyMap<string, readonly number[]>;
  * A member of a group that lives by heartbeats: a state machine that says what the next one tells and takes the
  * answers. {@link Heartbeats} sends them in time.
  */
-export interface HeartbeatMember<Body, Answer extends HeartbeatAnswer> {
+export interface HeartbeatMember<Body, Answer extends HeartbeatResult> {
   /** What the next heartbeat says, which counts as said then; undefined while the member is to be silent. */
   heartbeat(): Body | undefined;
   /** Whether the next heartbeat should not wait until it is due. */
   readonly isUrgent: boolean;
   /** An answer without an error. */
-  accepted(answer: Answer): void;
+  accepted(response: Answer): void;
   /** The coordinator does not know the member, or has gone on without it. */
   fenced(): void;
   /** What was said last may not have been heard. */
-  unheard(): void;
+  resetSentFields(): void;
   /** The coordinator refuses the member for good. */
   failed(error: KafkaError): void;
   /** An error that leaves the member where it is. */

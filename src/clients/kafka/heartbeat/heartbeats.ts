@@ -5,13 +5,13 @@ import { Bell } from '../cluster/bell.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import {
-  type HeartbeatAnswer,
   type HeartbeatBody,
   type HeartbeatMember,
+  type HeartbeatResult,
   heartbeatVerdict,
 } from './heartbeat-member.ts';
 
-export interface HeartbeatsOptions<Body extends HeartbeatBody, Answer extends HeartbeatAnswer> {
+export interface HeartbeatsOptions<Body extends HeartbeatBody, Answer extends HeartbeatResult> {
   readonly groupId: string;
   readonly member: HeartbeatMember<Body, Answer>;
   /** Asks the group's coordinator. */
@@ -28,7 +28,7 @@ export interface HeartbeatsOptions<Body extends HeartbeatBody, Answer extends He
 const NEVER_MS = 0x7fff_ffff;
 
 /** Sends the heartbeats of a member in time: each when it is due or urgent, one at a time, again after failures that pass. */
-export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnswer> {
+export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResult> {
   private readonly cluster: Cluster;
   private readonly options: HeartbeatsOptions<Body, Answer>;
   private readonly bell: Bell;
@@ -53,13 +53,13 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
       timers.onLeap?.('waited', () => {
         this.wasPolled = true;
       }),
-      timers.onLeap?.('signs', () => this.look()),
+      timers.onLeap?.('signs', () => this.wake()),
     );
     this.running = this.run();
   }
 
   /** Looks at the member anew: it may have become urgent. */
-  look(): void {
+  wake(): void {
     this.bell.ring();
   }
 
@@ -69,14 +69,14 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     const { member } = this.options;
     if (member.isMember) return;
     member.polled();
-    this.look();
+    this.wake();
   }
 
   /** Ends them; resolves once none is under way. */
   async stop(): Promise<void> {
     this.stopped = true;
     this.leaps.cancel();
-    this.look();
+    this.wake();
     await this.running;
   }
 
@@ -119,25 +119,25 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
   private async beat(body: Body): Promise<void> {
     const { member } = this.options;
     try {
-      const answer = await this.options.ask(body);
-      if (answer.errorCode === ErrorCode.NONE) {
+      const response = await this.options.ask(body);
+      if (response.errorCode === ErrorCode.NONE) {
         this.failures = 0;
-        this.dueMs = this.nowMs + answer.heartbeatIntervalMs;
-        member.accepted(answer);
-      } else this.refused(answer, body.memberEpoch === 0);
+        this.dueMs = this.nowMs + response.heartbeatIntervalMs;
+        member.accepted(response);
+      } else this.refused(response, body.memberEpoch === 0);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      member.unheard();
-      if (error.retriable) this.again();
+      member.resetSentFields();
+      if (error.retriable) this.scheduleRetry();
       else if (!this.stopped) member.failed(error);
     }
   }
 
-  private refused({ errorCode, errorMessage }: HeartbeatAnswer, isJoining: boolean): void {
+  private refused({ errorCode, errorMessage }: HeartbeatResult, isJoining: boolean): void {
     const { member, groupId } = this.options;
     const error = new BrokerError(errorCode, `the group ${groupId}`, errorMessage);
     const verdict = heartbeatVerdict(errorCode, isJoining);
-    member.unheard();
+    member.resetSentFields();
     if (verdict === 'fenced') {
       this.backOffFromRejoining();
       member.fenced();
@@ -149,7 +149,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     }
     if (verdict === 'moved') this.cluster.coordinatorMoved('group', groupId, errorCode);
     if (verdict === 'troubled') member.troubled(error);
-    this.again();
+    this.scheduleRetry();
   }
 
   /** A fenced member rejoins at once, unless it is fenced again and again. */
@@ -162,7 +162,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     this.dueMs = nowMs + repeatBackoffMs(env.random, settings, count, 1);
   }
 
-  private again(): void {
+  private scheduleRetry(): void {
     const { retryBackoffMs, retryBackoffMaxMs } = this.cluster.settings;
     this.failures++;
     this.dueMs =

@@ -8,7 +8,7 @@ import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts'
 import { NetworkError, UnsupportedApiError } from './network-error.ts';
 
 /** What a broker is asked with for the versions that it serves. */
-export function askForVersions(version: number): Draft<typeof ApiVersionsRequest> {
+export function apiVersionsRequestBody(version: number): Draft<typeof ApiVersionsRequest> {
   return version >= 3 ? { clientSoftwareName: 'streamkeeper', clientSoftwareVersion: SOFTWARE_VERSION } : {};
 }
 

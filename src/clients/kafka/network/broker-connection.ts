@@ -14,7 +14,12 @@ import { RequestHeader, ResponseHeader } from '../../../wire/kafka/headers.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../../wire/kafka/messages/18-api-versions.ts';
 import { type Draft, type Infer, type Message, UnencodableError } from '../../../wire/kafka/schema/index.ts';
 import { KafkaError } from '../common/kafka-error.ts';
-import { askForVersions, type BrokerApiVersions, versionsIn, versionToRetry } from './api-versions.ts';
+import {
+  apiVersionsRequestBody,
+  type BrokerApiVersions,
+  versionsIn,
+  versionToRetry,
+} from './api-versions.ts';
 import { refusalOfTls } from './authentication-error.ts';
 import type { BrokerSecurity } from './broker-security.ts';
 import { NetworkError, type NetworkErrorKind, OtherProtocolError } from './network-error.ts';
@@ -28,7 +33,7 @@ const DEFAULT_MAX_RESPONSE_BYTES = 512 * 1024 * 1024;
 const TRUSTED_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
 /** Brokers keep these for long, and read what was sent behind them only then: when the session may have ended. */
-const KEPT_BY_BROKERS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup']);
+const LONG_RUNNING_APIS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup']);
 
 export interface BrokerConnectionOptions {
   readonly host: string;
@@ -119,7 +124,7 @@ export class BrokerConnection {
   private login: { readonly timer: Timer; readonly fail: (error: NetworkError) => void } | undefined;
   private readonly held: Held[] = [];
   /** How far the broker has gone along: it tells what the loss of the connection may mean. */
-  private heard: 'nothing' | 'alert' | 'bytes' | 'versions' | 'more' = 'nothing';
+  private progress: 'nothing' | 'alert' | 'bytes' | 'versions' | 'more' = 'nothing';
 
   private constructor(env: Env, options: BrokerConnectionOptions, connection: Connection) {
     this.env = env;
@@ -136,7 +141,7 @@ export class BrokerConnection {
     connection.start({
       copies: true,
       data: (bytes) => this.receive(bytes),
-      drain: () => this.tellDrained(),
+      drain: () => this.notifyDrained(),
       close: (error) => this.lost(error),
     });
   }
@@ -158,7 +163,8 @@ export class BrokerConnection {
         host,
         port,
         versions,
-        ask: (request, response, version, body) => connection.askForLogin(request, response, version, body),
+        ask: (request, response, version, body) =>
+          connection.requestForLogin(request, response, version, body),
       });
       connection.versions = versions;
       connection.session = session;
@@ -227,7 +233,7 @@ export class BrokerConnection {
     if (this.versions !== undefined) return this.versions;
     let version = Math.min(ApiVersionsRequest.versions.max, 4);
     for (;;) {
-      const response = await this.askVersions(version);
+      const response = await this.requestVersions(version);
       const lower = versionToRetry(response, ApiVersionsRequest, version);
       if (lower === undefined) return versionsIn(response);
       version = lower;
@@ -239,8 +245,8 @@ export class BrokerConnection {
     this.end('disconnected', 'the connection was closed');
   }
 
-  private askVersions(version: number): Promise<Infer<typeof ApiVersionsResponse>> {
-    return this.ask(ApiVersionsRequest, version, askForVersions(version), {
+  private requestVersions(version: number): Promise<Infer<typeof ApiVersionsResponse>> {
+    return this.ask(ApiVersionsRequest, version, apiVersionsRequestBody(version), {
       timeoutMs: undefined,
       read(reader) {
         const start = reader.offset;
@@ -288,7 +294,7 @@ export class BrokerConnection {
         version,
         deadlineMs,
         sentAtMs: this.#options.observer === undefined ? 0 : this.env.clock.nowMs(),
-        answer: (reader) => resolve(this.heedThrottle(how.read(reader))),
+        answer: (reader) => resolve(this.applyThrottle(how.read(reader))),
         fail: reject,
       };
       this.watch(deadlineMs);
@@ -311,7 +317,7 @@ export class BrokerConnection {
     return latestMs;
   }
 
-  private askForLogin<Q extends Message, R extends Message>(
+  private requestForLogin<Q extends Message, R extends Message>(
     request: Q,
     response: R,
     version: number,
@@ -359,7 +365,9 @@ export class BrokerConnection {
   }
 
   private isKeptBeyond(timeMs: number): boolean {
-    return this.inFlight.some(({ api, deadlineMs }) => deadlineMs > timeMs && KEPT_BY_BROKERS.has(api.name));
+    return this.inFlight.some(
+      ({ api, deadlineMs }) => deadlineMs > timeMs && LONG_RUNNING_APIS.has(api.name),
+    );
   }
 
   private hold(held: Held): void {
@@ -387,17 +395,17 @@ export class BrokerConnection {
     this.observeQueue();
   }
 
-  private unanswered(): InFlight[] {
+  private pendingRequests(): InFlight[] {
     if (this.held.length === 0) return this.inFlight;
     return [...this.inFlight, ...this.held.flatMap(({ request }) => request ?? [])];
   }
 
   /** As `InFlightRequests.incrementThrottleTime`. */
-  private heedThrottle<A>(answer: A): A {
+  private applyThrottle<A>(answer: A): A {
     const { throttleTimeMs = 0 } = answer as { readonly throttleTimeMs?: number };
     if (throttleTimeMs <= 0) return answer;
     this.throttledUntilMs = Math.max(this.throttledUntilMs, this.env.clock.monotonicMs() + throttleTimeMs);
-    for (const request of this.unanswered()) request.deadlineMs += throttleTimeMs;
+    for (const request of this.pendingRequests()) request.deadlineMs += throttleTimeMs;
     return answer;
   }
 
@@ -415,7 +423,7 @@ export class BrokerConnection {
       RequestHeader.at(api.requestHeaderVersion(version)).write(writer, header);
       api.request.at(version).write(writer, body);
     } catch (error) {
-      throw unsayable(api, error);
+      throw encodingError(api, error);
     }
     this.nextCorrelationId = correlationId === MAX_CORRELATION_ID ? 0 : correlationId + 1;
     return frame(writer.chunks());
@@ -423,8 +431,8 @@ export class BrokerConnection {
 
   private receive(bytes: Buffer): void {
     if (this.reason !== undefined) return;
-    if (this.heard === 'nothing') {
-      this.heard = isTlsAlert(bytes) ? 'alert' : 'bytes';
+    if (this.progress === 'nothing') {
+      this.progress = isTlsAlert(bytes) ? 'alert' : 'bytes';
     }
     try {
       for (const answer of this.splitter.push(bytes)) {
@@ -452,7 +460,7 @@ export class BrokerConnection {
     request.answer(reader);
     this.inFlight.shift();
     if (request.isAwaited && --this.awaited === 0) this.#connection.holdProcess?.(false);
-    if (this.heard !== 'more') this.heard = api.request === ApiVersionsRequest ? 'versions' : 'more';
+    if (this.progress !== 'more') this.progress = api.request === ApiVersionsRequest ? 'versions' : 'more';
     if (this.held.length > 0) this.release(false);
     const { observer } = this.#options;
     if (observer === undefined) return;
@@ -467,14 +475,16 @@ export class BrokerConnection {
     this.timer?.cancel();
     this.timerAtMs = deadlineMs;
     const delayMs = Math.max(0, deadlineMs - this.env.clock.monotonicMs());
-    this.timer = this.env.timers.after(Math.ceil(delayMs), () => this.lookForLate(), { inBackground: true });
+    this.timer = this.env.timers.after(Math.ceil(delayMs), () => this.checkTimeouts(), {
+      inBackground: true,
+    });
   }
 
-  private lookForLate(): void {
+  private checkTimeouts(): void {
     this.timerAtMs = Number.POSITIVE_INFINITY;
     const nowMs = this.env.clock.monotonicMs();
     let next = Number.POSITIVE_INFINITY;
-    for (const request of this.unanswered()) {
+    for (const request of this.pendingRequests()) {
       const { api, deadlineMs } = request;
       if (deadlineMs <= nowMs) {
         this.#options.observer?.onTimeout(this.observed(request));
@@ -486,7 +496,7 @@ export class BrokerConnection {
     this.watch(next);
   }
 
-  private tellDrained(): void {
+  private notifyDrained(): void {
     for (const action of this.drained.splice(0)) action();
   }
 
@@ -509,7 +519,7 @@ export class BrokerConnection {
 
   private lost(error: Error | undefined): void {
     // Under TLS 1.3 a client hears only after its handshake that its certificate is not taken.
-    const isRefusal = error instanceof TlsError && this.heard === 'nothing';
+    const isRefusal = error instanceof TlsError && this.progress === 'nothing';
     const refusal = isRefusal ? refusalOfTls(`${this.host}:${this.port}`, error) : undefined;
     const why = error?.message ?? 'the broker closed the connection';
     const suspicion = this.suspicion();
@@ -523,10 +533,15 @@ export class BrokerConnection {
   private suspicion(): string | undefined {
     const { tls, login } = this.#options.security ?? {};
     if (this.inFlight.length === 0) return undefined;
-    if (tls === undefined && this.heard === 'alert') return 'this port speaks TLS (ssl, security.protocol)';
-    if (tls === undefined && this.heard === 'nothing' && this.inFlight[0]?.api.request === ApiVersionsRequest)
+    if (tls === undefined && this.progress === 'alert')
+      return 'this port speaks TLS (ssl, security.protocol)';
+    if (
+      tls === undefined &&
+      this.progress === 'nothing' &&
+      this.inFlight[0]?.api.request === ApiVersionsRequest
+    )
       return 'this port may speak TLS (ssl, security.protocol)';
-    if (login === undefined && this.heard === 'versions')
+    if (login === undefined && this.progress === 'versions')
       return 'this port may want a SASL login (sasl, security.protocol)';
     return undefined;
   }
@@ -546,7 +561,7 @@ export class BrokerConnection {
     this.login?.fail(reason);
     for (const { fail } of this.inFlight.splice(0)) fail(reason);
     for (const held of this.held.splice(0)) (held.request === undefined ? held : held.request).fail(reason);
-    this.tellDrained();
+    this.notifyDrained();
     this.#options.onClose?.(reason);
   }
 }
@@ -561,7 +576,7 @@ function apiOf(request: Message): Api {
 const TOPIC_NAME = /(topics?|topicData) name$|topic(Name)?s?$/i;
 
 /** What the caller gave cannot be said in any request: his error, not ours. */
-function unsayable(api: Api, error: unknown): unknown {
+function encodingError(api: Api, error: unknown): unknown {
   if (error instanceof UnencodableError) {
     const code = TOPIC_NAME.test(error.path) ? 'INVALID_TOPIC_EXCEPTION' : 'INVALID_ARGUMENT';
     return new KafkaError(code, error.message, { cause: error });

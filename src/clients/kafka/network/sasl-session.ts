@@ -22,7 +22,7 @@ import type { BrokerSecurity, LeadingLogin, SaslExchange } from './broker-securi
 import { NetworkError } from './network-error.ts';
 
 /** Apache's brokers take a second renewal within a second for a mistake (KafkaChannel). */
-const LEAST_RENEWAL_GAP_MS = 1000;
+const MIN_RENEWAL_GAP_MS = 1000;
 
 /** What a login needs of its connection. */
 export interface LoginChannel {
@@ -116,7 +116,7 @@ export class SaslSession {
       version,
       { mechanism },
     );
-    if (this.logins++ > 0) this.notBeforeMs = this.env.clock.monotonicMs() + LEAST_RENEWAL_GAP_MS;
+    if (this.logins++ > 0) this.notBeforeMs = this.env.clock.monotonicMs() + MIN_RENEWAL_GAP_MS;
     if (errorCode === ErrorCode.NONE) return;
     const enabled = `enabled mechanisms are [${mechanisms.join(', ')}]`;
     if (errorCode === ErrorCode.UNSUPPORTED_SASL_MECHANISM) {
@@ -141,23 +141,23 @@ export class SaslSession {
   private async authenticate(authBytes: Buffer): Promise<Buffer> {
     const version = this.channel.versions.highest(SaslAuthenticateRequest);
     const sentMs = this.env.clock.monotonicMs();
-    const answer = await this.channel.ask(SaslAuthenticateRequest, SaslAuthenticateResponse, version, {
+    const result = await this.channel.ask(SaslAuthenticateRequest, SaslAuthenticateResponse, version, {
       authBytes,
     });
-    if (answer.errorCode !== ErrorCode.NONE) {
-      const { name, text } = errorOf(answer.errorCode);
+    if (result.errorCode !== ErrorCode.NONE) {
+      const { name, text } = errorOf(result.errorCode);
       const isOfMechanism = name === 'UNSUPPORTED_SASL_MECHANISM' || name === 'ILLEGAL_SASL_STATE';
       const what = this.login.mechanism === 'OAUTHBEARER' ? 'the token' : 'user name and password';
       throw new AuthenticationError(
         isOfMechanism ? name : 'SASL_AUTHENTICATION_FAILED',
         this.address,
-        answer.errorMessage ?? text,
+        result.errorMessage ?? text,
         { remedy: isOfMechanism ? undefined : `check ${what} (sasl, sasl.jaas.config)` },
       );
     }
-    const lifetimeMs = Number(answer.sessionLifetimeMs);
+    const lifetimeMs = Number(result.sessionLifetimeMs);
     if (lifetimeMs > 0) this.renewAtMs = sentMs + this.usablePartOf(lifetimeMs);
-    return answer.authBytes;
+    return result.authBytes;
   }
 
   private usablePartOf(lifetimeMs: number): number {

@@ -40,7 +40,7 @@ interface AdmissionOptions {
 export class Admission {
   private readonly options: AdmissionOptions;
   private readonly forTopic = new Map<string, Waiting[]>();
-  private readonly forRoom: Waiting[] = [];
+  private readonly forMemory: Waiting[] = [];
   private readonly idle: (() => void)[] = [];
   private timer: Timer | undefined;
   /** Stops the metadata requests for records that have failed. */
@@ -52,18 +52,18 @@ export class Admission {
 
   /** Whether records wait for others to be done: more than the buffer takes is under way. */
   get isFull(): boolean {
-    return this.forRoom.length > 0;
+    return this.forMemory.length > 0;
   }
 
   get isEmpty(): boolean {
-    return this.forRoom.length === 0 && this.forTopic.size === 0;
+    return this.forMemory.length === 0 && this.forTopic.size === 0;
   }
 
   admit(record: PreparedRecord, signal?: AbortSignal): void {
     if (!this.isKnown(record) || this.forTopic.has(record.topic)) {
       this.waitForTopic(this.waiting(record, signal));
-    } else if (this.forRoom.length > 0 || !this.append(record)) {
-      this.forRoom.push(this.waiting(record, signal));
+    } else if (this.forMemory.length > 0 || !this.append(record)) {
+      this.forMemory.push(this.waiting(record, signal));
     }
   }
 
@@ -75,22 +75,22 @@ export class Admission {
 
   /** Takes in what waits for room, as far as there is some. */
   proceed(): void {
-    while (this.forRoom.length > 0) {
-      const [first] = this.forRoom;
+    while (this.forMemory.length > 0) {
+      const [first] = this.forMemory;
       if (first === undefined || !(this.isWithdrawn(first) || this.append(first.record))) return;
-      this.forRoom.shift();
+      this.forMemory.shift();
     }
-    this.tellIdle();
+    this.notifyIdle();
   }
 
   fail(error: Error): void {
-    for (const waiting of this.forRoom.splice(0)) failOne(waiting, error);
+    for (const waiting of this.forMemory.splice(0)) failOne(waiting, error);
     for (const list of this.forTopic.values()) for (const waiting of list.splice(0)) failOne(waiting, error);
     this.forTopic.clear();
     for (const lookup of this.lookups) lookup.abort();
     this.timer?.cancel();
     this.timer = undefined;
-    this.tellIdle();
+    this.notifyIdle();
   }
 
   private isKnown({ topic, partition }: PreparedRecord): boolean {
@@ -99,7 +99,7 @@ export class Admission {
   }
 
   /** How long a record waits for its partition: those behind it keep most of their time. */
-  private get patienceMs(): number {
+  private get partitionWaitMs(): number {
     return Math.min(NEW_PARTITION_MS, this.options.settings.maxBlockMs / 4);
   }
 
@@ -123,7 +123,7 @@ export class Admission {
 
   private waiting(record: PreparedRecord, signal: AbortSignal | undefined): Waiting {
     const { env, settings } = this.options;
-    this.timer ??= env.timers.after(settings.maxBlockMs, () => this.lookForLate());
+    this.timer ??= env.timers.after(settings.maxBlockMs, () => this.checkTimeouts());
     return { record, deadlineMs: env.clock.monotonicMs() + settings.maxBlockMs, signal };
   }
 
@@ -137,17 +137,17 @@ export class Admission {
     const begun = [waiting];
     this.forTopic.set(topic, begun);
     if (this.options.accumulator.hasTopic(topic)) {
-      this.releaseOrAsk(topic, begun);
+      this.releaseOrRefresh(topic, begun);
       return;
     }
-    this.askFor(topic).then(
-      () => this.releaseOrAsk(topic, begun),
+    this.lookUpTopic(topic).then(
+      () => this.releaseOrRefresh(topic, begun),
       (error: unknown) =>
         this.failTopic(topic, begun, error instanceof Error ? error : new Error(String(error))),
     );
   }
 
-  private async askFor(topic: string): Promise<void> {
+  private async lookUpTopic(topic: string): Promise<void> {
     const { cluster, settings, accumulator } = this.options;
     const lookup = new AbortController();
     this.lookups.add(lookup);
@@ -169,7 +169,7 @@ export class Admission {
   }
 
   /** Asks for metadata while a record waits for its partition. By the clock, for an answer may never come. */
-  private releaseOrAsk(topic: string, list: Waiting[], attempt = 1): void {
+  private releaseOrRefresh(topic: string, list: Waiting[], attempt = 1): void {
     const { env, cluster } = this.options;
     this.release(topic, list);
     if (this.forTopic.get(topic) !== list) return;
@@ -180,10 +180,10 @@ export class Admission {
     const waitMs = backoffMs(
       env.random,
       Math.max(1, cluster.settings.retryBackoffMs),
-      this.patienceMs / 4,
+      this.partitionWaitMs / 4,
       attempt,
     );
-    env.timers.after(Math.ceil(waitMs), () => this.releaseOrAsk(topic, list, attempt + 1), {
+    env.timers.after(Math.ceil(waitMs), () => this.releaseOrRefresh(topic, list, attempt + 1), {
       inBackground: true,
     });
   }
@@ -192,7 +192,7 @@ export class Admission {
     if (this.isKnown(record) || signal?.aborted === true) return false;
     const { env, settings } = this.options;
     const sentMs = deadlineMs - settings.maxBlockMs;
-    return env.clock.monotonicMs() < sentMs + this.patienceMs;
+    return env.clock.monotonicMs() < sentMs + this.partitionWaitMs;
   }
 
   /** Lets records go on, up to the first whose partition may still come. */
@@ -202,16 +202,16 @@ export class Admission {
     if (held < 0) this.forTopic.delete(topic);
     for (const waiting of list.splice(0, held < 0 ? list.length : held)) {
       if (this.isWithdrawn(waiting)) continue;
-      if (this.forRoom.length > 0 || !this.append(waiting.record)) this.forRoom.push(waiting);
+      if (this.forMemory.length > 0 || !this.append(waiting.record)) this.forMemory.push(waiting);
     }
-    this.tellIdle();
+    this.notifyIdle();
   }
 
   private failTopic(topic: string, list: Waiting[], error: Error): void {
     if (this.forTopic.get(topic) !== list) return;
     this.forTopic.delete(topic);
     for (const waiting of list) this.giveUp(waiting, error);
-    this.tellIdle();
+    this.notifyIdle();
   }
 
   private giveUp(waiting: Waiting, error: Error): void {
@@ -230,14 +230,16 @@ export class Admission {
     return true;
   }
 
-  private lookForLate(): void {
+  private checkTimeouts(): void {
     const { env, cluster, settings } = this.options;
     this.timer = undefined;
     const nowMs = env.clock.monotonicMs();
     let next = Number.POSITIVE_INFINITY;
-    for (const list of [this.forRoom, ...this.forTopic.values()]) {
+    for (const list of [this.forMemory, ...this.forTopic.values()]) {
       const tooLate = ({ record }: Waiting) =>
-        list === this.forRoom ? noRoom(record, settings) : noMetadata(record, settings, cluster.likelyCause);
+        list === this.forMemory
+          ? bufferFull(record, settings)
+          : noMetadata(record, settings, cluster.likelyCause);
       // All wait equally long: the first is the first to be late.
       let late = 0;
       while (late < list.length && (list[late]?.deadlineMs ?? 0) <= nowMs) late++;
@@ -245,12 +247,12 @@ export class Admission {
       next = Math.min(next, list[0]?.deadlineMs ?? Number.POSITIVE_INFINITY);
     }
     if (next < Number.POSITIVE_INFINITY) {
-      this.timer = env.timers.after(Math.max(1, Math.ceil(next - nowMs)), () => this.lookForLate());
+      this.timer = env.timers.after(Math.max(1, Math.ceil(next - nowMs)), () => this.checkTimeouts());
     }
-    this.tellIdle();
+    this.notifyIdle();
   }
 
-  private tellIdle(): void {
+  private notifyIdle(): void {
     if (!this.isEmpty) return;
     this.timer?.cancel();
     this.timer = undefined;
@@ -267,7 +269,7 @@ function noMetadata({ topic }: PreparedRecord, { maxBlockMs }: ProducerSettings,
   return new KafkaError('TIMED_OUT', text, { retriable: true });
 }
 
-function noRoom({ topic }: PreparedRecord, { maxBlockMs, bufferBytes }: ProducerSettings): KafkaError {
+function bufferFull({ topic }: PreparedRecord, { maxBlockMs, bufferBytes }: ProducerSettings): KafkaError {
   return new BufferFullError(
     `a record for topic ${topic} found no room within ${maxBlockMs} ms: the buffer of ${bufferBytes} bytes is full, ` +
       'as brokers take less than is sent',

@@ -2,7 +2,7 @@
 const WORSENING = 0.05;
 const IMPROVEMENT = 0.005;
 /** A little more than estimated, so that few batches come out too large. */
-const CAUTION = 1.05;
+const SAFETY_FACTOR = 1.05;
 
 /** What is left of a topic's batches after compression, learnt from those that were sent. */
 export class CompressionRatio {
@@ -15,12 +15,12 @@ export class CompressionRatio {
 
   /** What so many bytes may come to. */
   estimate(bytes: number): number {
-    return this.isCompressed ? bytes * this.ratio * CAUTION : bytes;
+    return this.isCompressed ? bytes * this.ratio * SAFETY_FACTOR : bytes;
   }
 
-  observe(plainBytes: number, packedBytes: number): void {
+  observe(plainBytes: number, compressedBytes: number): void {
     if (!this.isCompressed) return;
-    const observed = packedBytes / plainBytes;
+    const observed = compressedBytes / plainBytes;
     this.ratio =
       observed > this.ratio
         ? Math.max(this.ratio + WORSENING, observed)

@@ -47,7 +47,7 @@ export class ProducerMetrics {
     }
   }
 
-  answered(latencyMs: number): void {
+  responded(latencyMs: number): void {
     this.answers++;
     this.latencyMs += latencyMs;
     this.maxLatencyMs = Math.max(this.maxLatencyMs, latencyMs);

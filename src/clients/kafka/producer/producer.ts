@@ -38,12 +38,12 @@ import {
 import type { ProducerRecord } from './state/producer-record.ts';
 import { ProducerState } from './state/producer-state.ts';
 import {
-  arePrompt,
+  areSync,
   contentOf,
   laterContentOf,
-  type PromptSerializers,
   type RecordContent,
   type Serializers,
+  type SyncSerializers,
 } from './state/serialized.ts';
 import type { GroupMembership, TransactionOffset } from './state/transaction-offsets.ts';
 import { Transactions } from './transactions.ts';
@@ -73,7 +73,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private readonly settings: ProducerSettings;
   private readonly serializers: Serializers<K, V>;
   /** The same, unless records may have to wait for them. */
-  private readonly prompt: PromptSerializers<K, V> | undefined;
+  private readonly syncSerializers: SyncSerializers<K, V> | undefined;
   private readonly serializing: Serializing<RecordContent>;
   private readonly interceptors: Interceptors<K, V>;
   private readonly counts = new ProducerMetrics();
@@ -82,9 +82,9 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   /** @internal */
   protected readonly transactions: Transactions | undefined;
   private readonly sender: Sender;
-  private readonly ageing: Timer;
+  private readonly metadataTimer: Timer;
   private flushes = 0;
-  private isAskingForId = false;
+  private isRequestingId = false;
   /** Whether a call of {@link transaction} is under way. */
   private isInTransaction = false;
   private closing: Promise<void> | undefined;
@@ -96,7 +96,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.settings = producerSettings(options);
     const { settings } = this;
     this.serializers = { key: options.keySerializer, value: options.valueSerializer };
-    this.prompt = arePrompt(this.serializers) ? this.serializers : undefined;
+    this.syncSerializers = areSync(this.serializers) ? this.serializers : undefined;
     this.serializing = new Serializing(env, settings.maxBlockMs);
     this.interceptors = new Interceptors(options.interceptors ?? [], env.log);
     this.cluster = new Cluster(env, options);
@@ -142,7 +142,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       hasNewTransactions: () => this.transactions?.state.isNew === true,
       drops: () => this.drops(),
       onIdNeeded: () => {
-        if (this.transactions === undefined && state !== undefined) this.askForId(state);
+        if (this.transactions === undefined && state !== undefined) this.requestProducerId(state);
       },
       onReleased: () => this.admission.proceed(),
     });
@@ -153,8 +153,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       }
       this.sender.wake();
     });
-    const intervalMs = Math.max(LEAST_REFRESH_MS, this.cluster.settings.metadataMaxAgeMs);
-    this.ageing = env.timers.every(intervalMs, () => this.refresh(), { inBackground: true });
+    const intervalMs = Math.max(MIN_REFRESH_MS, this.cluster.settings.metadataMaxAgeMs);
+    this.metadataTimer = env.timers.every(intervalMs, () => this.refresh(), { inBackground: true });
   }
 
   /**
@@ -359,7 +359,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     const flushed = this.finish();
     if (timeoutMs === undefined) await flushed;
     else await this.within(timeoutMs, flushed);
-    this.ageing.cancel();
+    this.metadataTimer.cancel();
     this.transactions?.close();
     this.sender.close();
     const error = new KafkaError('CLOSED', 'the producer was closed before the record was acknowledged');
@@ -436,16 +436,20 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     { signal, compression }: SendOptions,
   ): void {
     const record = this.interceptors.isEmpty ? given : this.interceptors.onSend(given);
-    const told = this.interceptors.isEmpty ? receipt : this.intercepted(record, receipt);
+    const finalReceipt = this.interceptors.isEmpty ? receipt : this.intercepted(record, receipt);
     try {
       this.throwIfClosed();
       this.transactions?.throwUnlessOpen('send');
       const where = this.placeOf(record, compression);
-      if (this.prompt === undefined) this.serializeLater(record, where, told, slot, signal);
-      else this.admission.admit(this.prepare(where, contentOf(record, this.prompt), told, slot), signal);
+      if (this.syncSerializers === undefined) this.serializeLater(record, where, finalReceipt, slot, signal);
+      else
+        this.admission.admit(
+          this.prepare(where, contentOf(record, this.syncSerializers), finalReceipt, slot),
+          signal,
+        );
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
-      told.failed(slot, error);
+      finalReceipt.failed(slot, error);
     }
   }
 
@@ -532,9 +536,9 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     });
   }
 
-  private askForId(state: ProducerState): void {
-    if (this.isAskingForId) return;
-    this.isAskingForId = true;
+  private requestProducerId(state: ProducerState): void {
+    if (this.isRequestingId) return;
+    this.isRequestingId = true;
     this.initProducerId(state)
       .catch(async (error: unknown) => {
         const cause = error instanceof Error ? error : new Error(String(error));
@@ -545,7 +549,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
           await this.cluster.backOff(this.cluster.settings.retryBackoffMaxMs);
       })
       .finally(() => {
-        this.isAskingForId = false;
+        this.isRequestingId = false;
         this.sender.wake();
       });
   }
@@ -554,13 +558,13 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     const { cluster } = this;
     await cluster.retry(
       async () => {
-        const answer = await cluster.request(
+        const response = await cluster.request(
           'any',
           { request: InitProducerIdRequest, response: InitProducerIdResponse },
           { transactionalId: null, transactionTimeoutMs: NO_TIMEOUT_MS },
         );
-        throwIfError(answer.errorCode, 'an id for the producer');
-        state.setProducer({ id: answer.producerId, epoch: answer.producerEpoch });
+        throwIfError(response.errorCode, 'an id for the producer');
+        state.setProducer({ id: response.producerId, epoch: response.producerEpoch });
       },
       { timeoutMs: this.settings.deliveryTimeoutMs },
     );
@@ -569,7 +573,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
 
 const NO_TIMEOUT_MS = 0x7fff_ffff;
 /** However young metadata is to be, it is not asked for all the time. */
-const LEAST_REFRESH_MS = 100;
+const MIN_REFRESH_MS = 100;
 
 function invalid(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message);

@@ -6,7 +6,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import { AuthenticationError } from '../network/authentication-error.ts';
 import type { Accumulator } from './accumulator.ts';
-import { BrokerLane, type ProduceOutcome } from './broker-lane.ts';
+import { BrokerChannel, type ProduceOutcome } from './broker-channel.ts';
 import type { ProducerMetrics } from './producer-metrics.ts';
 import type { ProducerSettings } from './producer-options.ts';
 import type { PartitionQueue } from './state/partition-queue.ts';
@@ -66,9 +66,9 @@ interface SenderOptions {
  */
 export class Sender {
   private readonly options: SenderOptions;
-  private readonly lanes = new Map<number, BrokerLane>();
+  private readonly lanes = new Map<number, BrokerChannel>();
   /** Batches under way, in the order of their sending. */
-  private readonly underWay = new Set<ProducerBatch>();
+  private readonly inFlight = new Set<ProducerBatch>();
   private isAwake = false;
   private timer: Timer | undefined;
   private timerAtMs = Number.POSITIVE_INFINITY;
@@ -104,7 +104,7 @@ export class Sender {
     state?.settle();
     const drop = drops();
     if (drop !== undefined) this.drop(drop);
-    if (accumulator.active.size === 0 && this.underWay.size === 0) {
+    if (accumulator.active.size === 0 && this.inFlight.size === 0) {
       this.rest();
       return;
     }
@@ -149,19 +149,24 @@ export class Sender {
     return nextMs;
   }
 
-  private lane(nodeId: number): BrokerLane {
+  private lane(nodeId: number): BrokerChannel {
     let lane = this.lanes.get(nodeId);
     if (lane === undefined) {
       const { cluster, settings } = this.options;
       const { hasNewTransactions } = this.options;
-      lane = new BrokerLane(nodeId, { cluster, settings, hasNewTransactions, onChange: () => this.wake() });
+      lane = new BrokerChannel(nodeId, {
+        cluster,
+        settings,
+        hasNewTransactions,
+        onChange: () => this.wake(),
+      });
       this.lanes.set(nodeId, lane);
     }
     return lane;
   }
 
   /** When the first batch of a queue is to be sent; in the past when at once. */
-  private readyAtMs(queue: PartitionQueue, lane: BrokerLane, leaderEpoch: number, nowMs: number): number {
+  private readyAtMs(queue: PartitionQueue, lane: BrokerChannel, leaderEpoch: number, nowMs: number): number {
     const { accumulator, settings, isHurried } = this.options;
     const { first } = queue;
     if (first === undefined) return Number.POSITIVE_INFINITY;
@@ -185,7 +190,7 @@ export class Sender {
   }
 
   /** Sends requests of batches, one of each queue, until the broker has enough of them. */
-  private send(lane: BrokerLane): void {
+  private send(lane: BrokerChannel): void {
     const refusal = lane.takeRefusal();
     if (refusal !== undefined) for (const queue of lane.ready.splice(0)) this.giveUpAll(queue, refusal);
     if (lane.ready.length === 0 || !lane.isReady()) return;
@@ -219,13 +224,13 @@ export class Sender {
     }
   }
 
-  private sendRequest(lane: BrokerLane, batches: readonly ProducerBatch[]): void {
+  private sendRequest(lane: BrokerChannel, batches: readonly ProducerBatch[]): void {
     const { metrics, env } = this.options;
-    for (const batch of batches) this.underWay.add(batch);
+    for (const batch of batches) this.inFlight.add(batch);
     const sentMs = env.clock.monotonicMs();
     metrics.sent(batches);
     lane.send(batches, (outcomes) => {
-      metrics.answered(env.clock.monotonicMs() - sentMs);
+      metrics.responded(env.clock.monotonicMs() - sentMs);
       for (const [index, batch] of batches.entries()) this.take(batch, outcomes[index]);
       this.options.onReleased();
       this.wake();
@@ -235,7 +240,7 @@ export class Sender {
   /** What became of a batch. */
   private take(batch: ProducerBatch, outcome: ProduceOutcome | undefined): void {
     const { accumulator } = this.options;
-    this.underWay.delete(batch);
+    this.inFlight.delete(batch);
     const queue = accumulator.queueOf(batch.topic, batch.partition);
     if (queue === undefined || outcome === undefined) return;
     queue.inFlight--;

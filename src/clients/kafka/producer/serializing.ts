@@ -3,7 +3,7 @@ import type { Timer } from '../../../env/timers.ts';
 import { KafkaError } from '../common/kafka-error.ts';
 
 /** So many records may be with the serializers, or be done and wait for one before them. */
-const MOST_AT_ONCE = 1000;
+const MAX_CONCURRENT = 1000;
 
 /** A record on its way through the serializers. */
 export interface SerializingJob<T> {
@@ -45,7 +45,7 @@ export class Serializing<T> {
   }
 
   get hasRoom(): boolean {
-    return this.started < MOST_AT_ONCE;
+    return this.started < MAX_CONCURRENT;
   }
 
   add(job: SerializingJob<T>): void {
@@ -83,7 +83,7 @@ export class Serializing<T> {
       this.timer = undefined;
     } else {
       const leftMs = Math.max(1, Math.ceil(this.first.deadlineMs - this.env.clock.monotonicMs()));
-      this.timer ??= this.env.timers.after(leftMs, () => this.lookForLate());
+      this.timer ??= this.env.timers.after(leftMs, () => this.checkTimeouts());
     }
   }
 
@@ -125,7 +125,7 @@ export class Serializing<T> {
     return true;
   }
 
-  private lookForLate(): void {
+  private checkTimeouts(): void {
     this.timer = undefined;
     const nowMs = this.env.clock.monotonicMs();
     for (let entry = this.first; entry !== undefined && entry.deadlineMs <= nowMs; entry = entry.next) {

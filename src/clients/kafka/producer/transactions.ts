@@ -29,7 +29,7 @@ interface Call {
 
 /** The version of the feature from which on brokers take part (KIP-890). */
 const NEW_TRANSACTIONS = 2;
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 const ASK_FOR_OUTCOME = 'do not repeat its work, call commitTransaction() for the outcome';
 
 /**
@@ -46,7 +46,7 @@ export class Transactions {
   private last: Promise<unknown> = Promise.resolve();
   private pending: Call | undefined;
   /** The last call, until a caller has heard its outcome or has gone on to something else. */
-  private unheard: Call | undefined;
+  private unreported: Call | undefined;
   /** The commit that {@link commitWork} has stopped waiting for. */
   private abandoned: Call | undefined;
   /** The last call has committed a transaction. */
@@ -72,7 +72,7 @@ export class Transactions {
   begin(): void {
     this.throwIfPending('beginTransaction');
     this.state.to('open', 'beginTransaction');
-    this.unheard = undefined;
+    this.unreported = undefined;
   }
 
   commit(timeoutMs?: number): Promise<void> {
@@ -92,12 +92,12 @@ export class Transactions {
    */
   async commitWork(): Promise<void> {
     const { maxBlockMs, transactionTimeoutMs } = this.options.settings;
-    const timeoutMs = Math.min(maxBlockMs + transactionTimeoutMs, LONGEST_TIMER_MS);
+    const timeoutMs = Math.min(maxBlockMs + transactionTimeoutMs, MAX_TIMER_MS);
     try {
       await this.commit(timeoutMs);
     } catch (error) {
-      if (!isKafkaError(error, 'TIMED_OUT') || this.unheard === undefined) throw error;
-      this.abandoned = this.unheard;
+      if (!isKafkaError(error, 'TIMED_OUT') || this.unreported === undefined) throw error;
+      this.abandoned = this.unreported;
       throw new KafkaError(
         'TIMED_OUT',
         `the commit is not done within ${timeoutMs} ms and may still succeed: ${ASK_FOR_OUTCOME}`,
@@ -132,7 +132,7 @@ export class Transactions {
       this.state.hasBegun = true;
       await this.coordinator.commitOffsets(producer, offsets, group);
     });
-    return this.inTime('sendOffsetsToTransaction', done);
+    return this.withTimeout('sendOffsetsToTransaction', done);
   }
 
   /** A record was written into a batch of this partition. */
@@ -165,7 +165,7 @@ export class Transactions {
 
   /** Whether the caller of {@link commitWork} does not know yet what has become of its work. */
   private get isInDoubt(): boolean {
-    return this.unheard !== undefined && this.unheard === this.abandoned;
+    return this.unreported !== undefined && this.unreported === this.abandoned;
   }
 
   /** Ends what {@link isUnsettled} tells of, so that the next transaction can begin. Rejects when that takes too long. */
@@ -192,7 +192,7 @@ export class Transactions {
     const { pending } = this;
     if (pending === undefined) return;
     const over = pending.done.catch(() => undefined);
-    await this.inTime(pending.operation, over);
+    await this.withTimeout(pending.operation, over);
   }
 
   close(): void {
@@ -228,7 +228,7 @@ export class Transactions {
       );
       this.producer.setProducer(producer);
       this.producer.resetSequences(accumulator.allQueues());
-      this.lookForNewTransactions();
+      this.updateProtocolVersion();
       this.state.to('ready', 'InitProducerId');
     } catch (error) {
       // It may be called again, when it was refused and can be allowed.
@@ -247,7 +247,7 @@ export class Transactions {
       }
     }
     const wasNew = this.state.isNew;
-    this.lookForNewTransactions();
+    this.updateProtocolVersion();
     // The broker learns of the new kind with the epoch.
     if (this.state.isNew && !wasNew) this.state.needsBump = true;
     this.state.ended();
@@ -264,7 +264,7 @@ export class Transactions {
     }
   }
 
-  private lookForNewTransactions(): void {
+  private updateProtocolVersion(): void {
     this.state.isNew = this.options.cluster.finalizedFeature('transaction.version') >= NEW_TRANSACTIONS;
   }
 
@@ -275,11 +275,12 @@ export class Transactions {
     action: () => Promise<void>,
     timeoutMs?: number,
   ): Promise<void> {
-    const call = this.unheard?.operation === operation ? this.unheard : this.start(operation, phase, action);
+    const call =
+      this.unreported?.operation === operation ? this.unreported : this.start(operation, phase, action);
     try {
-      await this.inTime(operation, call.done, timeoutMs);
+      await this.withTimeout(operation, call.done, timeoutMs);
     } finally {
-      if (this.pending !== call && this.unheard === call) this.unheard = undefined;
+      if (this.pending !== call && this.unreported === call) this.unreported = undefined;
     }
   }
 
@@ -289,7 +290,7 @@ export class Transactions {
     this.isCommitted = false;
     const call = { operation, done: action() };
     this.pending = call;
-    this.unheard = call;
+    this.unreported = call;
     const over = (): void => {
       this.pending = undefined;
     };
@@ -314,7 +315,7 @@ export class Transactions {
     return done;
   }
 
-  private inTime(
+  private withTimeout(
     operation: string,
     done: Promise<void>,
     timeoutMs = this.options.settings.maxBlockMs,

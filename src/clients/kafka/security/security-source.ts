@@ -39,15 +39,15 @@ export function securitySource(
       `sasl without ssl sends the secret of ${login?.mechanism} in the clear: give ssl, or ssl: false where that is meant`,
     );
   }
-  const make = async () => ({ ...config?.times, tls: tls ?? (await config?.tls?.(env)), login });
-  let made: Promise<BrokerSecurity> | undefined;
+  const create = async () => ({ ...config?.times, tls: tls ?? (await config?.tls?.(env)), login });
+  let created: Promise<BrokerSecurity> | undefined;
   return {
     get() {
-      made ??= make().catch((error: unknown) => {
-        made = undefined;
+      created ??= create().catch((error: unknown) => {
+        created = undefined;
         throw unusable(error);
       });
-      return made;
+      return created;
     },
     close: () => login?.close?.(),
   };

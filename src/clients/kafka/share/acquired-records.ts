@@ -2,8 +2,8 @@ import { MalformedError } from '../../../base/malformed-error.ts';
 import { batchesIn, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
 import { KafkaError } from '../common/kafka-error.ts';
-import { type PromptRules, recordMaker } from '../consumer/fetch/make-record.ts';
-import type { MakeRecord, RawRecord } from '../consumer/fetch/record-decoder.ts';
+import type { RawRecord, RecordFactory } from '../consumer/fetch/record-decoder.ts';
+import { recordFactory, type SyncRules } from '../consumer/fetch/record-factory.ts';
 import type { ConsumerRecord, UnparsablePolicy, UnparsedRecord } from '../consumer/state/consumer-record.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
 import type { Origin, SharePartition } from './share-partition.ts';
@@ -55,9 +55,9 @@ export function readAcquired<K, V>(
   partition: SharePartition,
   bytes: Buffer,
   ranges: readonly AcquiredRange[],
-  rules: PromptRules<K, V> & { readonly checkCrcs: boolean },
+  rules: SyncRules<K, V> & { readonly checkCrcs: boolean },
 ): AcquiredRecords<K, V> {
-  const make = recordMaker<K, V>(partition.topic, {
+  const make = recordFactory<K, V>(partition.topic, {
     ...rules,
     onUnparsable: sharePolicy(rules.onUnparsable),
   });
@@ -69,7 +69,7 @@ export function readAcquiredBy<R>(
   partition: SharePartition,
   bytes: Buffer,
   ranges: readonly AcquiredRange[],
-  rules: { readonly make: MakeRecord<R>; readonly checkCrcs: boolean },
+  rules: { readonly make: RecordFactory<R>; readonly checkCrcs: boolean },
 ): Acquired<R> {
   const counts = deliveryCounts(ranges);
   const acquired: Acquired<R> = { items: [], verdicts: new Map() };
@@ -113,7 +113,7 @@ export function readAcquiredBy<R>(
 }
 
 /** Adds what becomes of a record: itself, a verdict, or both an error and a verdict. */
-export function takeInto<R>({ items, verdicts }: Acquired<R>, raw: RawRecord, make: MakeRecord<R>): void {
+export function takeInto<R>({ items, verdicts }: Acquired<R>, raw: RawRecord, make: RecordFactory<R>): void {
   try {
     const made = make(raw);
     if (made === undefined) verdicts.set(raw.offset, 'reject');
@@ -126,7 +126,7 @@ export function takeInto<R>({ items, verdicts }: Acquired<R>, raw: RawRecord, ma
 }
 
 export function sharePolicy(policy: UnparsablePolicy): UnparsablePolicy {
-  return (record) => fate(record, policy);
+  return (record) => actionFor(record, policy);
 }
 
 /** The batches up to where the bytes are none. */
@@ -151,7 +151,7 @@ function deliveryCounts(ranges: readonly AcquiredRange[]): Map<number, number> {
 }
 
 /** Nobody stands still before a record that does not parse: the broker lends it to somebody else. */
-function fate(record: UnparsedRecord, policy: UnparsablePolicy): 'skip' | 'raw' {
+function actionFor(record: UnparsedRecord, policy: UnparsablePolicy): 'skip' | 'raw' {
   const action = typeof policy === 'function' ? policy(record) : policy;
   if (action !== 'fail') return action;
   const { topic, partition, offset, part, error } = record;

@@ -1,8 +1,8 @@
 import { Bell } from '../cluster/bell.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { KafkaError } from '../common/kafka-error.ts';
-import { isPrompt } from '../consumer/fetch/make-record.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
+import { areSyncRules } from '../consumer/fetch/record-factory.ts';
 import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import {
@@ -166,7 +166,7 @@ export class Deliveries<K, V> {
     // The locks begin when the broker responds, which may be `fetchMaxWaitMs` after the request.
     const parcel = new Parcel<K, V>(batch, this.nowMs + this.lockTimeoutMs);
     let read: { readonly items: readonly unknown[]; readonly verdicts: AcquiredRecords<K, V>['verdicts'] };
-    if (isPrompt(settings)) {
+    if (areSyncRules(settings)) {
       const records = readAcquired<K, V>(partition, bytes, ranges, settings);
       parcel.items = records.items;
       read = records;

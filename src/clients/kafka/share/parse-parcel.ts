@@ -1,8 +1,8 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { KafkaError } from '../common/kafka-error.ts';
-import { type RecordRules, recordOf } from '../consumer/fetch/make-record.ts';
 import { type Parse, Parsing } from '../consumer/fetch/parsing.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
+import { type RecordRules, recordOf } from '../consumer/fetch/record-factory.ts';
 import { type AcquiredRecords, sharePolicy, takeInto } from './acquired-records.ts';
 
 interface ParcelWork<K, V> {
@@ -30,7 +30,7 @@ export async function parseParcel<K, V>(
     if (!work.isWanted()) return undefined;
     for (const parse of parsing.parses) {
       if (parse.part !== undefined) {
-        work.onLate(parsing.lateError(parse));
+        work.onLate(parsing.timeoutError(parse));
         break;
       }
       parses.push(parse);

@@ -43,13 +43,13 @@ interface BrokerHooks {
 }
 
 /** What a broker is to be asked for: records, or (quiet) nothing but what changed in the session. */
-export interface Wish {
+export interface FetchPlan {
   readonly partitions: readonly SharePartition[];
   readonly fetch: Demand | 'quiet' | 'no';
 }
 
-type FetchAnswer = Infer<typeof ShareFetchResponse>;
-type PartitionAnswer = FetchAnswer['responses'][number]['partitions'][number];
+type ShareFetchResponseData = Infer<typeof ShareFetchResponse>;
+type PartitionResponse = ShareFetchResponseData['responses'][number]['partitions'][number];
 
 const FETCH = { request: ShareFetchRequest, response: ShareFetchResponse };
 const ACKNOWLEDGE = { request: ShareAcknowledgeRequest, response: ShareAcknowledgeResponse };
@@ -63,7 +63,7 @@ const MAX_TIMEOUT_MS = 0x7fff_ffff;
 export const SHORT_WAIT_MS = 500;
 
 /** Acknowledgements that these errors answer are lost: the records are free, or their topic is gone. */
-const HOPELESS: ReadonlySet<number> = new Set([
+const FATAL_ACKNOWLEDGE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.FENCED_LEADER_EPOCH,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -72,7 +72,7 @@ const HOPELESS: ReadonlySet<number> = new Set([
 
 /** Errors of a fetch that new metadata may help against (`ShareFetchCollector.handleInitializeErrors` of 4.3). */
 export const STALE: ReadonlySet<number> = new Set([
-  ...HOPELESS,
+  ...FATAL_ACKNOWLEDGE_ERRORS,
   ErrorCode.REPLICA_NOT_AVAILABLE,
   ErrorCode.KAFKA_STORAGE_ERROR,
   ErrorCode.OFFSET_NOT_AVAILABLE,
@@ -119,10 +119,10 @@ export class ShareBroker {
   }
 
   /** Sends what is to be sent, unless a request is under way: `onIdle` tells when it is over. */
-  next(wish: Wish): void {
+  next(plan: FetchPlan): void {
     if (this.busy !== undefined || this.isClosing) return;
     this.waiting = this.waiting.filter((acknowledgements) => !this.dropIfLost(acknowledgements));
-    const { partitions, fetch } = wish;
+    const { partitions, fetch } = plan;
     const canCarry = !this.isUrgent && fetch !== 'no' && (fetch === 'quiet' || !isLong(fetch));
     if (this.waiting.length > 0 && !canCarry) this.occupy(this.acknowledge(false));
     else if (typeof fetch === 'object') this.occupy(this.fetch(partitions, fetch));
@@ -200,15 +200,15 @@ export class ShareBroker {
       const involved = [...partitions, ...sent.map(({ partition }) => partition)];
       const known = new Map(involved.map((partition) => [partitionKey(partition), partition]));
       const origin = { nodeId: this.nodeId, generation: this.session.generation };
-      const response = await this.askForRecords(open, this.session.fetch(partitions, sent), this.demand);
-      if (!(await this.answered(response, sent))) return;
+      const response = await this.sendFetch(open, this.session.fetch(partitions, sent), this.demand);
+      if (!(await this.handleResponse(response, sent))) return;
       for (const { topicId, partitions: answers } of response.responses) {
-        for (const answer of answers) {
-          const partition = known.get(partitionKey({ topicId, partition: answer.partitionIndex }));
+        for (const result of answers) {
+          const partition = known.get(partitionKey({ topicId, partition: result.partitionIndex }));
           if (partition === undefined) continue;
-          const { acknowledgeErrorCode, acknowledgeErrorMessage } = answer;
+          const { acknowledgeErrorCode, acknowledgeErrorMessage } = result;
           this.settle(sent, partitionKey(partition), acknowledgeErrorCode, acknowledgeErrorMessage);
-          this.takeRecords({ partition, ...origin }, answer);
+          this.takeRecords({ partition, ...origin }, result);
         }
       }
       await this.finish(sent);
@@ -219,11 +219,11 @@ export class ShareBroker {
     }
   }
 
-  private askForRecords(
+  private sendFetch(
     { connection, versions }: OpenConnection,
     session: SessionRequest,
     demand: Demand | undefined,
-  ): Promise<FetchAnswer> {
+  ): Promise<ShareFetchResponseData> {
     const { isRenewAck, ...request } = session;
     const { settings } = this;
     const version = versions.highest(ShareFetchRequest, versionsFrom(ShareFetchRequest));
@@ -262,7 +262,7 @@ export class ShareBroker {
       const renewal = version >= WITH_RENEWALS ? { isRenewAck } : {};
       const draft = { groupId, memberId, ...request, ...renewal };
       const response = await open.connection.request(ACKNOWLEDGE, version, draft);
-      if (!(await this.answered(response, sent))) return;
+      if (!(await this.handleResponse(response, sent))) return;
       for (const { topicId, partitions } of response.responses) {
         for (const { partitionIndex, errorCode, errorMessage } of partitions) {
           const key = partitionKey({ topicId, partition: partitionIndex });
@@ -278,15 +278,15 @@ export class ShareBroker {
   }
 
   /** Takes what stands above the partitions. Whether the rest of the answer counts. */
-  private async answered(
+  private async handleResponse(
     {
       errorCode,
       errorMessage,
       acquisitionLockTimeoutMs,
-    }: Pick<FetchAnswer, 'errorCode' | 'errorMessage' | 'acquisitionLockTimeoutMs'>,
+    }: Pick<ShareFetchResponseData, 'errorCode' | 'errorMessage' | 'acquisitionLockTimeoutMs'>,
     sent: readonly Acknowledgements[],
   ): Promise<boolean> {
-    this.session.answered(errorCode);
+    this.session.handleResponse(errorCode);
     if (acquisitionLockTimeoutMs > 0) this.hooks.onLockTimeout(acquisitionLockTimeoutMs);
     if (errorCode === ErrorCode.NONE) {
       if (this.connection !== undefined)
@@ -305,8 +305,8 @@ export class ShareBroker {
     return false;
   }
 
-  private takeRecords(origin: Origin, answer: PartitionAnswer): void {
-    const { errorCode, errorMessage, records, acquiredRecords: ranges } = answer;
+  private takeRecords(origin: Origin, result: PartitionResponse): void {
+    const { errorCode, errorMessage, records, acquiredRecords: ranges } = result;
     const { topic, partition } = origin.partition;
     const error =
       errorCode === ErrorCode.NONE
@@ -346,8 +346,8 @@ export class ShareBroker {
       }
       const { topic, partition } = acknowledgements.partition;
       const error = new BrokerError(errorCode, `acknowledgement of ${topic}-${partition}`, errorMessage);
-      const isHopeless = !error.retriable || HOPELESS.has(errorCode) || this.isClosing;
-      if (HOPELESS.has(errorCode)) this.hooks.onStale();
+      const isHopeless = !error.retriable || FATAL_ACKNOWLEDGE_ERRORS.has(errorCode) || this.isClosing;
+      if (FATAL_ACKNOWLEDGE_ERRORS.has(errorCode)) this.hooks.onStale();
       if (isHopeless || ++acknowledgements.attempts >= MAX_ATTEMPTS) acknowledgements.settle(error);
       else this.put(acknowledgements, true);
     }

@@ -66,7 +66,7 @@ const POLL_TIMEOUT_MS = 1000;
 const CLOSE_TIMEOUT_MS = 30_000;
 /** Iterating, acknowledgements are sent together that come within so long. */
 const GATHER_MS = 100;
-const LONG_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
  * A member of a share group (KIP-932): the records of a topic are shared by all members like the items of a queue,
@@ -86,7 +86,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly cluster: Cluster;
   private readonly settings: ShareConsumerSettings<K, V>;
   private readonly member: ShareMember;
-  private readonly heartbeats: Heartbeats<ReturnType<ShareMember['expire']>, HeartbeatAnswerOf>;
+  private readonly heartbeats: Heartbeats<ReturnType<ShareMember['expire']>, ShareHeartbeatResult>;
   private readonly options: ShareConsumerOptions<K, V>;
   private readonly deliveries: Deliveries<K, V>;
   private readonly leases: Leases<K, V>;
@@ -159,7 +159,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.cluster.track(wanted);
     this.member.subscribe(wanted);
     if (this.lastRun?.stoppedAtMs === undefined) this.deliveries.keepOnly(wanted);
-    this.heartbeats.look();
+    this.heartbeats.wake();
     this.subscriptionCheck?.cancel();
     const { groupId } = this.settings;
     this.subscriptionCheck = checkSubscriptionLater(this.cluster, this.member, { groupId, topics: wanted });
@@ -209,7 +209,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<ConsumerRecord<K, V>, void> {
     while (this.closing === undefined) {
-      const next = this.receive(1, LONG_MS, options.signal, () => this.gather());
+      const next = this.receive(1, MAX_TIMER_MS, options.signal, () => this.gather());
       // A loop ends with the consumer, as that over any other consumer does.
       const records = await next.catch((error: unknown) => {
         if (isKafkaError(error, 'CLOSED')) return [];
@@ -393,7 +393,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       const leftMs = endMs - this.nowMs;
       // A loop of polls without a timeout must not block the event loop, or no response would ever be read.
       if (leftMs <= 0 && hasWaited) return [];
-      await deliveries.bell.wait(Math.min(LONG_MS, Math.max(0, leftMs)), signal);
+      await deliveries.bell.wait(Math.min(MAX_TIMER_MS, Math.max(0, leftMs)), signal);
     }
   }
 
@@ -433,8 +433,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private async leave(): Promise<void> {
-    const goodbye = this.member.leave();
-    if (goodbye !== undefined) await this.ask(goodbye);
+    const leaveRequest = this.member.leave();
+    if (leaveRequest !== undefined) await this.ask(leaveRequest);
   }
 
   private async end(timeoutMs: number): Promise<void> {
@@ -444,7 +444,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     // Only what was acknowledged goes: records in hand of mode implicit are not known to have been dealt with.
     this.send(true);
     try {
-      await this.within(this.farewell(), timeoutMs, 'the brokers');
+      await this.within(this.closeGracefully(), timeoutMs, 'the brokers');
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       this.env.log.warn('a share consumer has closed without having said so to all brokers', {
@@ -458,13 +458,13 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  private async farewell(): Promise<void> {
+  private async closeGracefully(): Promise<void> {
     if (this.slot.isActive) await this.slot.stop();
     await Promise.all([this.deliveries.close(), this.heartbeats.stop()]);
     await this.leave();
   }
 
-  private async ask(body: ReturnType<ShareMember['expire']>): Promise<HeartbeatAnswerOf> {
+  private async ask(body: ReturnType<ShareMember['expire']>): Promise<ShareHeartbeatResult> {
     const coordinator = { coordinator: 'group', key: this.settings.groupId } as const;
     try {
       return await this.cluster.request(coordinator, HEARTBEAT, body, { versions: HEARTBEAT_VERSIONS });
@@ -478,9 +478,11 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   private async within<T>(work: Promise<T>, timeoutMs: number, what: string): Promise<T> {
     const done = new AbortController();
-    const late = pause(this.env.timers, Math.min(LONG_MS, Math.max(0, timeoutMs)), done.signal).then(() => {
-      throw new KafkaError('TIMED_OUT', `no answer of ${what} in ${timeoutMs} ms`, { retriable: true });
-    });
+    const late = pause(this.env.timers, Math.min(MAX_TIMER_MS, Math.max(0, timeoutMs)), done.signal).then(
+      () => {
+        throw new KafkaError('TIMED_OUT', `no answer of ${what} in ${timeoutMs} ms`, { retriable: true });
+      },
+    );
     try {
       return await Promise.race([work, late]);
     } finally {
@@ -498,7 +500,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 }
 
-type HeartbeatAnswerOf = Parameters<ShareMember['accepted']>[0];
+type ShareHeartbeatResult = Parameters<ShareMember['accepted']>[0];
 
 function checkTimeout(timeoutMs: number): void {
   if (Number.isNaN(Number(timeoutMs)))

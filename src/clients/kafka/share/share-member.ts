@@ -7,7 +7,7 @@ import type { KafkaError } from '../common/kafka-error.ts';
 import type { AssignedPartitions, HeartbeatMember } from '../heartbeat/heartbeat-member.ts';
 
 type Body = Draft<typeof ShareGroupHeartbeatRequest>;
-type Answer = Infer<typeof ShareGroupHeartbeatResponse>;
+type Result = Infer<typeof ShareGroupHeartbeatResponse>;
 
 const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
@@ -31,7 +31,7 @@ export interface ShareMemberOptions {
  *     joining, in, stale --leave--> out
  *     any     --failed--> failed
  */
-export class ShareMember implements HeartbeatMember<Body, Answer> {
+export class ShareMember implements HeartbeatMember<Body, Result> {
   /** What made it fail. */
   failure: KafkaError | undefined;
   /** An error that the user has not been told of. */
@@ -42,7 +42,7 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
   private topics: readonly string[] = [];
   private assigned = NOTHING;
   /** The topics that the coordinator has been told of. */
-  private toldTopics: readonly string[] | undefined;
+  private sentTopics: readonly string[] | undefined;
 
   constructor(options: ShareMemberOptions) {
     this.options = options;
@@ -65,7 +65,7 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
   }
 
   get isUrgent(): boolean {
-    return this.state === 'joining' || (this.state === 'in' && this.toldTopics !== this.topics);
+    return this.state === 'joining' || (this.state === 'in' && this.sentTopics !== this.topics);
   }
 
   subscribe(topics: readonly string[]): void {
@@ -79,12 +79,12 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     const body = { groupId, memberId, memberEpoch: this.epoch };
     const isJoin = this.state === 'joining';
     const subscribed =
-      isJoin || this.toldTopics !== this.topics ? { subscribedTopicNames: [...this.topics] } : {};
-    this.toldTopics = this.topics;
+      isJoin || this.sentTopics !== this.topics ? { subscribedTopicNames: [...this.topics] } : {};
+    this.sentTopics = this.topics;
     return { ...body, ...subscribed, ...(isJoin ? { rackId: rack } : {}) };
   }
 
-  accepted({ memberEpoch, assignment }: Answer): void {
+  accepted({ memberEpoch, assignment }: Result): void {
     // An answer to what was said before it left, or was thrown out.
     if (!this.isMember || memberEpoch < 0) return;
     this.state = 'in';
@@ -103,8 +103,8 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     if (this.isMember) this.join();
   }
 
-  unheard(): void {
-    this.toldTopics = undefined;
+  resetSentFields(): void {
+    this.sentTopics = undefined;
   }
 
   failed(error: KafkaError): void {
@@ -118,7 +118,7 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
   }
 
   expire(): Body {
-    const body = this.goodbye();
+    const body = this.leaveRequest();
     this.state = 'stale';
     this.assigned = NOTHING;
     return body;
@@ -130,14 +130,14 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
 
   /** Leaves; what is to be said of it, unless the coordinator does not know of the member. */
   leave(): Body | undefined {
-    const body = this.isMember ? this.goodbye() : undefined;
+    const body = this.isMember ? this.leaveRequest() : undefined;
     if (this.state !== 'failed') this.state = 'out';
     this.topics = [];
     this.assigned = NOTHING;
     return body;
   }
 
-  private goodbye(): Body {
+  private leaveRequest(): Body {
     const { groupId, memberId } = this.options;
     return { groupId, memberId, memberEpoch: LEAVE_EPOCH };
   }
@@ -146,6 +146,6 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     this.state = 'joining';
     this.epoch = JOIN_EPOCH;
     this.assigned = NOTHING;
-    this.toldTopics = undefined;
+    this.sentTopics = undefined;
   }
 }

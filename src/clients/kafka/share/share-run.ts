@@ -40,7 +40,7 @@ interface Job<K, V> {
   call: Call;
 }
 
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 /** How often running jobs are checked for a closed connection, which ends their locks. */
 const CHECK_INTERVAL_MS = 250;
 /** Acknowledgements and renewals queue behind a fetch, so while locks are held it waits at most this fraction of their duration. */
@@ -111,7 +111,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     this.feed.deliveries.bell.ring();
   }
 
-  checkTenure(): void {
+  checkOwnership(): void {
     const { inbox } = this.feed.deliveries;
     const { nowMs } = this;
     for (const { parcel, call } of this.jobs) if (!inbox.holds(parcel, nowMs)) call.abort(LOCK_LOST);
@@ -120,7 +120,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
   private step(): void {
     const { deliveries, settings, member } = this.feed;
     const { concurrency, readAhead } = this.settings;
-    this.checkTenure();
+    this.checkOwnership();
     for (;;) {
       try {
         deliveries.throwFailure();
@@ -139,7 +139,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     const held = this.jobs.size + deliveries.inbox.waitingCount;
     const maxRecords = Math.min(settings.maxPollRecords, concurrency + readAhead - held);
     const limitMs =
-      held === 0 ? LONGEST_TIMER_MS : Math.min(SHORT_WAIT_MS, deliveries.lockTimeoutMs * FETCH_WAIT_FRACTION);
+      held === 0 ? MAX_TIMER_MS : Math.min(SHORT_WAIT_MS, deliveries.lockTimeoutMs * FETCH_WAIT_FRACTION);
     const maxWaitMs = Math.min(settings.fetchMaxWaitMs, Math.floor(limitMs));
     // With `fetchMinBytes`, each fetch of a few records would wait for bytes that it cannot acquire.
     // In this order the acknowledgements travel with the fetch.
@@ -197,10 +197,10 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     for (let attempts = 1; ; attempts++) {
       const { call } = job;
       try {
-        await this.traces.processed({ record }, () => call.make(() => this.handler(record, call)));
+        await this.traces.processed({ record }, () => call.invoke(() => this.handler(record, call)));
         return 'accept';
       } catch (error) {
-        this.checkTenure();
+        this.checkOwnership();
         if (call.isAborted) return 'release';
         const delayMs = retryDelayMs(this.settings.retry, random, attempts, error);
         if (delayMs === undefined) return this.giveUp(job, { error, attempts });
@@ -225,8 +225,8 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
 
   private async giveUp({ record, parcel, call }: Job<K, V>, failure: Failure): Promise<ShareErrorAction> {
     // As part of the call, so that an `onError` that awaits `stop()` does not wait for itself.
-    const action = await call.make(() => this.actionFor(failure.error, record));
-    this.checkTenure();
+    const action = await call.invoke(() => this.actionFor(failure.error, record));
+    this.checkOwnership();
     if (call.isAborted) return 'release';
     if (action === 'reject' && this.letters !== undefined) {
       keepBytes(record, rawRecordAt(parcel.batch, record.offset));
@@ -268,7 +268,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
 
   private async waitForJobs(endMs: number): Promise<void> {
     while (!this.isAbandoned) {
-      this.checkTenure();
+      this.checkOwnership();
       this.sendOutcomes(true);
       if (this.jobs.size === 0 || this.nowMs >= endMs) return;
       await this.wait(endMs);
@@ -289,7 +289,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     let untilMs = this.jobs.size === 0 && inbox.isEmpty ? endMs : Math.min(endMs, nowMs + CHECK_INTERVAL_MS);
     for (const { parcel, call } of this.jobs)
       if (!call.isAborted) untilMs = Math.min(untilMs, parcel.expiresAtMs);
-    return bell.wait(Math.min(LONGEST_TIMER_MS, Math.max(1, Math.ceil(untilMs - nowMs))));
+    return bell.wait(Math.min(MAX_TIMER_MS, Math.max(1, Math.ceil(untilMs - nowMs))));
   }
 
   private fail(error: unknown): void {

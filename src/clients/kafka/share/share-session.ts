@@ -80,7 +80,7 @@ export class ShareSession {
   }
 
   /** Takes the error code of an answer as a whole. */
-  answered(errorCode: number): void {
+  handleResponse(errorCode: number): void {
     if (SESSION_LOST.has(errorCode)) this.broken();
     else this.epoch = this.epoch === MAX_EPOCH ? 1 : this.epoch + 1;
   }

@@ -5,7 +5,7 @@ import { KafkaError } from '../common/kafka-error.ts';
 import type { ShareMember } from './share-member.ts';
 
 /** Longer than a new group takes to get its coordinator and its first assignment. */
-const PATIENCE_MS = 10_000;
+const CHECK_DELAY_MS = 10_000;
 
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'there is no such topic: create it, or correct the name'],
@@ -42,5 +42,5 @@ export function checkSubscriptionLater(
       if (!cluster.isClosed) log.warn('a share consumer gets no metadata', { groupId, error: error.message });
     }
   };
-  return timers.after(PATIENCE_MS, () => void check());
+  return timers.after(CHECK_DELAY_MS, () => void check());
 }

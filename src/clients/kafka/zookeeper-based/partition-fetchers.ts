@@ -35,7 +35,7 @@ const TIMESTAMPS = { smallest: -2, largest: -1 } as const;
 const FETCH_VERSIONS = { min: 0, max: 12 };
 const LIST_OFFSETS_VERSIONS = { min: 1, max: 9 };
 
-type PartitionAnswer = Infer<typeof FetchResponse>['responses'][number]['partitions'][number];
+type PartitionResponse = Infer<typeof FetchResponse>['responses'][number]['partitions'][number];
 
 /**
  * Fetches the partitions that a member has claimed from the brokers that lead them.
@@ -168,9 +168,11 @@ export class PartitionFetchers {
     const { responses } = await this.fetch(node, ready);
     if (this.isStopped) return;
     for (const { topic, partitions: answers } of responses) {
-      for (const answer of answers) {
-        const owned = ready.find((each) => each.topic === topic && each.partition === answer.partitionIndex);
-        if (owned !== undefined) this.take(partitions, owned, answer);
+      for (const response of answers) {
+        const owned = ready.find(
+          (each) => each.topic === topic && each.partition === response.partitionIndex,
+        );
+        if (owned !== undefined) this.take(partitions, owned, response);
       }
     }
   }
@@ -197,8 +199,8 @@ export class PartitionFetchers {
     );
   }
 
-  private take(partitions: Set<OwnedPartition>, owned: OwnedPartition, answer: PartitionAnswer): void {
-    const { errorCode } = answer;
+  private take(partitions: Set<OwnedPartition>, owned: OwnedPartition, response: PartitionResponse): void {
+    const { errorCode } = response;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       owned.fetchOffset = undefined;
       return;
@@ -213,7 +215,7 @@ export class PartitionFetchers {
       return;
     }
     const from = owned.fetchOffset ?? 0;
-    for (const batch of batchesIn(answer.records ?? Buffer.alloc(0))) {
+    for (const batch of batchesIn(response.records ?? Buffer.alloc(0))) {
       batch.ensureValid();
       // Batches are sent whole, from the one on that holds the offset. Control batches end transactions.
       const records = batch.isControl ? [] : [...readBatch(batch)].filter(({ offset }) => offset >= from);
@@ -244,8 +246,8 @@ export class PartitionFetchers {
         ],
       },
     );
-    const answer = topics[0]?.partitions[0];
-    if (answer?.errorCode === ErrorCode.NONE) owned.fetchOffset = answer.offset;
+    const response = topics[0]?.partitions[0];
+    if (response?.errorCode === ErrorCode.NONE) owned.fetchOffset = response.offset;
     else this.loseLeader(partitions, owned);
   }
 }

@@ -8,19 +8,19 @@ import { endsSession, ZooKeeperError } from '../../zookeeper/core/zookeeper-erro
 import type { BrokerPool } from '../cluster/broker-pool.ts';
 import { atLeast } from '../cluster/cluster-options.ts';
 import { KafkaError } from '../common/kafka-error.ts';
-import { classicConnections } from './classic-connections.ts';
-import {
-  CLASSIC_SESSION_OPTIONS,
-  type ClassicSessionOptions,
-  isLost,
-  openClassicSession,
-} from './classic-session.ts';
+import { brokerConnections } from './broker-connections.ts';
 import { GroupMembership } from './group-membership.ts';
 import { MessageStream } from './message-stream.ts';
 import type { FetchSettings } from './partition-fetchers.ts';
 import { threadNames, topicFilter } from './topic-selection.ts';
 import { WakeUp } from './wake-up.ts';
 import type { Subscription } from './znodes.ts';
+import {
+  type ClassicSessionOptions,
+  isLost,
+  openZooKeeperSession,
+  ZOOKEEPER_SESSION_OPTIONS,
+} from './zookeeper-session.ts';
 
 /** Names in brackets are those of 0.8, and so are the defaults. */
 export interface ZooKeeperConsumerOptions extends ClassicSessionOptions {
@@ -55,7 +55,7 @@ export interface ZooKeeperConsumerOptions extends ClassicSessionOptions {
 }
 
 const OPTIONS: OptionNames<ZooKeeperConsumerOptions> = {
-  ...CLASSIC_SESSION_OPTIONS,
+  ...ZOOKEEPER_SESSION_OPTIONS,
   groupId: true,
   consumerId: true,
   clientId: true,
@@ -116,7 +116,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     this.client = client;
     this.consumerId = options.consumerId ?? `${env.net.hostname()}:${uuid(env)}`;
     this.fetchSettings = fetchSettings(options);
-    this.pool = classicConnections(env, {
+    this.pool = brokerConnections(env, {
       clientId: options.clientId ?? options.groupId,
       requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
     });
@@ -141,7 +141,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
       );
     }
     let self: ZooKeeperConsumer | undefined;
-    const client = await openClassicSession(env, options, () => self?.changes.call());
+    const client = await openZooKeeperSession(env, options, () => self?.changes.call());
     self = new ZooKeeperConsumer(env, options, client);
     return self;
   }
@@ -154,7 +154,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     counts: Readonly<Record<string, number>>,
   ): Promise<ReadonlyMap<string, readonly MessageStream[]>> {
     const entries = Object.entries(counts);
-    const streams = new Map(entries.map(([topic, count]) => [topic, this.makeStreams(topic, count)]));
+    const streams = new Map(entries.map(([topic, count]) => [topic, this.createStreams(topic, count)]));
     await this.subscribe(
       { pattern: 'static', streams: new Map(entries) },
       [...streams.values()].flat(),
@@ -173,7 +173,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
         ? (['white_list', filter.include] as const)
         : (['black_list', filter.exclude] as const);
     topicFilter(expression);
-    const streams = this.makeStreams(expression, streamCount);
+    const streams = this.createStreams(expression, streamCount);
     await this.subscribe({ pattern, expression, streamCount }, streams, () => streams);
     return streams;
   }
@@ -199,7 +199,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     return this.close();
   }
 
-  private makeStreams(what: string, count: number): MessageStream[] {
+  private createStreams(what: string, count: number): MessageStream[] {
     if (!Number.isInteger(count) || count < 1) {
       throw new KafkaError('INVALID_ARGUMENT', `${count} streams of ${what}: give a number from 1 on`);
     }
@@ -293,7 +293,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
   private async openSession(): Promise<void> {
     while (!this.isClosing) {
       try {
-        this.client = await openClassicSession(this.env, this.#options, () => this.changes.call());
+        this.client = await openZooKeeperSession(this.env, this.#options, () => this.changes.call());
         return;
       } catch (error) {
         if (!(error instanceof ZooKeeperError)) throw error;

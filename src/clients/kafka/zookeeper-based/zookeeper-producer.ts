@@ -15,15 +15,15 @@ import { atLeast } from '../cluster/cluster-options.ts';
 import { BrokerError, isRetriable, KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { SerdeContext } from '../common/serde.ts';
 import { serialized } from '../producer/state/serialized.ts';
+import { brokerConnections } from './broker-connections.ts';
 import { BrokerRegistry } from './broker-registry.ts';
-import { classicConnections } from './classic-connections.ts';
+import { partitionOfKey } from './key-partitioner.ts';
 import {
-  CLASSIC_SESSION_OPTIONS,
   type ClassicSessionOptions,
   isLost,
-  openClassicSession,
-} from './classic-session.ts';
-import { partitionOfKey } from './key-partitioner.ts';
+  openZooKeeperSession,
+  ZOOKEEPER_SESSION_OPTIONS,
+} from './zookeeper-session.ts';
 
 /** Names in brackets are those of 0.8, and so are the defaults. */
 export interface ZooKeeperProducerOptions extends ClassicSessionOptions {
@@ -44,7 +44,7 @@ export interface ZooKeeperProducerOptions extends ClassicSessionOptions {
 }
 
 const OPTIONS: OptionNames<ZooKeeperProducerOptions> = {
-  ...CLASSIC_SESSION_OPTIONS,
+  ...ZOOKEEPER_SESSION_OPTIONS,
   clientId: true,
   acks: true,
   requestTimeoutMs: true,
@@ -106,7 +106,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
     this.#options = options;
     this.client = client;
     this.requestTimeoutMs = atLeast('requestTimeoutMs', 1, options.requestTimeoutMs ?? 10_000);
-    this.pool = classicConnections(env, {
+    this.pool = brokerConnections(env, {
       clientId: options.clientId ?? '',
       requestTimeoutMs: this.requestTimeoutMs + GRACE_MS,
     });
@@ -115,7 +115,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
   /** Opens a session. Rejects with a {@link ZooKeeperError}. */
   static async connect(env: Env, options: ZooKeeperProducerOptions): Promise<ZooKeeperProducer> {
     warnOfUnknown(env.log, 'a producer by ZooKeeper', options, OPTIONS);
-    return new ZooKeeperProducer(env, options, await openClassicSession(env, options, () => undefined));
+    return new ZooKeeperProducer(env, options, await openZooKeeperSession(env, options, () => undefined));
   }
 
   /**
@@ -133,7 +133,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
       left = outcome.failed;
       if (outcome.error === undefined) return reports;
       this.forget();
-      if (attempt >= most || !mayPass(outcome.error)) throw outcome.error;
+      if (attempt >= most || !isTransient(outcome.error)) throw outcome.error;
       await pause(this.env.timers, retryBackoffMs);
     }
   }
@@ -206,7 +206,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
 
   private async reopen(): Promise<void> {
     this.view = undefined;
-    this.client = await openClassicSession(this.env, this.#options, () => undefined);
+    this.client = await openZooKeeperSession(this.env, this.#options, () => undefined);
   }
 
   private async place(
@@ -273,14 +273,14 @@ export class ZooKeeperProducer implements AsyncDisposable {
       return undefined;
     }
     const messages = { request: ProduceRequest, response: ProduceResponse };
-    const answer = (await connection.request(messages, version, body)).responses[0]?.partitionResponses[0];
-    assert(answer !== undefined, 'an answer for the only partition');
-    throwIfError(answer.errorCode, what, answer.errorMessage);
-    return answer.baseOffset;
+    const response = (await connection.request(messages, version, body)).responses[0]?.partitionResponses[0];
+    assert(response !== undefined, 'an answer for the only partition');
+    throwIfError(response.errorCode, what, response.errorMessage);
+    return response.baseOffset;
   }
 }
 
-function mayPass(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   // The topic may be on its way, the session is opened anew.
   return isRetriable(error) || endsSession(error);
 }

@@ -49,13 +49,13 @@ export async function describeAcls(calls: AdminCalls, filter: AclFilter): Promis
     check(isOneOf(types, filter[field]), `Invalid ${name} type ${filter[field]}`);
   }
   return calls.atController('describe ACL', async () => {
-    const answer = await calls.cluster.request(
+    const response = await calls.cluster.request(
       'controller',
       { request: DescribeAclsRequest, response: DescribeAclsResponse },
       filterOf(filter),
     );
-    throwIfCode(answer.errorCode);
-    const resources = answer.resources.map(({ resourceType, resourceName, patternType, acls }) => ({
+    throwIfCode(response.errorCode);
+    const resources = response.resources.map(({ resourceType, resourceName, patternType, acls }) => ({
       resourceType,
       resourceName,
       resourcePatternType: patternType,

@@ -7,7 +7,7 @@ import type { RetryOptions } from '../types/common.ts';
 import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 
-export interface AdminParts {
+export interface AdminDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly logger: Logger;
@@ -20,7 +20,7 @@ export class AdminCalls {
   readonly logger: Logger;
   private readonly retrier: Retrier;
 
-  constructor({ env, cluster, logger, retry }: AdminParts) {
+  constructor({ env, cluster, logger, retry }: AdminDependencies) {
     this.cluster = cluster;
     this.logger = logger;
     this.retrier = createRetrier(env, retry);

@@ -5,7 +5,7 @@ import type { Admin, AdminEvents } from '../types/admin.ts';
 import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 import * as acls from './acls.ts';
-import { AdminCalls, type AdminParts } from './admin-calls.ts';
+import { AdminCalls, type AdminDependencies } from './admin-calls.ts';
 import * as configs from './configs.ts';
 import * as groups from './groups.ts';
 import * as offsets from './offsets.ts';
@@ -27,7 +27,7 @@ export class CompatAdmin implements Admin {
   private readonly log: Logger;
   private readonly instrumentation: Instrumentation<AdminEvents>;
 
-  constructor(parts: AdminParts & { readonly instrumentation: Instrumentation<AdminEvents> }) {
+  constructor(parts: AdminDependencies & { readonly instrumentation: Instrumentation<AdminEvents> }) {
     this.log = parts.logger.namespace('Admin');
     this.instrumentation = parts.instrumentation;
     this.calls = new AdminCalls({ ...parts, logger: this.log });

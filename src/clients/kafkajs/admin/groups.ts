@@ -11,7 +11,7 @@ import { type AdminCalls, check } from './admin-calls.ts';
 /** The groups of all brokers. */
 export async function listGroups(calls: AdminCalls): Promise<{ groups: GroupOverview[] }> {
   await calls.cluster.refreshMetadata();
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     calls.cluster
       .getNodeIds()
       .map((nodeId) =>
@@ -23,9 +23,9 @@ export async function listGroups(calls: AdminCalls): Promise<{ groups: GroupOver
         ),
       ),
   );
-  const groups = answers.flatMap((answer) => {
-    throwIfCode(answer.errorCode);
-    return answer.groups.map(({ groupId, protocolType }) => ({ groupId, protocolType }));
+  const groups = responses.flatMap((response) => {
+    throwIfCode(response.errorCode);
+    return response.groups.map(({ groupId, protocolType }) => ({ groupId, protocolType }));
   });
   return { groups };
 }
@@ -42,7 +42,7 @@ export async function deleteGroups(calls: AdminCalls, groupIds: string[]): Promi
     ['NOT_CONTROLLER', 'GROUP_COORDINATOR_NOT_AVAILABLE'],
     'delete groups',
     async () => {
-      const results = await askToDelete(calls, groupIds);
+      const results = await requestDeletion(calls, groupIds);
       const failed = results.filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
       if (failed.length > 0) throw new KafkaJSDeleteGroupsError('Error in DeleteGroups', failed as never);
       return results;
@@ -50,12 +50,15 @@ export async function deleteGroups(calls: AdminCalls, groupIds: string[]): Promi
   );
 }
 
-async function askToDelete(calls: AdminCalls, groupIds: readonly string[]): Promise<DeleteGroupsResult[]> {
+async function requestDeletion(
+  calls: AdminCalls,
+  groupIds: readonly string[],
+): Promise<DeleteGroupsResult[]> {
   const byCoordinator = new Map<number, string[]>();
   for (const groupId of groupIds) {
     getOrPut(byCoordinator, await calls.cluster.coordinatorOf(groupId), () => []).push(groupId);
   }
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     [...byCoordinator].map(([nodeId, groupsNames]) =>
       calls.cluster.request(
         nodeId,
@@ -64,7 +67,7 @@ async function askToDelete(calls: AdminCalls, groupIds: readonly string[]): Prom
       ),
     ),
   );
-  return answers.flatMap(({ results }) =>
+  return responses.flatMap(({ results }) =>
     results.map(({ groupId, errorCode }) => {
       calls.cluster.coordinatorMoved(groupId, errorCode);
       return errorCode === ErrorCode.NONE

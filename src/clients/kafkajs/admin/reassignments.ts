@@ -35,7 +35,7 @@ export async function alterPartitionReassignments(
     }
   }
   await calls.atController('reassign partitions', async () => {
-    const answer = await calls.cluster.request(
+    const response = await calls.cluster.request(
       'controller',
       { request: AlterPartitionReassignmentsRequest, response: AlterPartitionReassignmentsResponse },
       {
@@ -50,8 +50,8 @@ export async function alterPartitionReassignments(
       },
       { versions: { min: 0, max: 0 } },
     );
-    throwIfCode(answer.errorCode);
-    const errors = answer.responses.flatMap(({ name, partitions }) =>
+    throwIfCode(response.errorCode);
+    const errors = response.responses.flatMap(({ name, partitions }) =>
       partitions
         .filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
         .map(
@@ -80,7 +80,7 @@ export async function listPartitionReassignments(
     }
   }
   return calls.atController('list reassignments', async () => {
-    const answer = await calls.cluster.request(
+    const response = await calls.cluster.request(
       'controller',
       { request: ListPartitionReassignmentsRequest, response: ListPartitionReassignmentsResponse },
       {
@@ -90,9 +90,9 @@ export async function listPartitionReassignments(
           : null,
       },
     );
-    throwIfCode(answer.errorCode);
+    throwIfCode(response.errorCode);
     return {
-      topics: answer.topics.map(({ name, partitions }) => ({
+      topics: response.topics.map(({ name, partitions }) => ({
         topic: name,
         partitions: partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
           partitionIndex,

@@ -38,24 +38,24 @@ export async function createTopics(calls: AdminCalls, options: Options<'createTo
   for (const { topic, configEntries } of topics) checkConfigEntries(topic, configEntries);
   return calls.atController('create topics', async () => {
     try {
-      await askToCreate(calls, topics, validateOnly, timeout ?? DEFAULT_TIMEOUT_MS);
+      await requestCreation(calls, topics, validateOnly, timeout ?? DEFAULT_TIMEOUT_MS);
     } catch (error) {
       if (!(error instanceof KafkaJSAggregateError)) throw error;
       if (error.errors.every((each) => hasType(each, 'TOPIC_ALREADY_EXISTS'))) return false;
       throw error;
     }
-    if (waitForLeaders && !validateOnly) await untilLed(calls, topics, timeout);
+    if (waitForLeaders && !validateOnly) await waitUntilLeadersKnown(calls, topics, timeout);
     return true;
   });
 }
 
-async function askToCreate(
+async function requestCreation(
   calls: AdminCalls,
   topics: readonly ITopicConfig[],
   validateOnly: boolean,
   timeoutMs: number,
 ): Promise<void> {
-  const answer = await calls.cluster.request(
+  const response = await calls.cluster.request(
     'controller',
     { request: CreateTopicsRequest, response: CreateTopicsResponse },
     {
@@ -74,7 +74,7 @@ async function askToCreate(
     },
     { versions: CREATE_VERSIONS },
   );
-  const failed = answer.topics
+  const failed = response.topics
     .filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
     .sort((a, b) => a.name.localeCompare(b.name));
   if (failed.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER)) {
@@ -87,7 +87,11 @@ async function askToCreate(
   );
 }
 
-async function untilLed(calls: AdminCalls, topics: readonly ITopicConfig[], timeout?: number): Promise<void> {
+async function waitUntilLeadersKnown(
+  calls: AdminCalls,
+  topics: readonly ITopicConfig[],
+  timeout?: number,
+): Promise<void> {
   const { cluster } = calls;
   const { clock, timers } = cluster.env;
   const endMs = clock.monotonicMs() + (timeout ?? 10_000);

@@ -212,7 +212,7 @@ export class CompatCluster implements KafkaJSCluster {
 
   /** Current metadata of these topics. Rejects with the error of the first that has one. */
   fetchTopics(topics: readonly string[]): Promise<ClusterMetadata> {
-    return this.retrying((cluster) => this.askForTopics(cluster, topics), isRetriableUnlessMissing);
+    return this.retrying((cluster) => this.requestTopics(cluster, topics), isRetriableUnlessMissing);
   }
 
   /** Metadata of all topics, or of the named ones once their partitions have leaders. */
@@ -223,7 +223,7 @@ export class CompatCluster implements KafkaJSCluster {
   } = {}): Promise<BrokerMetadata & { clusterId: string; controllerId: number }> {
     const found = await this.retrying(async (cluster) => {
       if (topics.length === 0) return cluster.askMetadata(null, false);
-      const named = await this.askForTopics(cluster, topics);
+      const named = await this.requestTopics(cluster, topics);
       if (topics.every((topic) => hasLeaders(named.topics.get(topic)))) return named;
       throw protocolError(ErrorCode.LEADER_NOT_AVAILABLE);
     }, isRetriableUnlessMissing);
@@ -352,7 +352,7 @@ export class CompatCluster implements KafkaJSCluster {
     });
   }
 
-  private async askForTopics(cluster: Cluster, topics: readonly string[]): Promise<ClusterMetadata> {
+  private async requestTopics(cluster: Cluster, topics: readonly string[]): Promise<ClusterMetadata> {
     const found = await cluster.askMetadata(topics, this.options.allowAutoTopicCreation);
     for (const topic of topics) throwIfCode(found.topicErrors.get(topic) ?? ErrorCode.NONE);
     return found;

@@ -18,7 +18,7 @@ export async function describeGroups(
   for (const groupId of groupIds) {
     getOrPut(byCoordinator, await cluster.coordinatorOf(groupId), () => []).push(groupId);
   }
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     [...byCoordinator].map(([nodeId, groups]) =>
       cluster.request(
         nodeId,
@@ -28,7 +28,7 @@ export async function describeGroups(
       ),
     ),
   );
-  return answers.flatMap(({ groups }) =>
+  return responses.flatMap(({ groups }) =>
     groups.map((group) => {
       cluster.coordinatorMoved(group.groupId, group.errorCode);
       throwIfCode(group.errorCode);

@@ -30,17 +30,17 @@ export class Instrumentation<Events extends Readonly<Record<string, string>>> {
       const names = Object.keys(this.events).map((key) => `${this.client}.events.${key}`);
       throw new KafkaJSNonRetriableError(`Event name should be one of ${names.join(', ')}`);
     }
-    const told = (event: InstrumentationEvent<unknown>): void => {
-      const heard = new Promise<unknown>((resolve) => resolve(listener(event)));
+    const safeListener = (event: InstrumentationEvent<unknown>): void => {
+      const result = new Promise<unknown>((resolve) => resolve(listener(event)));
       // Whoever emits has work to go on with, answers of brokers to take for one.
-      heard.catch((error: Error) => {
+      result.catch((error: Error) => {
         this.logger.error(`Failed to execute listener: ${error.message}`, { eventName, stack: error.stack });
       });
     };
     const listeners = this.listeners.get(eventName) ?? new Set();
-    this.listeners.set(eventName, listeners.add(told));
+    this.listeners.set(eventName, listeners.add(safeListener));
     return () => {
-      listeners.delete(told);
+      listeners.delete(safeListener);
     };
   }
 

@@ -49,7 +49,7 @@ export function createRetrier(env: Env, options: RetryOptions = {}): Retrier {
       } catch (thrown) {
         if (thrown instanceof Bail) throw thrown.error;
         const error = thrown instanceof Error ? thrown : new KafkaJSError(String(thrown));
-        if (!mayPass(error)) throw new KafkaJSNonRetriableError(error, { cause: causeOf(error) });
+        if (!mayRetry(error)) throw new KafkaJSNonRetriableError(error, { cause: causeOf(error) });
         if (retryCount >= retries) throw new KafkaJSNumberOfRetriesExceeded(error, { retryCount, retryTime });
       }
       await pause(env.timers, retryTime);
@@ -74,7 +74,7 @@ export function retryPauseMs({ random }: Env, options: RetryOptions, failures: n
 
 export const INITIAL_RETRY_TIME_MS = DEFAULTS.initialRetryTime;
 
-function mayPass(error: Error): boolean {
+function mayRetry(error: Error): boolean {
   return (error as KafkaJSError).retriable !== false && !PROGRAM_FAULTS.has(error.name);
 }
 

@@ -43,7 +43,7 @@ export const CONSUMER_EVENTS: ConsumerEvents = {
   REQUEST_QUEUE_SIZE: 'consumer.network.request_queue_size',
 };
 
-export interface ConsumerParts {
+export interface ConsumerDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly logger: Logger;
@@ -65,7 +65,7 @@ const NOT_RUNNING = 'Consumer group was not initialized, consumer#run must be ca
  */
 export class CompatConsumer implements Consumer {
   readonly events = CONSUMER_EVENTS;
-  private readonly parts: ConsumerParts;
+  private readonly parts: ConsumerDependencies;
   private readonly log: Logger;
   private readonly settings: ConsumerSettings;
   private readonly fromBeginning = new Map<string, boolean>();
@@ -80,7 +80,7 @@ export class CompatConsumer implements Consumer {
   private isClosed = false;
 
   /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
-  constructor(parts: ConsumerParts, config: ConsumerConfig) {
+  constructor(parts: ConsumerDependencies, config: ConsumerConfig) {
     this.parts = parts;
     this.log = parts.logger.namespace('Consumer');
     this.settings = consumerSettings(parts, config, this.log, this.fromBeginning);
@@ -314,7 +314,7 @@ export class CompatConsumer implements Consumer {
 }
 
 function consumerSettings(
-  parts: ConsumerParts,
+  parts: ConsumerDependencies,
   config: ConsumerConfig,
   log: Logger,
   fromBeginning: ReadonlyMap<string, boolean>,

@@ -205,7 +205,7 @@ export class GroupMember implements MembershipHost {
   updatePaused(): void {
     for (const partition of this.subscription.partitions) {
       partition.paused = this.owner.paused.isPaused(partition.topic, partition.partition);
-      this.core.fetcher.lineUp(partition);
+      this.core.fetcher.enqueueIfReady(partition);
     }
     this.core.drive();
     this.owner.wake();

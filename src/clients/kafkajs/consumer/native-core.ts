@@ -2,7 +2,7 @@ import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import { Fetcher } from '../../kafka/consumer/fetch/fetcher.ts';
 import type { CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
-import { MetadataKeeper } from '../../kafka/consumer/metadata-keeper.ts';
+import { MetadataRefresher } from '../../kafka/consumer/metadata-refresher.ts';
 import { Driver } from '../../kafka/consumer/polling/rhythm.ts';
 import { Positions } from '../../kafka/consumer/positions.ts';
 import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
@@ -24,7 +24,7 @@ export interface CoreOwner {
 export class NativeCore {
   readonly fetcher: Fetcher;
   private readonly settings: ConsumerSettings;
-  private readonly metadata: MetadataKeeper;
+  private readonly metadata: MetadataRefresher;
   private readonly driver: Driver;
   /** The start of each fetch in flight, by broker. */
   private readonly fetches = new Map<number, number>();
@@ -38,7 +38,7 @@ export class NativeCore {
     this.logRecreatedTopics(cluster, subscription);
     const native = consumerSettings({ bootstrapServers: [], groupId, ...settings.fetch }, env.log);
     const fail = (error: unknown, topic?: string): void => owner.fail(error, topic);
-    this.metadata = new MetadataKeeper(cluster, subscription, {
+    this.metadata = new MetadataRefresher(cluster, subscription, {
       ...native,
       refreshed: () => {
         this.logRecreatedTopics(cluster, subscription);

@@ -236,7 +236,7 @@ export class Runner implements MemberOwner {
     const current = member.subscription.find(partition);
     if (current !== undefined && !member.revoked.has(current)) {
       current.isHeld = false;
-      fetcher.lineUp(current);
+      fetcher.enqueueIfReady(current);
     }
     member.wake();
   }

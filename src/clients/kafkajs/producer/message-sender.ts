@@ -17,7 +17,7 @@ import { NativeProducer } from './native-producer.ts';
 import type { ProducerTally } from './producer-tally.ts';
 import { isTimeout, SendTimeouts } from './send-timeouts.ts';
 
-export interface MessageSenderParts {
+export interface MessageSenderDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly retry: RetryOptions;
@@ -39,14 +39,14 @@ const MIN_DELIVERY_TIMEOUT_MS = 120_000;
 
 /** Chooses the partitions of messages and hands them to native producers, in the order of the calls for each topic. */
 export class MessageSender {
-  private readonly parts: MessageSenderParts;
+  private readonly parts: MessageSenderDependencies;
   /** By `acks`, which kafkajs lets each call choose. */
   private readonly producers = new Map<number, NativeProducer>();
   /** By topic, while calls wait for metadata: resolves when the last of them has been handed over or has failed. */
   private readonly tails = new Map<string, Promise<unknown>>();
   private readonly timeouts: SendTimeouts;
 
-  constructor(parts: MessageSenderParts) {
+  constructor(parts: MessageSenderDependencies) {
     this.parts = parts;
     this.timeouts = new SendTimeouts(parts.cluster.options.config);
   }

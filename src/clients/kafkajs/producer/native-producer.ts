@@ -67,7 +67,7 @@ export class NativeProducer extends Producer {
   /** Retries as kafkajs's `retry` option says, for `deliveryTimeoutMs` at most. Concurrent calls share the requests. */
   lookUpTopic(name: string): Promise<TopicInfo> {
     return getOrPut(this.lookups, name, () =>
-      this.askForTopic(name).finally(() => this.lookups.delete(name)),
+      this.requestTopic(name).finally(() => this.lookups.delete(name)),
     );
   }
 
@@ -133,7 +133,7 @@ export class NativeProducer extends Producer {
     });
   }
 
-  private askForTopic(name: string): Promise<TopicInfo> {
+  private requestTopic(name: string): Promise<TopicInfo> {
     const { cluster, given } = this;
     const { env } = cluster;
     const endMs = env.clock.monotonicMs() + given.deliveryTimeoutMs;

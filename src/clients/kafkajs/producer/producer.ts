@@ -30,7 +30,7 @@ export const PRODUCER_EVENTS: ProducerEvents = {
   REQUEST_QUEUE_SIZE: 'producer.network.request_queue_size',
 };
 
-export interface ProducerParts {
+export interface ProducerDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly logger: Logger;
@@ -48,7 +48,7 @@ export interface ProducerParts {
  */
 export class CompatProducer implements Producer {
   readonly events = PRODUCER_EVENTS;
-  private readonly parts: ProducerParts;
+  private readonly parts: ProducerDependencies;
   private readonly config: ProducerConfig;
   private readonly log: Logger;
   private readonly sender: MessageSender;
@@ -60,7 +60,7 @@ export class CompatProducer implements Producer {
   private disconnecting: Promise<void> | undefined;
 
   /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
-  constructor(parts: ProducerParts, config: ProducerConfig) {
+  constructor(parts: ProducerDependencies, config: ProducerConfig) {
     this.parts = parts;
     this.config = config;
     this.log = parts.logger.namespace('Producer');

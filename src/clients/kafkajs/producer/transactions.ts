@@ -8,7 +8,7 @@ import type { MessageSender } from './message-sender.ts';
 import type { NativeProducer, Predecessor } from './native-producer.ts';
 import type { ProducerTally } from './producer-tally.ts';
 
-export interface TransactionsParts {
+export interface TransactionsDependencies {
   readonly sender: MessageSender;
   readonly tally: ProducerTally;
   readonly transactionalId: string;
@@ -39,13 +39,13 @@ interface Current {
  *     committing --failed--> open --abort, disconnect--> ended
  */
 export class Transactions {
-  private readonly given: TransactionsParts;
+  private readonly given: TransactionsDependencies;
   private producer: NativeProducer | undefined;
   private predecessor: Predecessor | undefined;
   private retiring: Promise<void> = Promise.resolve();
   private current: Current | undefined;
 
-  constructor(given: TransactionsParts) {
+  constructor(given: TransactionsDependencies) {
     this.given = given;
   }
 

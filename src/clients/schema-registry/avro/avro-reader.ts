@@ -1,7 +1,7 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import { put } from '../common/definitions.ts';
 import type { Budget } from '../common/format.ts';
-import { type AvroType, MOST_DEPTH } from './avro-types.ts';
+import { type AvroType, MAX_DEPTH } from './avro-types.ts';
 
 /** Names and symbols are printed anew for each value that has them: long ones cost as several values do. */
 const CHARACTERS_A_VALUE = 64;
@@ -21,7 +21,7 @@ export class AvroReader {
 
   read(type: AvroType, depth = 0): unknown {
     const { bytes } = this;
-    if (depth > MOST_DEPTH) throw new Error(`it is nested deeper than ${MOST_DEPTH}`);
+    if (depth > MAX_DEPTH) throw new Error(`it is nested deeper than ${MAX_DEPTH}`);
     this.budget.spend(1);
     switch (type.kind) {
       case 'null':

@@ -28,10 +28,10 @@ export type AvroType = { readonly name: string } & (
 );
 
 /** How deep values may lie in each other. */
-export const MOST_DEPTH = 500;
+export const MAX_DEPTH = 500;
 
 /** What the values of each kind are in JavaScript. */
-export const LOOKS: Readonly<Record<AvroType['kind'], string>> = {
+export const JS_TYPES: Readonly<Record<AvroType['kind'], string>> = {
   null: 'null',
   boolean: 'boolean',
   int: 'number',
@@ -88,7 +88,7 @@ export function parseAvro(text: string, referred: readonly Source[]): AvroType {
     }
     if (type instanceof types.WrappedUnionType) {
       const branches = type.types.map(convert);
-      const isAmbiguous = new Set(branches.map(({ kind }) => LOOKS[kind])).size < branches.length;
+      const isAmbiguous = new Set(branches.map(({ kind }) => JS_TYPES[kind])).size < branches.length;
       return { kind: 'union', name, branches, isAmbiguous };
     }
     if (type instanceof types.ArrayType) return { kind: 'array', name, of: convert(type.itemsType) };

@@ -2,14 +2,14 @@ import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { shortened } from '../../../base/shortened.ts';
 import { isPlain } from '../common/definitions.ts';
 import type { Budget } from '../common/format.ts';
-import { type AvroType, LOOKS, MOST_DEPTH, type Union } from './avro-types.ts';
+import { type AvroType, JS_TYPES, MAX_DEPTH, type Union } from './avro-types.ts';
 
 /** A default is as JSON, but that its unions do not name their branch. */
 export type Form = 'value' | 'json' | 'default';
 
 const REALS_AS_TEXT = ['NaN', 'Infinity', '-Infinity', '-0'];
 
-function lookOf(value: unknown): string {
+function jsTypeOf(value: unknown): string {
   if (value === null || value === undefined) return 'null';
   if (value instanceof Uint8Array) return 'bytes';
   if (Array.isArray(value)) return 'array';
@@ -89,7 +89,7 @@ export class AvroWriter {
   }
 
   private within(key: string | number, type: AvroType, value: unknown, form: Form): void {
-    if (this.path.push(key) > MOST_DEPTH) throw new Error(`it is nested deeper than ${MOST_DEPTH}`);
+    if (this.path.push(key) > MAX_DEPTH) throw new Error(`it is nested deeper than ${MAX_DEPTH}`);
     this.write(type, value, form);
     this.path.pop();
   }
@@ -164,11 +164,11 @@ export class AvroWriter {
       const named = other === undefined ? branches.find((branch) => branch.name === name) : undefined;
       if (named !== undefined) return [named, value[named.name]];
     }
-    const look = lookOf(value);
-    const alike = branches.filter(({ kind }) => LOOKS[kind] === look);
+    const jsType = jsTypeOf(value);
+    const alike = branches.filter(({ kind }) => JS_TYPES[kind] === jsType);
     const isFirst =
       form === 'default' &&
-      (alike.length === 0 || (look === 'string' && LOOKS[branches[0]?.kind ?? 'null'] === 'bytes'));
+      (alike.length === 0 || (jsType === 'string' && JS_TYPES[branches[0]?.kind ?? 'null'] === 'bytes'));
     const branch = isFirst ? branches[0] : alike[0];
     if (branch !== undefined && (alike.length === 1 || form === 'default')) return [branch, value];
     const names = shortened(branches.map(({ name }) => name).join(', '));

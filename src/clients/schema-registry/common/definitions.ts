@@ -48,14 +48,14 @@ export const isSchemaType = (value: unknown): value is SchemaType =>
 
 // What follows reads the answers of a registry, and gives undefined for one of another shape.
 
-export function listIn<T>(answer: unknown, read: (element: unknown) => T | undefined): T[] | undefined {
-  if (!Array.isArray(answer)) return undefined;
-  const list = answer.map(read);
+export function listIn<T>(response: unknown, read: (element: unknown) => T | undefined): T[] | undefined {
+  if (!Array.isArray(response)) return undefined;
+  const list = response.map(read);
   return list.every((element) => element !== undefined) ? list : undefined;
 }
 
-function referenceIn(answer: unknown): SchemaReference | undefined {
-  const { name, subject, version } = isObject(answer) ? answer : {};
+function referenceIn(response: unknown): SchemaReference | undefined {
+  const { name, subject, version } = isObject(response) ? response : {};
   // -1 is the latest.
   const isVersion = isId(version) || version === -1;
   return typeof name === 'string' && typeof subject === 'string' && isVersion
@@ -63,8 +63,8 @@ function referenceIn(answer: unknown): SchemaReference | undefined {
     : undefined;
 }
 
-export function schemaIn(answer: unknown): StoredSchema | undefined {
-  const { schema, schemaType, references: listed } = isObject(answer) ? answer : {};
+export function schemaIn(response: unknown): StoredSchema | undefined {
+  const { schema, schemaType, references: listed } = isObject(response) ? response : {};
   const type = schemaType ?? 'AVRO';
   const references = listIn(listed ?? [], referenceIn);
   return typeof schema === 'string' && isSchemaType(type) && references
@@ -72,9 +72,9 @@ export function schemaIn(answer: unknown): StoredSchema | undefined {
     : undefined;
 }
 
-export function versionIn(answer: unknown): SubjectVersion | undefined {
-  const { id, subject, version } = isObject(answer) ? answer : {};
-  const stored = schemaIn(answer);
+export function versionIn(response: unknown): SubjectVersion | undefined {
+  const { id, subject, version } = isObject(response) ? response : {};
+  const stored = schemaIn(response);
   return stored && isId(id) && typeof subject === 'string' && isId(version)
     ? { id, subject, version, ...stored }
     : undefined;

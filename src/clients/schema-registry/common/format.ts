@@ -27,19 +27,19 @@ export type Compile = (text: string, referred: readonly Source[], maxValues: num
 
 /** What one record may cost. Its length is no bound: an element may take no byte at all, and a type may hold another twice. */
 export class Budget {
-  private readonly most: number;
+  private readonly max: number;
   private left = 0;
 
-  constructor(most: number) {
-    this.most = most;
+  constructor(max: number) {
+    this.max = max;
   }
 
   renew(): void {
-    this.left = this.most;
+    this.left = this.max;
   }
 
   spend(values: number): void {
     this.left -= values;
-    if (this.left < 0) throw new Error(`it takes more than ${this.most} values (maxValues)`);
+    if (this.left < 0) throw new Error(`it takes more than ${this.max} values (maxValues)`);
   }
 }

@@ -2,7 +2,7 @@ import protobuf from 'protobufjs';
 import { shortened } from '../../../base/shortened.ts';
 import { isPlain } from '../common/definitions.ts';
 
-const MOST_DEPTH = 100;
+const MAX_DEPTH = 100;
 
 type Path = readonly (string | number)[];
 
@@ -56,7 +56,7 @@ function keyOf(type: string, key: string): unknown {
 
 /** The library's `fromObject` makes something of anything: 0 of a word, nothing of a misspelt name. Its `verify` knows no bigint. */
 export function checkMessage(type: protobuf.Type, value: unknown, path: Path): void {
-  if (path.length > 2 * MOST_DEPTH) throw new Error(`it is nested deeper than ${MOST_DEPTH}`);
+  if (path.length > 2 * MAX_DEPTH) throw new Error(`it is nested deeper than ${MAX_DEPTH}`);
   if (!isPlain(value)) throw misfit(path, `has to be an object with the fields of ${type.name}`);
   const has = (name: string) =>
     Object.hasOwn(value, name) && value[name] !== undefined && value[name] !== null;

@@ -8,12 +8,12 @@ import { checkMessage } from './check-message.ts';
 import { valueOfMessage, withoutInherited } from './message-value.ts';
 import { type Message, parseProto } from './proto-file.ts';
 
-const MOST_INDEXES = 100;
+const MAX_INDEXES = 100;
 
 /** The first message of a file, which most are, is a single zero. */
 function readIndexes(reader: ByteReader): number[] {
   const count = reader.varint();
-  if (count < 0 || count > MOST_INDEXES) throw new Error(`it announces ${count} message indexes`);
+  if (count < 0 || count > MAX_INDEXES) throw new Error(`it announces ${count} message indexes`);
   return count === 0 ? [0] : Array.from({ length: count }, () => reader.varint());
 }
 

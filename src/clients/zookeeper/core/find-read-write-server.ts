@@ -4,23 +4,23 @@ import type { ServerAddress } from './connect-string.ts';
 import { openConnection, type ZooKeeperSecurity } from './security.ts';
 
 const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 60_000;
-const ANSWER_TIMEOUT_MS = 1000;
+const MAX_PAUSE_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 1000;
 
 /** Asks a server by `isro` whether it takes writes; no answer counts as no. */
 async function takesWrites(env: Env, server: ServerAddress, security: ZooKeeperSecurity): Promise<boolean> {
-  const connection = await openConnection(env, server, ANSWER_TIMEOUT_MS, security);
+  const connection = await openConnection(env, server, RESPONSE_TIMEOUT_MS, security);
   return new Promise((resolve) => {
-    let answer = '';
-    const timer = env.timers.after(ANSWER_TIMEOUT_MS, () => connection.destroy());
+    let response = '';
+    const timer = env.timers.after(RESPONSE_TIMEOUT_MS, () => connection.destroy());
     connection.start({
       data: (bytes) => {
-        answer += bytes.toString('latin1');
-        if (answer.length >= 2) connection.destroy();
+        response += bytes.toString('latin1');
+        if (response.length >= 2) connection.destroy();
       },
       close: () => {
         timer.cancel();
-        resolve(answer.startsWith('rw'));
+        resolve(response.startsWith('rw'));
       },
     });
     connection.write([Buffer.from('isro')]);
@@ -54,7 +54,7 @@ export function findReadWriteServer(
       });
   };
   const wait = (): void => {
-    timer = env.timers.after(Math.min(FIRST_PAUSE_MS * 2 ** attempt, LONGEST_PAUSE_MS), askNext);
+    timer = env.timers.after(Math.min(FIRST_PAUSE_MS * 2 ** attempt, MAX_PAUSE_MS), askNext);
   };
   wait();
   return {

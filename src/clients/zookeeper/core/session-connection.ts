@@ -26,7 +26,7 @@ import type { ZooKeeperSecurity } from './security.ts';
 const NOTIFICATION = SpecialXid.notification;
 
 /** A connection that has not come as far as a session, for a reason that its user may be able to remove. */
-export interface HandshakeTrouble {
+export interface HandshakeFailure {
   readonly text: string;
   /** Whether another try at this server will end the same way. */
   readonly isLasting: boolean;
@@ -35,7 +35,7 @@ export interface HandshakeTrouble {
 /** What one connection to one server tells the session. */
 export interface SessionConnectionHandler {
   /** The server's answer to the connect request; the first thing that comes. */
-  answered(response: ConnectResponse): void;
+  connectResponse(response: ConnectResponse): void;
   /** Requests may be sent: after that answer and the login. */
   established(response: ConnectResponse): void;
   /** The login has failed; the last event. */
@@ -44,7 +44,7 @@ export interface SessionConnectionHandler {
   /** A reply or a notification; `body` stands after the header. */
   reply(header: ReplyHeader, body: ByteReader): void;
   /** The connection is gone; the last event. */
-  lost(reason: string, trouble: HandshakeTrouble | undefined): void;
+  lost(reason: string, trouble: HandshakeFailure | undefined): void;
 }
 
 interface Login {
@@ -55,7 +55,7 @@ interface Login {
 }
 
 /** How long a connection may be silent. */
-export interface SilenceLimits {
+export interface IdleLimits {
   /** A ping is sent when nothing else was for this long. */
   pingMs: number;
   /** The connection is given up when nothing came for this long. */
@@ -75,24 +75,24 @@ export class SessionConnection {
   private readonly frames: FrameReader;
   private connection: Connection | undefined;
   private readonly security: ZooKeeperSecurity;
-  private isShakingHands = false;
-  private isAnswered = false;
+  private isInHandshake = false;
+  private hasConnectResponse = false;
   /** While a login is under way. */
   private login: Login | undefined;
   /** Frames that have come and were not handled yet. */
   private backlog: Buffer[] = [];
   /** Whether the backlog waits for a turn of its own. */
   private isDeferred = false;
-  private hasHeard = false;
+  private hasReceived = false;
   private isOver = false;
-  private limits: SilenceLimits | undefined;
+  private limits: IdleLimits | undefined;
   private timer: Timer;
   private leaps: Timer | undefined;
   private lastSentMs = 0;
   private lastReceivedMs = 0;
   /** When each request was sent that has no answer yet. */
-  private readonly unansweredMs = new Fifo<number>();
-  private answeredMs = 0;
+  private readonly inFlightSentMs = new Fifo<number>();
+  private confirmedMs = 0;
 
   constructor(
     env: Env,
@@ -114,7 +114,7 @@ export class SessionConnection {
       const reason = `${this.name} did not answer within ${options.timeoutMs} ms`;
       this.lose(
         reason,
-        this.isShakingHands ? { text: `${reason} in the TLS handshake`, isLasting: false } : undefined,
+        this.isInHandshake ? { text: `${reason} in the TLS handshake`, isLasting: false } : undefined,
       );
     });
     env.net.connect({ ...server, timeoutMs: options.timeoutMs }).then(
@@ -131,12 +131,12 @@ export class SessionConnection {
    * When a request was sent that is answered by now, a recent one: the server had heard of this end by then. What
    * comes late, or unasked, is no younger for that.
    */
-  get heardAtMs(): number {
-    return this.answeredMs;
+  get confirmedAtMs(): number {
+    return this.confirmedMs;
   }
 
   /** Sets the limits of silence, once the session's timeout is agreed. */
-  watchSilence(limits: SilenceLimits): void {
+  startIdleTimer(limits: IdleLimits): void {
     this.limits = limits;
     this.timer.cancel();
     this.leaps ??= this.env.timers.onLeap?.('signs', () => this.ping());
@@ -166,7 +166,7 @@ export class SessionConnection {
     const chunks = writer.chunks();
     chunks[0]?.writeInt32BE(writer.length - 4, 0);
     this.lastSentMs = this.env.clock.monotonicMs();
-    this.unansweredMs.push(this.lastSentMs);
+    this.inFlightSentMs.push(this.lastSentMs);
     this.connection?.write(chunks);
   }
 
@@ -180,7 +180,7 @@ export class SessionConnection {
       return;
     }
     this.connection = plain;
-    this.isShakingHands = true;
+    this.isInHandshake = true;
     shakeHands(plain, { host: this.server.host, timeoutMs }).then(
       (connection) => this.greet(connection, greeting),
       (error: Error) => this.closed(error),
@@ -189,10 +189,10 @@ export class SessionConnection {
 
   private closed(error: Error | undefined): void {
     const reason = error?.message ?? `${this.name} closed the connection`;
-    this.lose(reason, this.isAnswered ? undefined : this.troubleOf(error));
+    this.lose(reason, this.hasConnectResponse ? undefined : this.failureOf(error));
   }
 
-  private troubleOf(error: Error | undefined): HandshakeTrouble {
+  private failureOf(error: Error | undefined): HandshakeFailure {
     if (error instanceof TlsError) {
       const isLasting = error.kind !== 'closed' && error.kind !== 'timeout';
       const hint = isLasting ? '' : ' (is this its secureClientPort?)';
@@ -204,7 +204,7 @@ export class SessionConnection {
   }
 
   private greet(connection: Connection, greeting: ConnectRequest): void {
-    this.isShakingHands = false;
+    this.isInHandshake = false;
     if (this.isOver) {
       connection.destroy();
       return;
@@ -223,8 +223,8 @@ export class SessionConnection {
   private receive(bytes: Buffer): void {
     if (this.isOver) return;
     this.lastReceivedMs = this.env.clock.monotonicMs();
-    const isFirst = !this.hasHeard;
-    this.hasHeard = true;
+    const isFirst = !this.hasReceived;
+    this.hasReceived = true;
     if (isFirst && this.security.shakeHands === undefined && isTlsAlert(bytes)) {
       const text = `${this.name} wants TLS (ssl, zookeeper.client.secure, zookeeper.ssl.client.enable)`;
       this.lose(text, { text, isLasting: true });
@@ -248,7 +248,8 @@ export class SessionConnection {
     let replies = 0;
     for (const [index, frame] of frames.entries()) {
       if (this.isOver) return;
-      const isNotification = this.isAnswered && frame.length >= 4 && frame.readInt32BE(0) === NOTIFICATION;
+      const isNotification =
+        this.hasConnectResponse && frame.length >= 4 && frame.readInt32BE(0) === NOTIFICATION;
       if (isNotification && replies > 0) {
         this.backlog = frames.slice(index);
         this.isDeferred = true;
@@ -273,7 +274,7 @@ export class SessionConnection {
     if (!(error instanceof MalformedError)) throw error;
     const reason = `${this.name} sent a malformed packet: ${error.message}`;
     const text = `${reason} (it may want TLS, or be no client port of ZooKeeper)`;
-    this.lose(reason, this.isAnswered ? undefined : { text, isLasting: false });
+    this.lose(reason, this.hasConnectResponse ? undefined : { text, isLasting: false });
   }
 
   private receiveFrame(reader: ByteReader): void {
@@ -281,16 +282,16 @@ export class SessionConnection {
       this.receiveLogin(this.login, reader);
       return;
     }
-    if (this.isAnswered) {
+    if (this.hasConnectResponse) {
       const header = ReplyHeader.read(reader);
-      if (header.xid !== NOTIFICATION) this.countAnswer();
+      if (header.xid !== NOTIFICATION) this.countResponse();
       if (header.xid !== SpecialXid.ping) this.handler.reply(header, reader);
       return;
     }
     const { record }: Handshake<ConnectResponse> = readConnectResponse(reader);
-    this.isAnswered = true;
-    this.countAnswer();
-    this.handler.answered(record);
+    this.hasConnectResponse = true;
+    this.countResponse();
+    this.handler.connectResponse(record);
     if (this.isOver) return;
     const steps = this.security.logIn?.();
     if (steps === undefined) this.handler.established(record);
@@ -312,8 +313,8 @@ export class SessionConnection {
   private receiveLogin({ steps, response, xid }: Login, reader: ByteReader): void {
     const header = ReplyHeader.read(reader);
     if (header.xid !== xid) throw new MalformedError(`reply to request ${header.xid} during the login`);
-    // A login is no sign of life to the server: it does not count for `heardAtMs`.
-    this.unansweredMs.shift();
+    // A login is no sign of life to the server: it does not count for `confirmedAtMs`.
+    this.inFlightSentMs.shift();
     if (header.err !== ErrorCode.OK) {
       this.refuse('it does not take this user name and password');
       return;
@@ -329,8 +330,8 @@ export class SessionConnection {
   }
 
   /** Every request gets one answer: that of the n-th answer was sent no earlier than the n-th request. */
-  private countAnswer(): void {
-    this.answeredMs = this.unansweredMs.shift() ?? this.answeredMs;
+  private countResponse(): void {
+    this.confirmedMs = this.inFlightSentMs.shift() ?? this.confirmedMs;
   }
 
   private ping(): void {
@@ -353,7 +354,7 @@ export class SessionConnection {
     this.timer = this.env.timers.after(Math.max(1, Math.ceil(nextMs)), () => this.tick());
   }
 
-  private lose(reason: string, trouble?: HandshakeTrouble): void {
+  private lose(reason: string, trouble?: HandshakeFailure): void {
     if (this.isOver) return;
     this.drop();
     this.handler.lost(reason, trouble);

@@ -15,18 +15,18 @@ export class SessionTrust {
   private readonly onLost: (why: string) => void;
   private readonly stopListening: () => void;
   /** Runs while there is no server with a quorum. */
-  private suspicion: Timer | undefined;
+  private lossTimer: Timer | undefined;
   private isStopped = false;
 
   constructor(client: ZooKeeperClient, onLost: (why: string) => void) {
     this.client = client;
     this.onLost = onLost;
     this.stopListening = client.addSessionListener((event) => this.sessionChanged(event));
-    if (client.state !== 'connected') this.suspect();
+    if (client.state !== 'connected') this.startLossTimer();
   }
 
   /** For a program that has stood still, whose timers have not had their turn yet. */
-  askClock(): void {
+  checkClock(): void {
     const overMs = this.client.env.clock.monotonicMs() - this.client.sessionAliveUntilMs;
     if (overMs >= 0) this.lose('nothing was heard of the session for its whole timeout: it may have expired');
   }
@@ -34,24 +34,24 @@ export class SessionTrust {
   stop(): void {
     this.isStopped = true;
     this.stopListening();
-    this.suspicion?.cancel();
+    this.lossTimer?.cancel();
   }
 
   private sessionChanged(event: SessionEvent): void {
     if (event === 'connected') {
-      this.suspicion?.cancel();
-      this.suspicion = undefined;
+      this.lossTimer?.cancel();
+      this.lossTimer = undefined;
     } else if (event === 'disconnected' || event === 'connectedReadOnly') {
-      this.suspect();
+      this.startLossTimer();
     } else this.lose(`the session has ended: ${event}`);
   }
 
   /** From here on it is lost, unless a server with a quorum is found in time. */
-  private suspect(): void {
-    if (this.suspicion !== undefined) return;
+  private startLossTimer(): void {
+    if (this.lossTimer !== undefined) return;
     const { env, sessionAliveUntilMs, sessionTimeoutMs } = this.client;
     const leftMs = Math.max(0, sessionAliveUntilMs - env.clock.monotonicMs());
-    this.suspicion = env.timers.after(Math.min(leftMs, sessionTimeoutMs * TRUST_SHARE), () => {
+    this.lossTimer = env.timers.after(Math.min(leftMs, sessionTimeoutMs * TRUST_SHARE), () => {
       this.lose('no server with a quorum for too long: the session may have expired');
     });
   }

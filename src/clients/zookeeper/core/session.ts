@@ -14,13 +14,13 @@ import {
   SetWatches2,
   WatcherEvent,
 } from '../../../wire/zookeeper/protocol.ts';
-import { callApart } from './call-apart.ts';
+import { callIsolated } from './call-isolated.ts';
 import type { ServerAddress } from './connect-string.ts';
 import { Fifo } from './fifo.ts';
 import { findReadWriteServer } from './find-read-write-server.ts';
 import type { Chroot } from './path.ts';
 import type { ZooKeeperSecurity } from './security.ts';
-import { type HandshakeTrouble, SessionConnection } from './session-connection.ts';
+import { type HandshakeFailure, SessionConnection } from './session-connection.ts';
 import { type WatchEventType, Watches } from './watches.ts';
 import { ZooKeeperError } from './zookeeper-error.ts';
 
@@ -131,7 +131,7 @@ export class Session {
   /** See {@link aliveUntilMs}; of the last connection to a server that takes writes. */
   private wasAliveUntilMs = 0;
   /** How the last attempt at each server has ended, since there was a session. */
-  private readonly troubles = new Map<ServerAddress, HandshakeTrouble>();
+  private readonly handshakeFailures = new Map<ServerAddress, HandshakeFailure>();
   private refusal: string | undefined;
 
   constructor(env: Env, options: SessionOptions) {
@@ -169,7 +169,7 @@ export class Session {
    */
   get aliveUntilMs(): number {
     if (this.current !== 'connected' || this.#connection === undefined) return this.wasAliveUntilMs;
-    return this.#connection.heardAtMs + this.timeoutMs;
+    return this.#connection.confirmedAtMs + this.timeoutMs;
   }
 
   /** The latest zxid seen. */
@@ -183,7 +183,9 @@ export class Session {
 
   /** Why there is no connection, where more is known than that no server answers. */
   get trouble(): string | undefined {
-    return this.refusal ?? ([...this.troubles.values()].map(({ text }) => text).join('; ') || undefined);
+    return (
+      this.refusal ?? ([...this.handshakeFailures.values()].map(({ text }) => text).join('; ') || undefined)
+    );
   }
 
   /** How requests fail in the state at hand. */
@@ -191,7 +193,8 @@ export class Session {
     if (this.current === 'expired' || this.current === 'closed')
       return new ZooKeeperError('SESSIONEXPIRED', path);
     const code = this.current === 'authFailed' ? 'AUTHFAILED' : 'CONNECTIONLOSS';
-    const text = this.refusal ?? [...this.troubles.values()].find(({ isLasting }) => isLasting)?.text;
+    const text =
+      this.refusal ?? [...this.handshakeFailures.values()].find(({ isLasting }) => isLasting)?.text;
     return new ZooKeeperError(code, path, text === undefined ? {} : { text });
   }
 
@@ -240,7 +243,7 @@ export class Session {
       this.env,
       server,
       {
-        answered: (response) => this.answered(response),
+        connectResponse: (response) => this.onConnectResponse(response),
         refused: (reason) => this.refused(reason),
         nextXid: () => this.nextXid(),
         established: (response) => this.established(connection, response),
@@ -264,8 +267,8 @@ export class Session {
     this.#connection = connection;
   }
 
-  private answered(response: ConnectResponse): void {
-    this.troubles.clear();
+  private onConnectResponse(response: ConnectResponse): void {
+    this.handshakeFailures.clear();
     if (response.timeOut <= 0) {
       this.env.log.warn('ZooKeeper session has expired', { sessionId: hex(this.sessionId) });
       this.finish('expired', 'expired');
@@ -285,7 +288,7 @@ export class Session {
   private established(connection: SessionConnection, response: ConnectResponse): void {
     this.nextServer %= this.servers.length;
     this.current = response.readOnly ? 'connectedReadOnly' : 'connected';
-    connection.watchSilence({
+    connection.startIdleTimer({
       pingMs: this.timeoutMs / 3,
       silenceMs: (this.timeoutMs * 2) / 3,
     });
@@ -373,10 +376,10 @@ export class Session {
     if (type === undefined) return;
     const path = this.#options.chroot.toClient(event.path ?? '');
     for (const watch of this.watches.fire({ type, path }))
-      callApart(this.env, () => watch({ type, path, zxid }));
+      callIsolated(this.env, () => watch({ type, path, zxid }));
   }
 
-  private lost(connection: SessionConnection, reason: string, trouble?: HandshakeTrouble): void {
+  private lost(connection: SessionConnection, reason: string, trouble?: HandshakeFailure): void {
     if (connection !== this.#connection) return;
     this.note(connection.server, trouble);
     this.env.log.debug('no connection to ZooKeeper', { server: connection.name, reason });
@@ -398,15 +401,16 @@ export class Session {
     });
   }
 
-  private note(server: ServerAddress, trouble: HandshakeTrouble | undefined): void {
+  private note(server: ServerAddress, trouble: HandshakeFailure | undefined): void {
     if (trouble === undefined) {
-      this.troubles.delete(server);
+      this.handshakeFailures.delete(server);
       return;
     }
-    if (trouble.isLasting && this.troubles.get(server)?.text !== trouble.text)
+    if (trouble.isLasting && this.handshakeFailures.get(server)?.text !== trouble.text)
       this.env.log.warn(trouble.text);
-    this.troubles.set(server, trouble);
-    if (this.servers.every((each) => this.troubles.get(each)?.isLasting)) this.#options.onRefusedByAll();
+    this.handshakeFailures.set(server, trouble);
+    if (this.servers.every((each) => this.handshakeFailures.get(each)?.isLasting))
+      this.#options.onRefusedByAll();
   }
 
   private failRequests(): void {
@@ -423,7 +427,7 @@ export class Session {
     this.failRequests();
     for (const { waiter } of this.#auth.splice(0)) waiter?.reject(this.lossAt(''));
     for (const [path, watch] of this.watches.clear())
-      callApart(this.env, () => watch({ type: 'sessionEnded', path }));
+      callIsolated(this.env, () => watch({ type: 'sessionEnded', path }));
     this.#options.onEvent(event);
   }
 }

@@ -9,7 +9,7 @@ import { readMultiResponse, writeMultiRequest } from '../../../wire/zookeeper/mu
 import { AddWatchMode, OpCode, WatcherType } from '../../../wire/zookeeper/op-codes.ts';
 import * as protocol from '../../../wire/zookeeper/protocol.ts';
 import { checkInt32, choose, type DataInput, encoded, toAcl, toAuth, toBytes } from './arguments.ts';
-import { callApart } from './call-apart.ts';
+import { callIsolated } from './call-isolated.ts';
 import { CLIENT_OPTIONS, securityOf, type ZooKeeperClientOptions } from './client-options.ts';
 import { parseConnectString } from './connect-string.ts';
 import {
@@ -450,7 +450,7 @@ export class ZooKeeperClient {
     const kinds = KINDS_OF_TYPE[type];
     const forget = (): void => {
       for (const [kind, removed] of watches.remove(kinds, path, watch)) {
-        callApart(this.env, () => removed({ type: EVENT_OF_KIND[kind], path }));
+        callIsolated(this.env, () => removed({ type: EVENT_OF_KIND[kind], path }));
       }
     };
     const operation = this.call(path, () => {
@@ -558,7 +558,7 @@ export class ZooKeeperClient {
     this.counts.changed(event);
     if (event !== 'disconnected') this.settleConnected(event);
     for (const listener of [this.onEvent, ...this.sessionListeners])
-      callApart(this.env, () => listener(event));
+      callIsolated(this.env, () => listener(event));
   }
 
   /** Tells those who wait for a connection what came of it. */

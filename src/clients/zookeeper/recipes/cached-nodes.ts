@@ -164,7 +164,7 @@ export class CachedNodes {
 
   private put(node: CachedNode, type: 'added' | 'changed'): void {
     this.nodes.set(node.path, node);
-    this.tell({ type, node });
+    this.notify({ type, node });
   }
 
   /** Takes a node out, what is below it first. */
@@ -173,12 +173,12 @@ export class CachedNodes {
     const gone = this.all().filter((node) => node.path === path || node.path.startsWith(below));
     for (const node of gone.reverse()) {
       this.nodes.delete(node.path);
-      this.tell({ type: 'removed', node });
+      this.notify({ type: 'removed', node });
     }
   }
 
   /** A mistake of who listens must not end the copy for all. */
-  private tell(change: CacheChange): void {
+  private notify(change: CacheChange): void {
     try {
       this.onChange(change);
     } catch (error) {

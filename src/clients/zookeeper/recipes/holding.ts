@@ -1,4 +1,4 @@
-import { watchfulSignal } from '../../../base/watchful-signal.ts';
+import { checkedSignal } from '../../../base/checked-signal.ts';
 import { deleteForSure, withRetries } from '../core/retry.ts';
 import { SessionTrust } from '../core/session-trust.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
@@ -33,7 +33,7 @@ export class Holding {
     this.path = node.path;
     this.fencingNumber = node.czxid;
     this.trust = new SessionTrust(client, (why) => this.lose(why));
-    this.lost = watchfulSignal(this.abort, () => this.trust.askClock());
+    this.lost = checkedSignal(this.abort, () => this.trust.checkClock());
     void this.guard();
   }
 

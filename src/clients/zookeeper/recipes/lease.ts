@@ -1,6 +1,6 @@
+import { checkedSignal } from '../../../base/checked-signal.ts';
 import { parseJson } from '../../../base/json.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
-import { watchfulSignal } from '../../../base/watchful-signal.ts';
 import { type Timer, together } from '../../../env/timers.ts';
 import type { Stat } from '../../../wire/zookeeper/data.ts';
 import {
@@ -162,7 +162,7 @@ export class HeldLease {
     this.terms = terms;
     this.fencingNumber = stat.mzxid;
     this.version = stat.version;
-    this.lost = watchfulSignal(this.abort, () => this.askClock());
+    this.lost = checkedSignal(this.abort, () => this.checkClock());
     this.endsAtMs = sinceMs + terms.durationMs;
     this.end = this.endInTime();
     const { timers } = client.env;
@@ -191,7 +191,7 @@ export class HeldLease {
     return timers.after(leftMs, () => this.lose('it has run out'));
   }
 
-  private askClock(): void {
+  private checkClock(): void {
     if (this.client.env.clock.monotonicMs() >= this.endsAtMs) this.lose('it has run out');
   }
 

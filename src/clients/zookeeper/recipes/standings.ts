@@ -38,12 +38,12 @@ export function mayContend(bytes: Buffer, start: number, length: number): boolea
 }
 
 /** Who holds and who waits, for an onlooker: the first `most` contenders among the names of a node's children. */
-export function standingsAmong(names: readonly string[], most: number): { total: number; first: Standing[] } {
+export function standingsAmong(names: readonly string[], max: number): { total: number; first: Standing[] } {
   const places = [
     ...placesAmong(names).filter(({ label }) => WANTS.has(label)),
     ...names.flatMap(foreignPlace),
   ];
-  const front = places.sort((a, b) => a.sequence - b.sequence).slice(0, most);
+  const front = places.sort((a, b) => a.sequence - b.sequence).slice(0, max);
   // kazoo has one name for a lock and for the writer of one that is shared.
   const asWriters = front.map((place) =>
     place.label === LOCK.label ? { ...place, label: WRITE.label } : place,

@@ -40,7 +40,7 @@ export class TakenItem {
     this.isCompleting = true;
     if (!this.lost.aborted) return this.claim.release(() => this.takeOut());
     // Its session may live on after all, and nobody could take the item for as long as it does.
-    this.giveBackInBackground();
+    this.deleteClaimInBackground();
     return Promise.reject(this.lost.reason);
   }
 
@@ -48,7 +48,7 @@ export class TakenItem {
     try {
       await this.deleteWithClaim();
     } catch (error) {
-      this.giveBackInBackground();
+      this.deleteClaimInBackground();
       throw error;
     }
   }
@@ -76,9 +76,9 @@ export class TakenItem {
     }
   }
 
-  private giveBackInBackground(): void {
+  private deleteClaimInBackground(): void {
     const { client, claim } = this;
-    giveBack(client, claim).catch((error: unknown) => {
+    deleteClaim(client, claim).catch((error: unknown) => {
       client.env.log.debug('a claim goes with its session', { path: claim.path, error: String(error) });
     });
   }
@@ -97,7 +97,7 @@ async function isThere(client: ZooKeeperClient, claim: Holding): Promise<boolean
 }
 
 /** Deletes the claim's node, and never the one of whoever has claimed the item since. */
-async function giveBack(client: ZooKeeperClient, claim: Holding): Promise<void> {
+async function deleteClaim(client: ZooKeeperClient, claim: Holding): Promise<void> {
   try {
     await withRetries(client, async () => {
       if (await isThere(client, claim)) await client.delete(claim.path);
@@ -108,7 +108,7 @@ async function giveBack(client: ZooKeeperClient, claim: Holding): Promise<void> 
 }
 
 function releaseClaim(client: ZooKeeperClient, claim: Holding): Promise<void> {
-  return claim.release(() => giveBack(client, claim));
+  return claim.release(() => deleteClaim(client, claim));
 }
 
 /**

@@ -2,7 +2,7 @@ import { parseJson } from '../../../base/json.ts';
 
 const BYTES_IN_LINE = 16;
 /** Deeper levels are not indented further: the blanks would grow with the square of the length. */
-const MOST_INDENTS = 40;
+const MAX_INDENTS = 40;
 
 export function fromBase64(base64: string): Uint8Array {
   const binary = atob(base64);
@@ -49,7 +49,7 @@ export function isJson(text: string): boolean {
 /** Changes nothing but the blanks between the tokens of valid JSON: parsing would round large numbers and drop repeated keys. */
 export function indentedJson(json: string): string {
   let depth = 0;
-  const newLine = () => `\n${'  '.repeat(Math.min(depth, MOST_INDENTS))}`;
+  const newLine = () => `\n${'  '.repeat(Math.min(depth, MAX_INDENTS))}`;
   return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
     if (token.startsWith('"')) return token;
     if (token === '{' || token === '[') depth++;

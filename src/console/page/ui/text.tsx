@@ -1,13 +1,13 @@
 import { codeOf, splitAtHidden } from './codes.ts';
 
 /** Beyond so many, marks are plain text: an element for each would stall the page. */
-const MOST_MARKS = 500;
+const MAX_MARKS = 500;
 
 /** Whatever a user wrote. Nothing in it is markup, and nothing is hidden. With `lines`, line ends and tabs are such. */
 export function Text({ children, lines = false }: { children: string; lines?: boolean }) {
   const parts = splitAtHidden(children, lines);
   const shown = parts.map((part, at) => (at % 2 === 0 ? part : nameOf(part)));
-  if (parts.length > 2 * MOST_MARKS) return <bdi class="text">{shown.join('')}</bdi>;
+  if (parts.length > 2 * MAX_MARKS) return <bdi class="text">{shown.join('')}</bdi>;
   return (
     <bdi class="text">
       {shown.map((part, at) =>

@@ -1,7 +1,7 @@
 import type { aboutCalls } from '../../api/about.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
-export function aboutHandlers({ options }: AreaParts): Handlers<typeof aboutCalls> {
+export function aboutHandlers({ options }: AreaDependencies): Handlers<typeof aboutCalls> {
   const { kafka, zookeeper, isReadOnly = false } = options;
   return {
     about: async () => ({

@@ -1,9 +1,9 @@
 import type { AclRow, accessCalls, QuotaRow } from '../../api/access.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
 import { ConsoleError } from '../common/console-error.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
-export function accessHandlers({ clusters }: AreaParts): Handlers<typeof accessCalls> {
+export function accessHandlers({ clusters }: AreaDependencies): Handlers<typeof accessCalls> {
   return {
     async acls({ resourceType = 'ANY' as const, ...list }, signal) {
       return found(await clusters.admin().describeAcls({ resourceType }, { signal }), list, wordsOfAcl);

@@ -1,9 +1,9 @@
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import type { ConfigRow, configCalls } from '../../api/configs.ts';
 import { byText } from '../../api/lists.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
-export function configHandlers({ clusters }: AreaParts): Handlers<typeof configCalls> {
+export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof configCalls> {
   return {
     async configs(resource, signal) {
       const options = { includeSynonyms: true, includeDocumentation: true, signal };

@@ -8,7 +8,7 @@ import { isKafkaError, KafkaError } from '../../../clients/kafka/common/kafka-er
 import type { PositionRow } from '../../api/groups.ts';
 import { FIGURES_WITHIN_MS } from './topics-facts.ts';
 
-const MOST_READERS = 5;
+const MAX_READERS = 5;
 
 /** What groups of all kinds have in common. */
 export interface Group extends GroupState {
@@ -79,7 +79,7 @@ export async function positionsOf(admin: Admin, group: Group, signal: AbortSigna
   const options = { signal, timeoutMs: FIGURES_WITHIN_MS };
   const clients = new Map(group.members.map(({ memberId, clientId }) => [memberId, clientId || memberId]));
   const named = (members: readonly string[]) =>
-    members.slice(0, MOST_READERS).map((id) => clients.get(id) ?? id);
+    members.slice(0, MAX_READERS).map((id) => clients.get(id) ?? id);
   if (group.isShare)
     return (await sharePartitions(admin, group, options)).map(({ start, members, ...row }) => ({
       ...row,

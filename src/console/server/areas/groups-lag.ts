@@ -4,7 +4,7 @@ import type { Timer } from '../../../env/timers.ts';
 
 const EVERY_MS = 5000;
 const SPAN_MS = 30 * 60_000;
-const MOST_GROUPS = 20;
+const MAX_GROUPS = 20;
 
 interface Watched {
   readonly points: { readonly atMs: number; readonly value: number }[];
@@ -26,7 +26,7 @@ export class LagHistory {
   }
 
   /** Has the group sampled from now on, and gives its samples up to `lag`, which is that of this moment. */
-  look(id: string, lag: number | null): Watched['points'] {
+  track(id: string, lag: number | null): Watched['points'] {
     const { clock, timers } = this.env;
     const now = lag === null ? [] : [{ atMs: clock.nowMs(), value: lag }];
     const group: Watched = this.watched.get(id) ?? {
@@ -37,7 +37,7 @@ export class LagHistory {
     };
     group.lookedAtMs = clock.monotonicMs();
     this.watched.delete(id);
-    for (const oldest of this.watched.keys()) if (this.watched.size >= MOST_GROUPS) this.forget(oldest);
+    for (const oldest of this.watched.keys()) if (this.watched.size >= MAX_GROUPS) this.forget(oldest);
     this.watched.set(id, group);
     return group.points === now ? [...now] : [...group.points, ...now];
   }

@@ -6,7 +6,7 @@ import { groupMetadataTopic } from '../../../kafka/metadata/topic-name.ts';
 import type { Failure, Given, Taken } from '../../api/call.ts';
 import type { GroupRow, groupCalls, PositionRow } from '../../api/groups.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
-import { told } from '../common/console-error.ts';
+import { toFailure } from '../common/console-error.ts';
 import { describeGroups, type Group, lagOf, positionsOf } from './groups-facts.ts';
 import { FIGURES_WITHIN_MS, unlessFailed } from './topics-facts.ts';
 
@@ -52,7 +52,11 @@ export async function listGroups(
       return bareRow(listing, error);
     }
   });
-  return { ...page, rows: await Promise.all(rows), failure: silent === undefined ? unserved : told(silent) };
+  return {
+    ...page,
+    rows: await Promise.all(rows),
+    failure: silent === undefined ? unserved : toFailure(silent),
+  };
 }
 
 /** No broker lists the groups of a partition that nobody leads, and none says so. */
@@ -77,7 +81,7 @@ function bareRow(
   { groupId: id, type = 'Classic', state = '' }: GroupListing,
   error: KafkaError | undefined,
 ): GroupRow {
-  const failure = error === undefined ? null : told(error);
+  const failure = error === undefined ? null : toFailure(error);
   return { id, kind: type.toLowerCase(), state, members: null, topics: null, lag: null, failure };
 }
 

@@ -4,7 +4,7 @@ import { offsetsAt, type ResetTarget } from '../../../clients/kafka/admin/offset
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Taken } from '../../api/call.ts';
-import { type groupCalls, MOST_RESET_PARTITIONS, type PositionRow, type ResetRow } from '../../api/groups.ts';
+import { type groupCalls, MAX_RESET_PARTITIONS, type PositionRow, type ResetRow } from '../../api/groups.ts';
 import { ConsoleError } from '../common/console-error.ts';
 import { describeGroup, type Group, positionsOf } from './groups-facts.ts';
 import { describeTopic } from './topics-facts.ts';
@@ -24,10 +24,10 @@ export async function previewReset(
   const positions = await positionsByKey(admin, await describeGroup(admin, question.id, signal), signal);
   const partitions = (await chosenPartitions(admin, question, signal)) ?? [...positions.values()];
   if (partitions.length === 0) throw new ConsoleError('NO_OFFSETS', 'the group has no offsets: name a topic');
-  if (partitions.length > MOST_RESET_PARTITIONS)
+  if (partitions.length > MAX_RESET_PARTITIONS)
     throw new ConsoleError(
       'BAD_INPUT',
-      `at most ${MOST_RESET_PARTITIONS} partitions are reset at once: choose some`,
+      `at most ${MAX_RESET_PARTITIONS} partitions are reset at once: choose some`,
     );
   const offsets = await offsetsAt(admin, partitions, targetOf(question, positions), signal);
   return Array.from(offsets, ([key, { topic, partition, offset: after, end }]) => {

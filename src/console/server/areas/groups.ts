@@ -1,16 +1,16 @@
 import type { groupCalls, MemberRow } from '../../api/groups.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
 import { ConsoleError } from '../common/console-error.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { describeGroup, type Group, lagOf, positionsOf } from './groups-facts.ts';
 import { LagHistory } from './groups-lag.ts';
 import { listGroups, rowOf } from './groups-list.ts';
 import { previewReset, resetGroup } from './groups-reset.ts';
 
-const MOST_TOPIC_NAMES = 1000;
-const MOST_ASSIGNED = 100;
+const MAX_TOPIC_NAMES = 1000;
+const MAX_ASSIGNED = 100;
 
-export function groupHandlers({ env, clusters, closing }: AreaParts): Handlers<typeof groupCalls> {
+export function groupHandlers({ env, clusters, closing }: AreaDependencies): Handlers<typeof groupCalls> {
   const standing = async (id: string, signal: AbortSignal) => {
     const group = await describeGroup(clusters.admin(), id, signal);
     return { group, positions: await positionsOf(clusters.admin(), group, signal) };
@@ -33,13 +33,13 @@ export function groupHandlers({ env, clusters, closing }: AreaParts): Handlers<t
         ...row,
         assignor: group.assignor,
         coordinator: group.coordinator?.id ?? null,
-        topicNames: [...new Set(positions.map(({ topic }) => topic))].slice(0, MOST_TOPIC_NAMES),
+        topicNames: [...new Set(positions.map(({ topic }) => topic))].slice(0, MAX_TOPIC_NAMES),
         positions: pageOf(
           positions.filter(({ topic, readers }) => holds(search, topic, ...readers)),
           from,
         ),
         memberRows: pageOf(members.map(memberRow), from),
-        lagHistory: history.look(id, row.lag),
+        lagHistory: history.track(id, row.lag),
       };
     },
     previewReset: (input, signal) => previewReset(clusters.admin(), input, signal),
@@ -75,6 +75,6 @@ function memberRow({
     clientId,
     host: clientHost.replace(/^\//, ''),
     partitions: assignment.length,
-    assignment: sorted.slice(0, MOST_ASSIGNED),
+    assignment: sorted.slice(0, MAX_ASSIGNED),
   };
 }

@@ -1,11 +1,11 @@
 import { byText } from '../../api/lists.ts';
 import type { overviewCalls } from '../../api/overview.ts';
-import { ConsoleError, told } from '../common/console-error.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import { ConsoleError, toFailure } from '../common/console-error.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
 type Calls = Pick<typeof overviewCalls, 'brokerLogDirectories' | 'brokerLoggers' | 'setLogLevel'>;
 
-export function brokerHandlers({ clusters }: AreaParts): Handlers<Calls> {
+export function brokerHandlers({ clusters }: AreaDependencies): Handlers<Calls> {
   /** The client would wait for a broker that is not there until its time is up. */
   const adminFor = async (id: number, signal: AbortSignal) => {
     const admin = clusters.admin();
@@ -19,7 +19,7 @@ export function brokerHandlers({ clusters }: AreaParts): Handlers<Calls> {
       return (found.get(id) ?? []).map(
         ({ path, error, replicas, usableBytes = null, totalBytes = null }) => ({
           path,
-          failure: error === undefined ? null : told(error),
+          failure: error === undefined ? null : toFailure(error),
           replicas: replicas.length,
           bytes: replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
           usableBytes,

@@ -3,16 +3,16 @@ import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Rates, Throughput } from '../../api/overview.ts';
-import { told } from '../common/console-error.ts';
+import { toFailure } from '../common/console-error.ts';
 
-const LEAST_PAUSE_MS = 900;
+const MIN_PAUSE_MS = 900;
 /** However large the cluster and however many look, sampling takes a tenth of the time at most. */
 const PAUSE_PER_WORK = 9;
-const LONGEST_PAUSE_MS = 30_000;
+const MAX_PAUSE_MS = 30_000;
 /** Nobody has looked: a rate over such a time would say little. */
-const GAP_MS = 2 * LONGEST_PAUSE_MS;
-const MOST_RATES = 150;
-const PATIENCE_MS = 3000;
+const GAP_MS = 2 * MAX_PAUSE_MS;
+const MAX_RATES = 150;
+const TIMEOUT_MS = 3000;
 
 /** Ends and sizes of the leaders' logs, by partition. */
 interface Sample extends Pick<Throughput, 'sizes' | 'failure'> {
@@ -26,27 +26,27 @@ export class ThroughputSampler {
   private readonly clock: Env['clock'];
   private last: Sample | undefined;
   private rates: readonly Rates[] = [];
-  private answer: Promise<Throughput> | undefined;
+  private result: Promise<Throughput> | undefined;
   private nextAtMs = 0;
 
   constructor(clock: Env['clock']) {
     this.clock = clock;
   }
 
-  look(admin: Admin, signal: AbortSignal): Promise<Throughput> {
+  read(admin: Admin, signal: AbortSignal): Promise<Throughput> {
     const beganMs = this.clock.monotonicMs();
-    if (this.answer !== undefined && beganMs < this.nextAtMs) return this.answer;
+    if (this.result !== undefined && beganMs < this.nextAtMs) return this.result;
     this.nextAtMs = Number.POSITIVE_INFINITY;
-    this.answer = this.sample(admin, signal)
+    this.result = this.sample(admin, signal)
       .then((sample) => this.add(sample))
       .finally(() => {
         const nowMs = this.clock.monotonicMs();
         // Waiting for a broker that is gone is no work.
-        const workMs = nowMs - beganMs < PATIENCE_MS ? nowMs - beganMs : PATIENCE_MS / PAUSE_PER_WORK;
-        const pauseMs = Math.max(LEAST_PAUSE_MS, workMs * PAUSE_PER_WORK);
-        this.nextAtMs = nowMs + Math.min(LONGEST_PAUSE_MS, pauseMs);
+        const workMs = nowMs - beganMs < TIMEOUT_MS ? nowMs - beganMs : TIMEOUT_MS / PAUSE_PER_WORK;
+        const pauseMs = Math.max(MIN_PAUSE_MS, workMs * PAUSE_PER_WORK);
+        this.nextAtMs = nowMs + Math.min(MAX_PAUSE_MS, pauseMs);
       });
-    return this.answer;
+    return this.result;
   }
 
   private add(sample: Sample): Throughput {
@@ -60,7 +60,7 @@ export class ThroughputSampler {
         recordsPerSecond: growth(last.offsets, sample.offsets) / seconds,
         bytesPerSecond: growth(last.bytes, sample.bytes) / seconds,
       };
-      this.rates = [...this.rates, rates].slice(-MOST_RATES);
+      this.rates = [...this.rates, rates].slice(-MAX_RATES);
     }
     return { rates: this.rates, sizes: sample.sizes, failure: sample.failure };
   }
@@ -76,7 +76,7 @@ export class ThroughputSampler {
       ),
     );
     const atMs = this.clock.monotonicMs();
-    const options = { signal, timeoutMs: PATIENCE_MS };
+    const options = { signal, timeoutMs: TIMEOUT_MS };
     const [ends, directories] = await Promise.all([
       admin.listOffsets(led, options).settled(),
       admin
@@ -107,7 +107,7 @@ export class ThroughputSampler {
         if (leaders.get(key) === id && !replica.isFuture) bytes.set(`${key}@${id}`, replica.sizeBytes);
       }
     }
-    return { atMs, offsets, bytes, sizes, failure: error === undefined ? null : told(error) };
+    return { atMs, offsets, bytes, sizes, failure: error === undefined ? null : toFailure(error) };
   }
 }
 

@@ -3,24 +3,24 @@ import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import { troubleOf } from '../../../clients/kafka/admin/partition-trouble.ts';
 import { isKafkaError, KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Overview, overviewCalls, RaftMember, TroubledPartition } from '../../api/overview.ts';
-import { told } from '../common/console-error.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import { toFailure } from '../common/console-error.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { brokerHandlers } from './overview-broker.ts';
-import { keeperHandlers } from './overview-keepers.ts';
 import { ThroughputSampler } from './overview-throughput.ts';
+import { zooKeeperHandlers } from './overview-zookeeper.ts';
 
-const MOST_TROUBLED = 50;
+const MAX_TROUBLED = 50;
 /** A quorum without a leader must not keep the rest from being shown. */
-const QUORUM_PATIENCE_MS = 3000;
+const QUORUM_TIMEOUT_MS = 3000;
 
-export function overviewHandlers(parts: AreaParts): Handlers<typeof overviewCalls> {
+export function overviewHandlers(parts: AreaDependencies): Handlers<typeof overviewCalls> {
   const { env, clusters, closing } = parts;
   const sampler = new ThroughputSampler(env.clock);
   return {
     overview: (_, signal) => overviewOf(clusters.admin(), signal),
     // All who look share a sample, so no page's leaving may end it.
-    throughput: () => sampler.look(clusters.admin(), closing),
-    ...keeperHandlers(parts),
+    throughput: () => sampler.read(clusters.admin(), closing),
+    ...zooKeeperHandlers(parts),
     ...brokerHandlers(parts),
   };
 }
@@ -63,7 +63,7 @@ async function overviewOf(admin: Admin, signal: AbortSignal): Promise<Overview> 
     partitions,
     offline: offline.length,
     underReplicated: underReplicated.length,
-    troubled: [...offline, ...underReplicated].slice(0, MOST_TROUBLED),
+    troubled: [...offline, ...underReplicated].slice(0, MAX_TROUBLED),
     raft,
   };
 }
@@ -72,7 +72,7 @@ async function raftOf(admin: Admin, signal: AbortSignal): Promise<Overview['raft
   try {
     const { leaderId, voters, observers } = await admin.describeMetadataQuorum({
       signal,
-      timeoutMs: QUORUM_PATIENCE_MS,
+      timeoutMs: QUORUM_TIMEOUT_MS,
     });
     const end = voters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? 0;
     const member = ({ replicaId: id, logEndOffset }: (typeof voters)[number], role: RaftMember['role']) => ({
@@ -87,7 +87,7 @@ async function raftOf(admin: Admin, signal: AbortSignal): Promise<Overview['raft
     ];
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
-    const failure = told(error);
+    const failure = toFailure(error);
     return isKafkaError(error, 'UNSUPPORTED') ? null : failure;
   }
 }

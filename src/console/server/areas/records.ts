@@ -2,21 +2,21 @@ import type { StoredRecord } from '../../../clients/kafka/consumer/record-json.t
 import { SchemaRegistry } from '../../../clients/schema-registry/schema-registry.ts';
 import type { recordsCalls } from '../../api/records.ts';
 import { ConsoleError } from '../common/console-error.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { browse } from './records/browse.ts';
-import { exported, FORMATS, lanesToExport } from './records/export.ts';
+import { exported, FORMATS, partitionScansToExport } from './records/export.ts';
 import { bytesOf, produce } from './records/produce.ts';
 import { Readings } from './records/reading.ts';
-import { lanesAt, scan } from './records/scan.ts';
+import { partitionScansAt, scan } from './records/scan.ts';
 import { refusedByRegistry, Schemas } from './records/schemas.ts';
 import { ALONE, shownRecord } from './records/shown-record.ts';
 import { tail } from './records/tail.ts';
 
 /** They are suggestions: any other can be typed. */
-const MOST_SUBJECTS = 5000;
+const MAX_SUBJECTS = 5000;
 const NO_FILTER = { text: '', header: '', expression: '' };
 
-export function recordsHandlers(parts: AreaParts): Handlers<typeof recordsCalls> {
+export function recordsHandlers(parts: AreaDependencies): Handlers<typeof recordsCalls> {
   const { env, options, closing } = parts;
   const registry =
     options.schemaRegistry &&
@@ -35,7 +35,7 @@ export function recordsHandlers(parts: AreaParts): Handlers<typeof recordsCalls>
         `${topic}-${partition} has no leader that answers: try again later`,
         409,
       );
-    const lanes = (await lanesAt(log, { offset })).map((lane) => ({
+    const lanes = (await partitionScansAt(log, { offset })).map((lane) => ({
       ...lane,
       end: Math.min(lane.end, offset + 1),
     }));
@@ -55,7 +55,7 @@ export function recordsHandlers(parts: AreaParts): Handlers<typeof recordsCalls>
       shownRecord(await recordAt(place, signal), new Schemas(registry, env), ALONE),
     async 'records.export'(input, signal) {
       // Now, while a refusal can still be shown in the page.
-      const lanes = await lanesToExport(await readings.open(input, signal), input.from, input.until);
+      const lanes = await partitionScansToExport(await readings.open(input, signal), input.from, input.until);
       const format = FORMATS[input.format];
       return {
         fileName: `${input.topic}.${input.format}`,
@@ -78,6 +78,6 @@ export function recordsHandlers(parts: AreaParts): Handlers<typeof recordsCalls>
       return produce(parts, { topic, partition, key, value, headers }, signal);
     },
     'records.subjects': async () =>
-      (await registry?.subjects().catch(refusedByRegistry))?.slice(0, MOST_SUBJECTS) ?? null,
+      (await registry?.subjects().catch(refusedByRegistry))?.slice(0, MAX_SUBJECTS) ?? null,
   };
 }

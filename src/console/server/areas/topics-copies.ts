@@ -6,10 +6,10 @@ import { Consumer } from '../../../clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../clients/kafka/producer/producer.ts';
 import type { Copy } from '../../api/topics.ts';
 import { ConsoleError, failureOf } from '../common/console-error.ts';
-import type { AreaParts } from '../common/handlers.ts';
+import type { AreaDependencies } from '../common/handlers.ts';
 
-const MOST_RUNNING = 4;
-const MOST_KEPT = 100;
+const MAX_RUNNING = 4;
+const MAX_KEPT = 100;
 const FETCH_BYTES = 4 * 1024 * 1024;
 const BUFFER_BYTES = 64 * 1024 * 1024;
 const STUCK_AFTER_MS = 60_000;
@@ -40,10 +40,10 @@ interface Job {
 
 /** Copies of records into clones, by the name of the clone. They go on when the page is closed. */
 export class Copies {
-  private readonly parts: AreaParts;
+  private readonly parts: AreaDependencies;
   private readonly jobs = new Map<string, Job>();
 
-  constructor(parts: AreaParts) {
+  constructor(parts: AreaDependencies) {
     this.parts = parts;
     parts.closing.addEventListener('abort', () => {
       for (const { stopping } of this.jobs.values()) stopping.abort();
@@ -60,13 +60,9 @@ export class Copies {
     this.parts.closing.throwIfAborted();
     if (this.jobs.has(target))
       throw new ConsoleError('TOPIC_ALREADY_EXISTS', `topic ${target} is there already`);
-    if ([...this.jobs.values()].filter(({ copy }) => copy.state === 'running').length >= MOST_RUNNING)
-      throw new ConsoleError(
-        'BUSY',
-        `${MOST_RUNNING} topics are being copied: wait for one, or stop it`,
-        429,
-      );
-    for (const name of this.jobs.keys()) if (this.jobs.size >= MOST_KEPT) this.forgetEnded(name);
+    if ([...this.jobs.values()].filter(({ copy }) => copy.state === 'running').length >= MAX_RUNNING)
+      throw new ConsoleError('BUSY', `${MAX_RUNNING} topics are being copied: wait for one, or stop it`, 429);
+    for (const name of this.jobs.keys()) if (this.jobs.size >= MAX_KEPT) this.forgetEnded(name);
     const copy = { source: source.name, state: 'running', records: 0, progress: 0, failure: null } as const;
     const job: Job = { copy, stopping: new AbortController() };
     this.jobs.set(target, job);

@@ -6,7 +6,7 @@ import { isKafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
 import type { TopicRow, topicCalls } from '../../api/topics.ts';
 import { ConsoleError } from '../common/console-error.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { ANY_TIMESTAMP, Copies } from './topics-copies.ts';
 import { cleanupPolicyOf, describeTopic, factsOf, replicasOf, unlessFailed } from './topics-facts.ts';
 
@@ -31,7 +31,7 @@ function refuseOffline({ name, partitions }: TopicDescription, done: string): vo
   throw new ConsoleError('LEADER_NOT_AVAILABLE', text, 409);
 }
 
-export function topicHandlers(parts: AreaParts): Handlers<typeof topicCalls> {
+export function topicHandlers(parts: AreaDependencies): Handlers<typeof topicCalls> {
   const { env, clusters } = parts;
   const copies = new Copies(parts);
   const described = (name: string, signal: AbortSignal) => describeTopic(clusters.admin(), name, signal);

@@ -3,7 +3,7 @@ import { childOf } from '../../../clients/zookeeper/core/retry.ts';
 import { ZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-error.ts';
 import type { ZnodeChild, znodeCalls } from '../../api/znodes.ts';
 import { ConsoleError } from '../common/console-error.ts';
-import type { AreaParts, Handlers } from '../common/handlers.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { createNode, deleteNode, setAcl, setData } from './znodes/changes.ts';
 import { contestAt } from './znodes/contest.ts';
 import { exported } from './znodes/export.ts';
@@ -15,7 +15,7 @@ import { search } from './znodes/search.ts';
 
 const CONTENDERS_SHOWN = 100;
 
-export function znodeHandlers(parts: AreaParts): Handlers<typeof znodeCalls> {
+export function znodeHandlers(parts: AreaDependencies): Handlers<typeof znodeCalls> {
   const { env, clusters, options } = parts;
   const listings = new Listings(env);
   const live = new Live(parts);

@@ -7,7 +7,7 @@ import type { Env } from '../../../env/env.ts';
 import { ConsoleError } from './console-error.ts';
 
 /** Somebody is waiting in front of the page. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /** What a console looks at: any may be missing. */
 export interface ClusterAddresses {
@@ -36,7 +36,7 @@ export class Clusters {
     const { kafka } = this.addresses;
     if (kafka === undefined)
       throw new ConsoleError('NO_KAFKA', 'this console knows no brokers: start it with -b');
-    return { clientId: 'streamkeeper-console', apiTimeoutMs: PATIENCE_MS, isImpatient: true, ...kafka };
+    return { clientId: 'streamkeeper-console', apiTimeoutMs: TIMEOUT_MS, isImpatient: true, ...kafka };
   }
 
   admin(): Admin {
@@ -55,7 +55,7 @@ export class Clusters {
       if (this.session === session) this.session = undefined;
     };
     const session = ZooKeeperClient.connect(this.env, {
-      connectTimeoutMs: PATIENCE_MS,
+      connectTimeoutMs: TIMEOUT_MS,
       readOnly: true,
       ...zookeeper,
       onEvent: (event) => (event === 'expired' || event === 'authFailed' ? forget() : undefined),

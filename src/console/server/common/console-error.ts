@@ -14,7 +14,7 @@ export class ConsoleError extends HttpError {
 }
 
 /** An error without what else it carries: as a part of an answer, or in its place. */
-export function told({ code, message }: Failure): Failure {
+export function toFailure({ code, message }: Failure): Failure {
   return { code, message };
 }
 

@@ -4,7 +4,7 @@ import type { Clusters } from './clusters.ts';
 import type { ConsoleOptions } from './console-options.ts';
 
 /** What an area of the console is made with. */
-export interface AreaParts {
+export interface AreaDependencies {
   readonly env: Env;
   readonly options: ConsoleOptions;
   readonly clusters: Clusters;

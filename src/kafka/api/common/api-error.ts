@@ -20,7 +20,7 @@ export function withText(errorCode: ErrorCode): ApiError {
 }
 
 /** Where Apache's answer repeats the request, and says that it is not authorized. */
-export function lacksOnCluster(operation: Operation): ApiError {
+export function clusterAuthorizationError(operation: Operation): ApiError {
   const text = `The request is not authorized: it takes ${pascalCase(operation)} on the cluster.`;
   return apiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, text);
 }

@@ -1,25 +1,25 @@
 import { CLUSTER_NAME, OPERATIONS, OPERATIONS_ON, type ResourceType } from '../../../wire/kafka/acl.ts';
-import { type Asker, may, mayOnCluster } from '../../authorizer/access.ts';
+import { may, mayOnCluster, type Requester } from '../../authorizer/access.ts';
 
 /** The client did not ask. */
 export const operationsNotRequested = -0x8000_0000;
 
 /** What a client may do to a resource, as bits by operation code (KIP-430). */
 export function authorizedOperations(
-  asker: Asker,
+  requester: Requester,
   type: ResourceType,
   name: string,
   operations = OPERATIONS_ON[type],
 ): number {
   let bits = 0;
   for (const operation of operations) {
-    if (may(asker, operation, type, name, 'none')) bits |= 1 << OPERATIONS.indexOf(operation);
+    if (may(requester, operation, type, name, 'none')) bits |= 1 << OPERATIONS.indexOf(operation);
   }
   return bits;
 }
 
 /** Who may not describe the cluster is told of none. */
-export function clusterOperations(asker: Asker, isRequested: boolean): number {
+export function clusterOperations(requester: Requester, isRequested: boolean): number {
   if (!isRequested) return operationsNotRequested;
-  return mayOnCluster(asker, 'DESCRIBE') ? authorizedOperations(asker, 'CLUSTER', CLUSTER_NAME) : 0;
+  return mayOnCluster(requester, 'DESCRIBE') ? authorizedOperations(requester, 'CLUSTER', CLUSTER_NAME) : 0;
 }

@@ -1,6 +1,6 @@
 import type { Int64 } from '../../../base/int64.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { type Asker, byAccess } from '../../authorizer/access.ts';
+import { byAccess, type Requester } from '../../authorizer/access.ts';
 import type { OffsetToCommit } from '../../coordinator/group/state/results.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import { refusedTopics } from './refused-topics.ts';
@@ -18,13 +18,13 @@ interface Topic {
 
 /** Commits what names a partition that exists, of a topic that the asker may read; the rest answers why not. */
 export async function commitExisting(
-  asker: Asker,
+  requester: Requester,
   image: ClusterImage,
   topics: readonly Topic[],
   commit: (offsets: readonly OffsetToCommit[]) => Promise<readonly number[]>,
 ) {
   const known: OffsetToCommit[] = [];
-  const { allowed, denied } = byAccess(asker, ['READ', 'TOPIC'], topics, ({ name }) => name);
+  const { allowed, denied } = byAccess(requester, ['READ', 'TOPIC'], topics, ({ name }) => name);
   const slots = allowed.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map((each) => {
@@ -43,7 +43,7 @@ export async function commitExisting(
     }),
   }));
   const errors = known.length === 0 ? [] : await commit(known);
-  const answered = slots.map(({ name, partitions }) => ({
+  const results = slots.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map(({ partitionIndex, at }) => ({
       partitionIndex,
@@ -53,5 +53,5 @@ export async function commitExisting(
           : (errors[at] ?? ErrorCode.UNKNOWN_SERVER_ERROR),
     })),
   }));
-  return refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED).concat(answered);
+  return refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED).concat(results);
 }

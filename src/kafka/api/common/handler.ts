@@ -61,16 +61,16 @@ export interface Handler {
    * Answers one request with the draft of its response, in the same turn where it can. The next request of the
    * connection waits for the answer. An exception is a bug: it is logged and the connection closed.
    */
-  handle(request: unknown, context: RequestContext): Answer<unknown>;
+  handle(request: unknown, context: RequestContext): HandlerReturn<unknown>;
 }
 
-export type Answer<R> = HandlerResult<R> | Promise<HandlerResult<R>>;
+export type HandlerReturn<R> = HandlerResult<R> | Promise<HandlerResult<R>>;
 
 export interface HandlerSpec<Q extends Message, R extends Message> {
   readonly request: Q;
   readonly response: R;
   readonly versions: readonly [min: number, max: number];
-  readonly handle: (request: Infer<Q>, context: RequestContext) => Answer<Draft<R>>;
+  readonly handle: (request: Infer<Q>, context: RequestContext) => HandlerReturn<Draft<R>>;
 }
 
 /** Declares a handler, its types taken from the messages. */

@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { type Asker, may } from '../../authorizer/access.ts';
+import { may, type Requester } from '../../authorizer/access.ts';
 import type { SharePartitionId } from '../../coordinator/share/share-states.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
@@ -75,21 +75,21 @@ export function partitionsOf({ topics }: ShareRequest): NamedPartition[] {
 }
 
 /** A request without a group is wrong in another way. */
-export function isGroupDenied(asker: Asker, { groupId }: ShareRequest): boolean {
-  return groupId !== null && !may(asker, 'READ', 'GROUP', groupId);
+export function isGroupDenied(requester: Requester, { groupId }: ShareRequest): boolean {
+  return groupId !== null && !may(requester, 'READ', 'GROUP', groupId);
 }
 
 /** Why a member gets nothing of a partition, wherever that is led; undefined when nothing stands in the way. */
 export type Barrier = (id: SharePartitionId) => Problem | undefined;
 
 /** For one request. Whether a topic has a partition is told only to who may read it. */
-export function barrierFor({ metadata, partitions }: ShareDeliveryApi, asker: Asker): Barrier {
-  if (asker.authorizer === undefined) return (id) => partitions.absenceOf(id);
+export function barrierFor({ metadata, partitions }: ShareDeliveryApi, requester: Requester): Barrier {
+  if (requester.authorizer === undefined) return (id) => partitions.absenceOf(id);
   const verdicts = new Map<string, boolean>();
   return (id) => {
     const topic = metadata.image.topicById(id.topicId)?.name;
     const isDenied =
-      topic !== undefined && !getOrPut(verdicts, topic, () => may(asker, 'READ', 'TOPIC', topic));
+      topic !== undefined && !getOrPut(verdicts, topic, () => may(requester, 'READ', 'TOPIC', topic));
     return isDenied ? problem(ErrorCode.TOPIC_AUTHORIZATION_FAILED) : partitions.absenceOf(id);
   };
 }
@@ -118,7 +118,7 @@ export async function acknowledge(
 }
 
 /** Collects what an answer says of partitions, by topic, and where their leaders are if they are not here. */
-export class ShareAnswer<P> {
+export class ShareResponseBuilder<P> {
   private readonly metadata: MetadataCache;
   private readonly hints: LeaderHints;
   private readonly topics = new Map<string, Map<number, P>>();
@@ -132,8 +132,8 @@ export class ShareAnswer<P> {
     return this.topics.get(topicId)?.get(partition);
   }
 
-  set({ topicId, partition }: SharePartitionId, answer: P): void {
-    this.topics.set(topicId, (this.topics.get(topicId) ?? new Map()).set(partition, answer));
+  set({ topicId, partition }: SharePartitionId, response: P): void {
+    this.topics.set(topicId, (this.topics.get(topicId) ?? new Map()).set(partition, response));
   }
 
   leaderOf(

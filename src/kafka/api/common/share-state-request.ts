@@ -1,20 +1,20 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { type Asker, mayOnCluster } from '../../authorizer/access.ts';
+import { mayOnCluster, type Requester } from '../../authorizer/access.ts';
 import {
-  bareAnswer,
+  emptyResponse,
   type StateAnswer,
   type StateKeeper,
-  type StateQuestion,
-  type StateQuestions,
+  type StateRequestKind,
+  type StateRequests,
 } from '../../coordinator/share/state-requests.ts';
 import { withText } from './api-error.ts';
 
 /** What the requests about the state of share partitions have in common. */
-interface StateRequest<Q extends StateQuestion> {
+interface StateRequest<Q extends StateRequestKind> {
   readonly groupId: string;
   readonly topics: readonly {
     readonly topicId: string;
-    readonly partitions: readonly (StateQuestions[Q] & { readonly partition: number })[];
+    readonly partitions: readonly (StateRequests[Q] & { readonly partition: number })[];
   }[];
 }
 
@@ -34,15 +34,15 @@ export function fitsStateKey(groupId: string): boolean {
 }
 
 /** Answers every partition in the order of the request; as in Apache, a request that lacks something gets no results. */
-export async function answerEach<Q extends StateQuestion>(
+export async function handleEachPartition<Q extends StateRequestKind>(
   keeper: StateKeeper,
-  asker: Asker,
+  requester: Requester,
   question: Q,
   { groupId, topics }: StateRequest<Q>,
 ): Promise<StateResponse> {
-  if (!mayOnCluster(asker, 'CLUSTER_ACTION')) {
+  if (!mayOnCluster(requester, 'CLUSTER_ACTION')) {
     const { errorCode, errorMessage } = withText(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
-    const denied = bareAnswer(errorCode, errorMessage);
+    const denied = emptyResponse(errorCode, errorMessage);
     return {
       results: topics.map(({ topicId, partitions }) => ({
         topicId,
@@ -56,11 +56,11 @@ export async function answerEach<Q extends StateQuestion>(
   const results = topics
     .filter(({ partitions }) => partitions.length > 0)
     .map(async ({ topicId, partitions }) => {
-      const answers = partitions.map(async (details) => {
+      const responses = partitions.map(async (details) => {
         const { partition } = details;
         return { partition, ...(await keeper.ask(question, { groupId, topicId, partition }, details)) };
       });
-      return { topicId, partitions: await Promise.all(answers) };
+      return { topicId, partitions: await Promise.all(responses) };
     });
   return { results: await Promise.all(results) };
 }

@@ -10,7 +10,7 @@ export interface Admission {
 }
 
 /** Records on their way to a partition. */
-export interface Entering {
+export interface PendingAppend {
   readonly topicPartition: TopicPartition;
   readonly firstSequence: number;
 }
@@ -40,7 +40,7 @@ export class TransactionGate {
   /** In the order of what enters. `knowsAbortable`: whether the client knows what to do with TRANSACTION_ABORTABLE. */
   async open(
     request: ProtocolRequest,
-    entering: readonly Entering[],
+    entering: readonly PendingAppend[],
     { knowsAbortable }: { readonly knowsAbortable: boolean },
   ): Promise<Admission[]> {
     const { replicas, verifier } = this.options;

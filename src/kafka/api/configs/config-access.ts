@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { type Asker, may, mayOnCluster } from '../../authorizer/access.ts';
+import { may, mayOnCluster, type Requester } from '../../authorizer/access.ts';
 import type { Resource } from './config-admin.ts';
 import { ResourceType } from './config-rules.ts';
 
@@ -14,15 +14,19 @@ const OF_CLUSTER: readonly number[] = [
  * validates the settings of brokers for anybody, opening the files that they name.
  */
 export function configDenial(
-  asker: Asker,
+  requester: Requester,
   operation: 'DESCRIBE_CONFIGS' | 'ALTER_CONFIGS',
   { resourceType, resourceName }: Resource,
 ): ErrorCode | undefined {
   if (resourceType === ResourceType.topic)
-    return may(asker, operation, 'TOPIC', resourceName) ? undefined : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    return may(requester, operation, 'TOPIC', resourceName)
+      ? undefined
+      : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   if (resourceType === ResourceType.group)
-    return may(asker, operation, 'GROUP', resourceName) ? undefined : ErrorCode.GROUP_AUTHORIZATION_FAILED;
+    return may(requester, operation, 'GROUP', resourceName)
+      ? undefined
+      : ErrorCode.GROUP_AUTHORIZATION_FAILED;
   // Other types are refused to everybody.
-  if (!OF_CLUSTER.includes(resourceType) || mayOnCluster(asker, operation)) return undefined;
+  if (!OF_CLUSTER.includes(resourceType) || mayOnCluster(requester, operation)) return undefined;
   return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
 }

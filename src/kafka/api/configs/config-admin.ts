@@ -3,7 +3,7 @@ import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import { topicNameError } from '../../metadata/topic-name.ts';
-import { ControllerMovedError } from '../../zk/guarded.ts';
+import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { defaultEntity, groupEntity } from '../../zk/znodes/entity-config.ts';
 import { type ApiError, apiError, isApiError, noError } from '../common/api-error.ts';
@@ -26,7 +26,7 @@ export interface Resource {
   resourceName: string;
 }
 
-export interface ConfigAdminParts {
+export interface ConfigAdminDependencies {
   brokerId: number;
   metadata: MetadataCache;
   configs: Pick<ZkStores['configs'], 'get' | 'set' | 'setOrRemove'>;
@@ -49,10 +49,10 @@ type Target =
  * are done one at a time, for an incremental one starts from what is there.
  */
 export class ConfigAdmin {
-  readonly #parts: ConfigAdminParts;
+  readonly #parts: ConfigAdminDependencies;
   readonly #alterations = new ConfigAlterations();
 
-  constructor(parts: ConfigAdminParts) {
+  constructor(parts: ConfigAdminDependencies) {
     this.#parts = parts;
   }
 

@@ -1,12 +1,12 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import type { Asker } from '../../authorizer/access.ts';
+import type { Requester } from '../../authorizer/access.ts';
 import { type ApiError, apiError, withText } from '../common/api-error.ts';
 import { configDenial } from './config-access.ts';
 import type { Resource } from './config-admin.ts';
 
 /** Alters the resources of a request in order, as far as the asker may; one that is named more than once is refused each time. */
 export async function eachResourceOnce<R extends Resource>(
-  asker: Asker,
+  requester: Requester,
   resources: readonly R[],
   handle: (resource: R) => Promise<ApiError>,
 ): Promise<(ApiError & Resource)[]> {
@@ -14,7 +14,7 @@ export async function eachResourceOnce<R extends Resource>(
   const counts = new Map<string, number>();
   for (const resource of resources) counts.set(keyOf(resource), (counts.get(keyOf(resource)) ?? 0) + 1);
   const handleAllowed = (resource: R) => {
-    const denied = configDenial(asker, 'ALTER_CONFIGS', resource);
+    const denied = configDenial(requester, 'ALTER_CONFIGS', resource);
     if (denied === undefined) return handle(resource);
     // Those of groups are answered as by 4.3, which has a sentence.
     return denied === ErrorCode.GROUP_AUTHORIZATION_FAILED ? withText(denied) : apiError(denied);

@@ -2,7 +2,7 @@ import type { Log } from '../../../env/log.ts';
 import type { Net } from '../../../env/net.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { unlessDamaged } from '../../zk/config-store.ts';
-import { ControllerMovedError } from '../../zk/guarded.ts';
+import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { defaultEntity, desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
 import { type ApiError, apiError, isApiError, noError } from '../common/api-error.ts';
@@ -27,7 +27,7 @@ export interface QuotaOp {
   readonly value: number | null;
 }
 
-export interface ClientQuotaAdminParts {
+export interface ClientQuotaAdminDependencies {
   readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'clientsOf' | 'setOrRemove'>;
   readonly net: Pick<Net, 'resolve'>;
   /** Shared by all who change the configuration of users. */
@@ -45,9 +45,9 @@ interface Target {
 
 /** Describes and alters quotas in ZooKeeper (KIP-546; `ZkAdminManager`, 3.9). */
 export class ClientQuotaAdmin {
-  readonly #parts: ClientQuotaAdminParts;
+  readonly #parts: ClientQuotaAdminDependencies;
 
-  constructor(parts: ClientQuotaAdminParts) {
+  constructor(parts: ClientQuotaAdminDependencies) {
     this.#parts = parts;
   }
 

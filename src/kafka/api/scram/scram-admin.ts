@@ -9,7 +9,7 @@ import {
 } from '../../../security/sasl/scram-credential.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { unlessDamaged } from '../../zk/config-store.ts';
-import { ControllerMovedError } from '../../zk/guarded.ts';
+import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
 import { type ApiError, apiError } from '../common/api-error.ts';
@@ -31,7 +31,7 @@ export interface UserCredentials extends ApiError {
   readonly credentialInfos: readonly { readonly mechanism: number; readonly iterations: number }[];
 }
 
-export interface ScramAdminParts {
+export interface ScramAdminDependencies {
   readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'setOrRemove'>;
   /** Shared by all who change the configuration of users. */
   readonly alterations: ConfigAlterations;
@@ -40,9 +40,9 @@ export interface ScramAdminParts {
 
 /** Describes and alters SCRAM credentials in the configuration of users (KIP-554; `ZkAdminManager`, 3.9). */
 export class ScramAdmin {
-  readonly #parts: ScramAdminParts;
+  readonly #parts: ScramAdminDependencies;
 
-  constructor(parts: ScramAdminParts) {
+  constructor(parts: ScramAdminDependencies) {
     this.#parts = parts;
   }
 

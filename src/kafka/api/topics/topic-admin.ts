@@ -10,7 +10,7 @@ import {
   topicNamesCollide,
 } from '../../metadata/topic-name.ts';
 import { randomUuid } from '../../metadata/uuid.ts';
-import { ControllerMovedError } from '../../zk/guarded.ts';
+import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import { isZooKeeperError } from '../../zk/port.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { type ApiError, apiError, isApiError, noError } from '../common/api-error.ts';
@@ -42,7 +42,7 @@ export interface CreatedTopic {
   configs: ReadonlyMap<string, string>;
 }
 
-export interface TopicAdminParts {
+export interface TopicAdminDependencies {
   metadata: MetadataCache;
   stores: Pick<ZkStores, 'topics'>;
   random: Random;
@@ -60,11 +60,11 @@ export interface TopicAdminParts {
  * (`kafka.server.ZkAdminManager` and `kafka.zk.AdminZkClient`, 3.9). Errors of the protocol are return values.
  */
 export class TopicAdmin {
-  readonly #parts: TopicAdminParts;
+  readonly #parts: TopicAdminDependencies;
   /** Creations in flight, by {@link collisionKey}; only of names that can collide. */
   readonly #creations = new Map<string, Promise<unknown>>();
 
-  constructor(parts: TopicAdminParts) {
+  constructor(parts: TopicAdminDependencies) {
     this.#parts = parts;
   }
 

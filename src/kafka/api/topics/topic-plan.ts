@@ -8,7 +8,7 @@ import { type ApiError, apiError } from '../common/api-error.ts';
 /** Replicas by partition. */
 export type Replicas = ReadonlyMap<number, readonly number[]>;
 
-export interface AssignmentWish {
+export interface AssignmentSpec {
   brokers: readonly Broker[];
   partitions: number;
   replicationFactor: number;
@@ -24,9 +24,9 @@ function fitsIntoZnode(partitions: number, replicationFactor: number): boolean {
 }
 
 /** Spreads new partitions over brokers by Apache's rules; rack-aware when brokers have racks. */
-export function planAssignment(wish: AssignmentWish, random: Random): { replicas: Replicas } | ApiError {
-  const { partitions, replicationFactor } = wish;
-  const brokers = [...wish.brokers].sort((left, right) => left.id - right.id);
+export function planAssignment(spec: AssignmentSpec, random: Random): { replicas: Replicas } | ApiError {
+  const { partitions, replicationFactor } = spec;
+  const brokers = [...spec.brokers].sort((left, right) => left.id - right.id);
   if (partitions <= 0) {
     return apiError(ErrorCode.INVALID_PARTITIONS, 'Number of partitions must be larger than 0.');
   }
@@ -39,7 +39,7 @@ export function planAssignment(wish: AssignmentWish, random: Random): { replicas
       `Replication factor: ${replicationFactor} larger than available brokers: ${brokers.length}.`,
     );
   }
-  if (!fitsIntoZnode((wish.startPartition ?? 0) + partitions, replicationFactor)) {
+  if (!fitsIntoZnode((spec.startPartition ?? 0) + partitions, replicationFactor)) {
     return apiError(
       ErrorCode.INVALID_PARTITIONS,
       `An assignment of ${partitions} partitions does not fit into a znode: make topics of fewer partitions.`,
@@ -48,9 +48,9 @@ export function planAssignment(wish: AssignmentWish, random: Random): { replicas
   const request = {
     partitions,
     replicationFactor,
-    startIndex: wish.startIndex ?? random.below(brokers.length),
-    firstShift: wish.startIndex ?? random.below(brokers.length),
-    startPartition: wish.startPartition ?? 0,
+    startIndex: spec.startIndex ?? random.below(brokers.length),
+    firstShift: spec.startIndex ?? random.below(brokers.length),
+    startPartition: spec.startPartition ?? 0,
   };
   const racks = new Map<number, string>();
   for (const { id, rack } of brokers) if (rack !== null) racks.set(id, rack);

@@ -7,7 +7,7 @@ import {
 } from '../../../wire/kafka/stored/offsets.ts';
 import type { CoordinatorCodec } from '../shard.ts';
 import { prefixed, valueReader } from '../stored-record.ts';
-import { decodeEpochRecord, encodeEpochRecord } from './modern/modern-codec.ts';
+import { decodeModernRecord, encodeModernRecord } from './modern/modern-codec.ts';
 import type { CommittedOffset, GroupRecord, StoredGroup } from './state/records.ts';
 
 /** Record types, which begin every key. Apache 3.9 calls them versions of the key; 0 and 1 say the same. */
@@ -101,7 +101,7 @@ export const groupCodec: CoordinatorCodec<GroupRecord> = {
         value: value === null ? null : encodeOffset(value),
       };
     }
-    if (record.type !== 'group') return encodeEpochRecord(record);
+    if (record.type !== 'group') return encodeModernRecord(record);
     return {
       key: prefixed(GROUP_TYPE, GroupMetadataKey.at(KEY_VERSION), { group: record.group }),
       value: record.value === null ? null : encodeGroup(record.value),
@@ -128,7 +128,7 @@ export const groupCodec: CoordinatorCodec<GroupRecord> = {
         return { type: 'group', group, value: value === null ? null : decodeGroup(value) };
       }
       default:
-        return decodeEpochRecord(recordType, reader, value);
+        return decodeModernRecord(recordType, reader, value);
     }
   },
 };

@@ -1,4 +1,4 @@
-import type { Pace } from '../../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
@@ -16,7 +16,7 @@ import { groupCodec } from './group-codec.ts';
 import { GroupShard } from './group-shard.ts';
 import { Patterns } from './modern/patterns.ts';
 import { Targets } from './modern/targets.ts';
-import { EpochGroupCoordinator } from './modern-group-coordinator.ts';
+import { ModernGroupCoordinator } from './modern-group-coordinator.ts';
 import type { GroupConfig } from './state/group-config.ts';
 import type { GroupResult, GroupTimer } from './state/group-timers.ts';
 import type { GroupRecord } from './state/records.ts';
@@ -43,7 +43,7 @@ import {
 export interface GroupCoordinatorOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
   /** Of loading, and of work on many groups. */
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   readonly config: GroupConfig;
   readonly partitionLog: CoordinatorLog;
   /** As it is now, for a topic that may be made anew; else as the configuration says. */
@@ -63,9 +63,9 @@ export interface GroupCoordinatorOptions {
  */
 export class GroupCoordinator {
   /** Consumer groups of KIP-848, and share groups. */
-  readonly epochs: EpochGroupCoordinator;
+  readonly epochs: ModernGroupCoordinator;
   private readonly config: GroupConfig;
-  private readonly pace: Pace;
+  private readonly pace: TimeSlicer;
   private readonly runtime: CoordinatorRuntime<GroupRecord, GroupTimer, GroupShard>;
   private running = true;
   private readonly offsetsTopicPartitions: () => number;
@@ -79,7 +79,7 @@ export class GroupCoordinator {
     const targets = new Targets({ clock, image, patterns, assignors: config.assignors });
     const ids = { newMemberId: memberIds(random), newUuid: () => randomUuid(random) };
     const shard = { config, clock, log, image, settingsOf, patterns, targets, guards, ...ids };
-    this.epochs = new EpochGroupCoordinator({
+    this.epochs = new ModernGroupCoordinator({
       ...shard,
       states: options.shareStates,
       check: (groupId) => this.check(groupId, 'named'),
@@ -271,7 +271,7 @@ export class GroupCoordinator {
   }
 
   private deleteGroup(groupId: string): Promise<number> {
-    if (this.shardOf(groupId)?.findEpochGroup(groupId)?.kind === 'share')
+    if (this.shardOf(groupId)?.findModernGroup(groupId)?.kind === 'share')
       return this.epochs.shareOffsets.deleteGroup(groupId);
     return new Promise((resolve) => {
       const status = this.check(groupId, 'any');

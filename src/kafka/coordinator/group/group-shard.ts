@@ -1,4 +1,4 @@
-import type { Pace } from '../../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
@@ -13,14 +13,14 @@ import { ClassicMembers } from './modern/classic-members.ts';
 import { ConsumerGroups } from './modern/consumer-groups.ts';
 import { Conversions } from './modern/conversions.ts';
 import { Draft } from './modern/draft.ts';
-import { EpochMembers } from './modern/modern-members.ts';
+import { ModernMembers } from './modern/modern-members.ts';
 import type { Patterns } from './modern/patterns.ts';
-import { answer, Refusal } from './modern/requests.ts';
+import { Refusal, respondNow } from './modern/requests.ts';
 import { ShareGroups } from './modern/share-groups.ts';
 import type { Targets } from './modern/targets.ts';
 import { OffsetRemoval } from './offset-removal.ts';
 import { Offsets } from './offsets.ts';
-import { epochWriteError } from './state/append-errors.ts';
+import { modernWriteError } from './state/append-errors.ts';
 import type { ClassicGroup } from './state/classic-group.ts';
 import type { GroupConfig } from './state/group-config.ts';
 import { NO_BYTES } from './state/group-member.ts';
@@ -34,7 +34,7 @@ import {
   type Sweep,
   timerKeyOf,
 } from './state/group-timers.ts';
-import type { EpochGroup } from './state/modern-group.ts';
+import type { ModernGroup } from './state/modern-group.ts';
 import type { GroupRecord } from './state/records.ts';
 import {
   type DescribedGroup,
@@ -56,7 +56,7 @@ import { WriteGate } from './state/write-gate.ts';
 const EXPIRY_TIMER = 'expire-offsets';
 const FORGETTING = 'forget-topics';
 const DISABLED_GROUPS = 'delete-disabled-groups';
-const LOOK_AGAIN_MS = 100;
+const TIMER_RETRY_MS = 100;
 /** What KIP-848 calls the groups of JoinGroup and SyncGroup. */
 const CLASSIC_GROUP_TYPE = 'classic';
 
@@ -82,7 +82,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   readonly shares: ShareGroups;
   /** Whatever may change who is in a group goes through it. */
   readonly gate: WriteGate;
-  private readonly members: EpochMembers;
+  private readonly members: ModernMembers;
   private readonly conversions: Conversions;
   private readonly classicMembers: ClassicMembers;
   private readonly log: Log;
@@ -92,7 +92,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   private readonly config: GroupConfig;
   private readonly clock: Clock;
   private readonly timers: TimerTable<GroupTimer>;
-  private readonly pace: Pace;
+  private readonly pace: TimeSlicer;
   /** Sweeps under way, by name. */
   private readonly sweeping = new Set<string>();
 
@@ -113,12 +113,12 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     const parts = { ...options, timers, pace, store: this.store, groups, gate, rebalancer };
     this.removal = new OffsetRemoval(parts);
     this.offsets = new Offsets({ ...parts, membership: this.membership, removal: this.removal });
-    this.members = new EpochMembers(parts);
+    this.members = new ModernMembers(parts);
     this.conversions = new Conversions(parts);
-    const epochParts = { ...parts, members: this.members, conversions: this.conversions };
-    this.consumers = new ConsumerGroups(epochParts);
-    this.shares = new ShareGroups(epochParts);
-    this.classicMembers = new ClassicMembers({ ...epochParts, consumers: this.consumers });
+    const modernDependencies = { ...parts, members: this.members, conversions: this.conversions };
+    this.consumers = new ConsumerGroups(modernDependencies);
+    this.shares = new ShareGroups(modernDependencies);
+    this.classicMembers = new ClassicMembers({ ...modernDependencies, consumers: this.consumers });
   }
 
   replay(record: GroupRecord, position: RecordPosition): void {
@@ -140,7 +140,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       for (const member of group.members) this.rebalancer.touch(group, member);
       yield 1 + group.size;
     }
-    for (const { groupId, members } of this.groups.epochGroups) {
+    for (const { groupId, members } of this.groups.modernGroups) {
       for (const memberId of members.keys()) this.members.watch(groupId, memberId);
       yield 1 + 4 * members.size;
     }
@@ -154,8 +154,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       const { members } = group;
       group.transitionTo('Dead', this.clock.nowMs());
       for (const member of members) {
-        group.answerJoin(member, joinError(member.memberId, ErrorCode.NOT_COORDINATOR));
-        group.answerSync(member, syncError(ErrorCode.NOT_COORDINATOR));
+        group.respondToJoin(member, joinError(member.memberId, ErrorCode.NOT_COORDINATOR));
+        group.respondToSync(member, syncError(ErrorCode.NOT_COORDINATOR));
       }
     }
   }
@@ -167,7 +167,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     }
     if (event.type === 'sweep') return this.sweepOn(event.name, event.sweep);
     if (event.type === 'next-in-line') return this.gate.nextInLine(event.groupId);
-    if (!this.gate.isOpen(event.groupId)) return this.lookAgain(event);
+    if (!this.gate.isOpen(event.groupId)) return this.postpone(event);
     if (event.type === 'duty') return this.dutyTimer(event);
     const group = this.groups.find(event.groupId);
     if (group === undefined || group.is('Dead')) return undefined;
@@ -177,13 +177,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   /** What is under way for the group may be the very thing that the timer waits for, and cancels it then. */
-  private lookAgain(event: ClassicTimer | DutyTimer): undefined {
-    this.timers.set(timerKeyOf(event), this.clock.monotonicMs() + LOOK_AGAIN_MS, event);
+  private postpone(event: ClassicTimer | DutyTimer): undefined {
+    this.timers.set(timerKeyOf(event), this.clock.monotonicMs() + TIMER_RETRY_MS, event);
     return undefined;
   }
 
   private dutyTimer({ groupId, memberId, duty }: DutyTimer): GroupResult {
-    const group = this.groups.findEpochGroup(groupId);
+    const group = this.groups.findModernGroup(groupId);
     if (group?.members.has(memberId) !== true) return undefined;
     const draft = new Draft(group);
     const reason = `did not ${duty} in time`;
@@ -258,8 +258,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   join(request: JoinRequest, respond: (result: JoinResult) => void): GroupResult {
-    const epochGroup = this.groups.findEpochGroup(request.groupId);
-    if (epochGroup !== undefined) return this.joinEpochGroup(epochGroup, request, respond);
+    const modernGroup = this.groups.findModernGroup(request.groupId);
+    if (modernGroup !== undefined) return this.joinModernGroup(modernGroup, request, respond);
     const known = this.groups.find(request.groupId);
     if (known === undefined && request.memberId !== UNKNOWN_MEMBER_ID) {
       respond(joinError(request.memberId, ErrorCode.UNKNOWN_MEMBER_ID));
@@ -272,32 +272,32 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   /** A consumer group without members makes way for a classic one, which has its offsets. */
-  private joinEpochGroup(
-    group: EpochGroup,
+  private joinModernGroup(
+    group: ModernGroup,
     request: JoinRequest,
     respond: (result: JoinResult) => void,
   ): GroupResult {
     if (group.kind === 'share')
-      return answer(respond, joinError(UNKNOWN_MEMBER_ID, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
+      return respondNow(respond, joinError(UNKNOWN_MEMBER_ID, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
     if (!group.isEmpty) return this.classicMembers.join(group, request, respond);
     return this.gate.hold(group.groupId, {
-      ...this.conversions.makeWay(group),
+      ...this.conversions.replaceWithClassic(group),
       committed: (error) =>
         error === ErrorCode.NONE
           ? this.join(request, respond)
-          : answer(respond, joinError(request.memberId, epochWriteError(error))),
+          : respondNow(respond, joinError(request.memberId, modernWriteError(error))),
     });
   }
 
   /** The consumer group in which classic members of that id are served, if any. */
-  private consumerGroup(groupId: string): EpochGroup | undefined {
-    const group = this.groups.findEpochGroup(groupId);
+  private consumerGroup(groupId: string): ModernGroup | undefined {
+    const group = this.groups.findModernGroup(groupId);
     return group?.kind === 'consumer' ? group : undefined;
   }
 
   sync(request: SyncRequest, respond: (result: SyncResult) => void): GroupResult {
     const consumers = this.consumerGroup(request.groupId);
-    if (consumers !== undefined) return answer(respond, this.classicMembers.sync(consumers, request));
+    if (consumers !== undefined) return respondNow(respond, this.classicMembers.sync(consumers, request));
     const group = this.groups.find(request.groupId);
     if (group !== undefined) return this.membership.sync(group, request, respond);
     respond(syncError(ErrorCode.UNKNOWN_MEMBER_ID));
@@ -334,7 +334,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   describe(groupId: string): DescribedGroup {
-    const group = this.groups.findEpochGroup(groupId) === undefined ? this.groups.find(groupId) : undefined;
+    const group = this.groups.findModernGroup(groupId) === undefined ? this.groups.find(groupId) : undefined;
     const head = { error: ErrorCode.NONE, groupId };
     if (group === undefined) return { ...head, state: 'Dead', protocolType: '', protocol: '', members: [] };
     const { protocolName } = group;
@@ -358,7 +358,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
 
   list(): ListedGroup[] {
     const classic = this.groups.all.filter(
-      ({ groupId }) => this.groups.findEpochGroup(groupId) === undefined,
+      ({ groupId }) => this.groups.findModernGroup(groupId) === undefined,
     );
     return [
       ...classic.map(({ groupId, protocolType, state }) => ({
@@ -367,7 +367,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
         state,
         groupType: CLASSIC_GROUP_TYPE,
       })),
-      ...this.epochGroups.map(({ groupId, kind, state }) => ({
+      ...this.modernGroups.map(({ groupId, kind, state }) => ({
         groupId,
         protocolType: kind,
         state,
@@ -376,13 +376,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     ];
   }
 
-  get epochGroups(): EpochGroup[] {
-    return this.groups.epochGroups;
+  get modernGroups(): ModernGroup[] {
+    return this.groups.modernGroups;
   }
 
   /** As it is committed. */
-  findEpochGroup(groupId: string): EpochGroup | undefined {
-    return this.groups.findEpochGroup(groupId);
+  findModernGroup(groupId: string): ModernGroup | undefined {
+    return this.groups.findModernGroup(groupId);
   }
 
   /** For checks from outside: a group as it lives, undefined when there is none. */

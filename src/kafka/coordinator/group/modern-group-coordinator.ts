@@ -6,26 +6,26 @@ import type { SharePartitionId, ShareStateSummary, ShareStates } from '../share/
 import type { GroupShard } from './group-shard.ts';
 import {
   type ConsumerHeartbeat,
-  type HeartbeatAnswer,
+  type HeartbeatResult,
   isTooLong,
   JOIN_EPOCH,
-  mistakeInConsumerHeartbeat,
-  mistakeInShareHeartbeat,
   notOfKind,
   Refusal,
   type Respond,
   type ShareHeartbeat,
+  validateConsumerHeartbeat,
+  validateShareHeartbeat,
 } from './modern/requests.ts';
 import { lackingStates } from './modern/share-groups.ts';
 import { ShareOffsets } from './modern/share-offsets.ts';
 import type { Targets } from './modern/targets.ts';
 import type { GroupConfig } from './state/group-config.ts';
 import type { GroupResult } from './state/group-timers.ts';
-import type { EpochGroup } from './state/modern-group.ts';
-import type { EpochGroupKind } from './state/modern-records.ts';
+import type { ModernGroup } from './state/modern-group.ts';
+import type { ModernGroupKind } from './state/modern-records.ts';
 import { eachPartition } from './state/partitions.ts';
 
-export interface EpochGroupCoordinatorParts {
+export interface ModernGroupCoordinatorDependencies {
   readonly config: GroupConfig;
   readonly log: Log;
   readonly image: () => ClusterImage;
@@ -42,11 +42,11 @@ export interface EpochGroupCoordinatorParts {
 }
 
 /** The group coordinator's entry for consumer groups of KIP-848 and share groups. */
-export class EpochGroupCoordinator {
+export class ModernGroupCoordinator {
   readonly shareOffsets: ShareOffsets;
-  private readonly parts: EpochGroupCoordinatorParts;
+  private readonly parts: ModernGroupCoordinatorDependencies;
 
-  constructor(parts: EpochGroupCoordinatorParts) {
+  constructor(parts: ModernGroupCoordinatorDependencies) {
     this.parts = parts;
     this.shareOffsets = new ShareOffsets({
       states: parts.states,
@@ -58,29 +58,29 @@ export class EpochGroupCoordinator {
     });
   }
 
-  serves(kind: EpochGroupKind): boolean {
+  serves(kind: ModernGroupKind): boolean {
     return this.parts.config.epochKinds.includes(kind);
   }
 
-  async consumerHeartbeat(request: ConsumerHeartbeat): Promise<HeartbeatAnswer | Refusal> {
+  async consumerHeartbeat(request: ConsumerHeartbeat): Promise<HeartbeatResult | Refusal> {
     return (
-      mistakeInConsumerHeartbeat(request, this.parts.config.assignors) ??
-      this.run<HeartbeatAnswer>(request.groupId, (shard, respond) =>
+      validateConsumerHeartbeat(request, this.parts.config.assignors) ??
+      this.run<HeartbeatResult>(request.groupId, (shard, respond) =>
         shard.consumers.heartbeat(request, respond),
       )
     );
   }
 
-  async shareHeartbeat(request: ShareHeartbeat): Promise<HeartbeatAnswer | Refusal> {
+  async shareHeartbeat(request: ShareHeartbeat): Promise<HeartbeatResult | Refusal> {
     const { groupId, memberId } = request;
-    const mistake = mistakeInShareHeartbeat(request);
+    const mistake = validateShareHeartbeat(request);
     if (mistake !== undefined) return mistake;
     if (request.memberEpoch === JOIN_EPOCH && this.shareOffsets.isBeingChanged(groupId))
       return new Refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
-    const result = await this.run<HeartbeatAnswer>(groupId, (shard, respond) =>
+    const result = await this.run<HeartbeatResult>(groupId, (shard, respond) =>
       shard.shares.heartbeat(request, respond),
     );
-    const group = this.parts.shardOf(groupId)?.findEpochGroup(groupId);
+    const group = this.parts.shardOf(groupId)?.findModernGroup(groupId);
     const topicNames = group?.kind === 'share' ? group.members.get(memberId)?.topicNames : undefined;
     if (group !== undefined && lackingStates(group, topicNames ?? [], this.parts.image()).size > 0)
       this.shareOffsets.ensure(groupId);
@@ -88,11 +88,11 @@ export class EpochGroupCoordinator {
   }
 
   /** The group as it is committed, to be read in this turn. */
-  describe(kind: EpochGroupKind, groupId: string): { group: EpochGroup; assignor: string } | Refusal {
+  describe(kind: ModernGroupKind, groupId: string): { group: ModernGroup; assignor: string } | Refusal {
     const error = this.check(groupId);
     const shard = this.parts.shardOf(groupId);
     if (error !== ErrorCode.NONE || shard === undefined) return new Refusal(error);
-    const group = shard.findEpochGroup(groupId);
+    const group = shard.findModernGroup(groupId);
     if (group?.kind === kind) return { group, assignor: this.parts.targets.assignorOf(group) };
     return notOfKind(groupId, kind, (group ?? shard.find(groupId)) !== undefined);
   }
@@ -109,7 +109,7 @@ export class EpochGroupCoordinator {
 
   topicsDeleted(shard: GroupShard, names: ReadonlySet<string>): void {
     const image = this.parts.image();
-    for (const { groupId, keptStates } of shard.epochGroups) {
+    for (const { groupId, keptStates } of shard.modernGroups) {
       const gone = [...keptStates.names].filter(
         ([id, name]) => names.has(name) && image.topicById(id) === undefined,
       );

@@ -1,15 +1,15 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
-import type { Pace } from '../../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Rebalancer } from './classic/rebalancer.ts';
-import { epochWriteError, groupWriteError } from './state/append-errors.ts';
+import { groupWriteError, modernWriteError } from './state/append-errors.ts';
 import { type ClassicGroup, CONSUMER_PROTOCOL_TYPE } from './state/classic-group.ts';
 import type { GroupConfig } from './state/group-config.ts';
 import type { GroupStore, StoredOffset } from './state/group-store.ts';
 import type { GroupTable } from './state/group-table.ts';
 import type { GroupResult, Sweep } from './state/group-timers.ts';
-import type { EpochGroup } from './state/modern-group.ts';
+import type { ModernGroup } from './state/modern-group.ts';
 import type { GroupRecord } from './state/records.ts';
 import type { OffsetDeleteResult, TopicPartitions } from './state/results.ts';
 import type { WriteGate } from './state/write-gate.ts';
@@ -20,7 +20,7 @@ interface TopicPartition {
 }
 
 /** Partitions to be removed, as keys of {@link partitionKey}. */
-type Doomed = Map<string, TopicPartition>;
+type PartitionsToRemove = Map<string, TopicPartition>;
 
 /** Partitions that exist no more, by topic. */
 type Gone = ReadonlyMap<string, ReadonlySet<number>>;
@@ -28,7 +28,7 @@ type Gone = ReadonlyMap<string, ReadonlySet<number>>;
 /** What is to go of one group, and whether the group goes when nothing is left of it. */
 interface GroupRemoval {
   readonly group: ClassicGroup;
-  readonly doomed: Doomed;
+  readonly doomed: PartitionsToRemove;
   readonly bury: boolean;
 }
 
@@ -55,7 +55,7 @@ export class OffsetRemoval {
   private readonly store: GroupStore;
   private readonly groups: GroupTable;
   private readonly rebalancer: Rebalancer;
-  private readonly pace: Pace;
+  private readonly pace: TimeSlicer;
   private readonly gate: WriteGate;
   /** Groups that may have offsets of topics that have been deleted, and those topics. */
   private readonly toForget = new Map<ClassicGroup, Gone[]>();
@@ -68,7 +68,7 @@ export class OffsetRemoval {
     store: GroupStore;
     groups: GroupTable;
     rebalancer: Rebalancer;
-    pace: Pace;
+    pace: TimeSlicer;
     gate: WriteGate;
   }) {
     this.gate = options.gate;
@@ -82,8 +82,8 @@ export class OffsetRemoval {
 
   /** Deletes a group with all its offsets. */
   deleteGroup(groupId: string, respond: (error: number) => void): GroupResult {
-    const epochGroup = this.groups.findEpochGroup(groupId);
-    if (epochGroup !== undefined) return this.deleteConsumerGroup(epochGroup, respond);
+    const modernGroup = this.groups.findModernGroup(groupId);
+    if (modernGroup !== undefined) return this.deleteConsumerGroup(modernGroup, respond);
     const group = this.groups.find(groupId);
     if (group === undefined || !group.is('Empty')) {
       const isGone = group === undefined || group.is('Dead');
@@ -105,7 +105,7 @@ export class OffsetRemoval {
     };
   }
 
-  private deleteConsumerGroup(consumers: EpochGroup, respond: (error: number) => void): GroupResult {
+  private deleteConsumerGroup(consumers: ModernGroup, respond: (error: number) => void): GroupResult {
     if (consumers.kind !== 'consumer' || !consumers.isEmpty) {
       // A share group has come since the coordinator looked: its state has to go first.
       respond(consumers.isEmpty ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NON_EMPTY_GROUP);
@@ -121,7 +121,7 @@ export class OffsetRemoval {
       records: [...(offsets?.records ?? []), ...consumers.tombstones()],
       splittable: true,
       committed: (error) => {
-        respond(epochWriteError(error));
+        respond(modernWriteError(error));
         return undefined;
       },
     });
@@ -133,12 +133,12 @@ export class OffsetRemoval {
     asked: readonly TopicPartitions[],
     respond: (result: OffsetDeleteResult) => void,
   ): GroupResult {
-    const epochGroup = this.groups.findEpochGroup(groupId);
+    const modernGroup = this.groups.findModernGroup(groupId);
     const group =
-      epochGroup?.kind === 'consumer'
+      modernGroup?.kind === 'consumer'
         ? this.groups.obtain(groupId, this.clock.nowMs())
         : this.groups.find(groupId);
-    if (group === undefined || group.is('Dead') || epochGroup?.kind === 'share') {
+    if (group === undefined || group.is('Dead') || modernGroup?.kind === 'share') {
       respond({ error: ErrorCode.GROUP_ID_NOT_FOUND, topics: [] });
       return undefined;
     }
@@ -147,11 +147,11 @@ export class OffsetRemoval {
       return undefined;
     }
     const isRead = this.readTopicsOf(group);
-    const doomed: Doomed = new Map();
+    const doomed: PartitionsToRemove = new Map();
     const errors = asked.map(({ topic, partitions }) => {
       const error = isRead(topic) ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE;
       if (error === ErrorCode.NONE) {
-        for (const partition of partitions) this.doomIfPresent(doomed, group, topic, partition);
+        for (const partition of partitions) this.markIfPresent(doomed, group, topic, partition);
       }
       return { topic, partitions, error };
     });
@@ -214,7 +214,7 @@ export class OffsetRemoval {
   /** Goes by what the group has: thousands of topics may be deleted at once, and there may be thousands of groups. */
   private forget(group: ClassicGroup, gone: readonly Gone[]): GroupRemoval {
     this.toForget.delete(group);
-    const doomed: Doomed = new Map();
+    const doomed: PartitionsToRemove = new Map();
     if (!group.is('Dead')) {
       for (const each of this.everyOffset(group)) {
         const { topic, partition } = each;
@@ -233,9 +233,9 @@ export class OffsetRemoval {
     yield* this.deleteDisabledGroups();
     const removalOf = (group: ClassicGroup) => ({ group, doomed: this.expired(group), bury: true });
     const last = yield* this.inPortions(this.living(), removalOf);
-    if (!this.groups.epochGroups.some((group) => this.isAbandoned(group))) return last;
+    if (!this.groups.modernGroups.some((group) => this.isAbandoned(group))) return last;
     yield last;
-    for (const group of this.groups.epochGroups) {
+    for (const group of this.groups.modernGroups) {
       if (!this.isAbandoned(group)) continue;
       this.pace.spend(REMOVED_US);
       yield this.gate.hold(group.groupId, { records: group.tombstones() });
@@ -245,7 +245,7 @@ export class OffsetRemoval {
 
   /** Whether the log has consumer groups although `group.coordinator.rebalance.protocols` lacks `consumer`. */
   get hasDisabledGroups(): boolean {
-    return !this.config.epochKinds.includes('consumer') && this.store.epochGroups.consumer.size > 0;
+    return !this.config.epochKinds.includes('consumer') && this.store.modernGroups.consumer.size > 0;
   }
 
   /**
@@ -254,7 +254,7 @@ export class OffsetRemoval {
    */
   *deleteDisabledGroups(): Generator<GroupResult, undefined> {
     if (!this.hasDisabledGroups) return;
-    for (const group of this.store.epochGroups.consumer.values()) {
+    for (const group of this.store.modernGroups.consumer.values()) {
       const classic = this.groups.find(group.groupId);
       const isInUse = classic !== undefined && (classic.generation > 0 || !classic.is('Empty'));
       // These tombstones must not follow a classic group's record: see `Rebalancer.recordsOf`.
@@ -266,15 +266,15 @@ export class OffsetRemoval {
   }
 
   /** A consumer group without members and offsets. Share groups stay until they are deleted, as in Apache 4.3. */
-  private isAbandoned(group: EpochGroup): boolean {
+  private isAbandoned(group: ModernGroup): boolean {
     const { groupId } = group;
-    const isThere = group.kind === 'consumer' && this.groups.findEpochGroup(groupId) === group;
+    const isThere = group.kind === 'consumer' && this.groups.findModernGroup(groupId) === group;
     return isThere && group.isEmpty && this.gate.isOpen(groupId) && this.groups.find(groupId) === undefined;
   }
 
   /** Tells whether members of the group read a topic. */
   private readTopicsOf(group: ClassicGroup): (topic: string) => boolean {
-    const consumers = this.groups.findEpochGroup(group.groupId);
+    const consumers = this.groups.findModernGroup(group.groupId);
     if (consumers?.knowsSubscriptions === false) return () => true;
     const topics = consumers?.subscribedTopics();
     return (topic) => topics?.has(topic) ?? (!group.is('Empty') && group.isSubscribedTo(topic));
@@ -308,8 +308,8 @@ export class OffsetRemoval {
     return this.removal(plan);
   }
 
-  private expired(group: ClassicGroup): Doomed {
-    const doomed: Doomed = new Map();
+  private expired(group: ClassicGroup): PartitionsToRemove {
+    const doomed: PartitionsToRemove = new Map();
     const since = this.retentionStart(group);
     if (since === undefined) return doomed;
     const nowMs = this.clock.nowMs();
@@ -336,7 +336,7 @@ export class OffsetRemoval {
    * became empty, and delete what was set a moment ago.
    */
   private retentionStart(group: ClassicGroup): ((offset: StoredOffset) => number) | undefined {
-    const consumers = this.groups.findEpochGroup(group.groupId);
+    const consumers = this.groups.findModernGroup(group.groupId);
     // Apache 4.3 counts from each commit: a quiet group that is stopped for some minutes loses its offsets.
     if (consumers?.isEmpty === true)
       return (offset) => Math.max(consumers.assignedAtMs, Number(offset.commitTimestampMs));
@@ -347,15 +347,20 @@ export class OffsetRemoval {
     return isKnown && group.is('Stable') ? (offset) => Number(offset.commitTimestampMs) : undefined;
   }
 
-  private doomIfPresent(doomed: Doomed, group: ClassicGroup, topic: string, partition: number): void {
+  private markIfPresent(
+    doomed: PartitionsToRemove,
+    group: ClassicGroup,
+    topic: string,
+    partition: number,
+  ): void {
     const present =
       this.store.offset(group.groupId, topic, partition) !== undefined ||
       this.groups.isUnstable(group, topic, partition);
     if (present) doomed.set(partitionKey(topic, partition), { topic, partition });
   }
 
-  private allOf(group: ClassicGroup): Doomed {
-    const doomed: Doomed = new Map();
+  private allOf(group: ClassicGroup): PartitionsToRemove {
+    const doomed: PartitionsToRemove = new Map();
     for (const each of this.everyOffset(group)) doomed.set(partitionKey(each.topic, each.partition), each);
     return doomed;
   }
@@ -401,7 +406,7 @@ export class OffsetRemoval {
   }
 
   /** Whether an empty group would have nothing left without these offsets. */
-  private isBareWithout(group: ClassicGroup, doomed: Doomed): boolean {
+  private isBareWithout(group: ClassicGroup, doomed: PartitionsToRemove): boolean {
     if (!group.is('Empty') || group.pendingMembers.size > 0) return false;
     for (const { topic, partition } of this.everyOffset(group)) {
       if (!doomed.has(partitionKey(topic, partition))) return false;

@@ -6,7 +6,7 @@ import type { CoordinatorGuards } from '../safety-checks.ts';
 import type { InTransaction } from '../shard.ts';
 import type { Membership } from './classic/membership.ts';
 import type { Rebalancer } from './classic/rebalancer.ts';
-import { checkEpochCommit, checkEpochFetch } from './modern/offset-rights.ts';
+import { checkModernCommit, checkModernFetch } from './modern/offset-rights.ts';
 import type { OffsetRemoval } from './offset-removal.ts';
 import { offsetWriteError } from './state/append-errors.ts';
 import type { ClassicGroup } from './state/classic-group.ts';
@@ -84,7 +84,7 @@ export class Offsets {
     let group = this.groups.find(request.groupId);
     if (group === undefined) {
       // Without a generation the group only keeps its offsets here. With one, it was a group in an earlier life.
-      if (request.generation >= 0 && this.groups.findEpochGroup(request.groupId) === undefined)
+      if (request.generation >= 0 && this.groups.findModernGroup(request.groupId) === undefined)
         return refuse(ErrorCode.ILLEGAL_GENERATION);
       group = this.groups.obtain(request.groupId, this.clock.nowMs());
     }
@@ -128,9 +128,9 @@ export class Offsets {
   /** `who` commits for a group that has members: old producers cannot tell for whom they do. */
   private checkCommit(group: ClassicGroup, request: OffsetCommit, who: 'members' | 'anybody'): number {
     if (group.is('Dead')) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    const epochGroup = this.groups.findEpochGroup(group.groupId);
-    if (epochGroup !== undefined)
-      return checkEpochCommit(epochGroup, request, who === 'anybody', this.image());
+    const modernGroup = this.groups.findModernGroup(group.groupId);
+    if (modernGroup !== undefined)
+      return checkModernCommit(modernGroup, request, who === 'anybody', this.image());
     const { generation, memberId, groupInstanceId } = request;
     if (generation < 0 && group.is('Empty')) return ErrorCode.NONE;
     if (generation < 0 && memberId === UNKNOWN_MEMBER_ID && groupInstanceId === null) {
@@ -146,19 +146,19 @@ export class Offsets {
   ): GroupResult {
     const fits = ({ metadata }: OffsetToCommit): boolean =>
       metadata === null || metadata.length <= this.config.offsetMetadataMaxBytes;
-    const answer = (error: number): void =>
+    const respondWith = (error: number): void =>
       respond(request.offsets.map((each) => (fits(each) ? error : ErrorCode.OFFSET_METADATA_TOO_LARGE)));
     const offsets = request.offsets.filter(fits);
     if (offsets.length === 0) {
       this.groups.dropIfUnused(group);
-      answer(ErrorCode.NONE);
+      respondWith(ErrorCode.NONE);
       return undefined;
     }
     for (const { topic, partition } of offsets) group.countInFlight(topic, partition, 1);
     return {
       records: offsets.map((each) => this.commitRecord(request, each)),
       committed: (error) => {
-        answer(offsetWriteError(error));
+        respondWith(offsetWriteError(error));
         return undefined;
       },
       settled: () => {
@@ -195,8 +195,8 @@ export class Offsets {
     requireStable: boolean,
     member: FetchingMember | undefined,
   ): OffsetFetchResult {
-    const epochGroup = this.groups.findEpochGroup(groupId);
-    const error = epochGroup?.kind === 'consumer' ? checkEpochFetch(epochGroup, member) : ErrorCode.NONE;
+    const modernGroup = this.groups.findModernGroup(groupId);
+    const error = modernGroup?.kind === 'consumer' ? checkModernFetch(modernGroup, member) : ErrorCode.NONE;
     if (error !== ErrorCode.NONE) return { error, topics: [] };
     const found = this.groups.find(groupId);
     const group = found?.is('Dead') ? undefined : found;

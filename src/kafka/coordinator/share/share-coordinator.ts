@@ -1,4 +1,4 @@
-import { Pace } from '../../../base/time-slicer.ts';
+import { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import { errorOf } from '../../../wire/kafka/errors.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
@@ -8,48 +8,48 @@ import type { CoordinatorResult } from '../shard.ts';
 import { type ShareRecord, shareCodec } from './share-codec.ts';
 import { type Reply, ShareShard, type ShareShardOptions, type ShareTimer } from './share-shard.ts';
 import {
-  bareAnswer,
+  emptyResponse,
   type ShareKey,
   type StateAnswer,
   type StateKeeper,
-  type StateQuestion,
-  type StateQuestions,
+  type StateRequestKind,
+  type StateRequests,
   shareKeyText,
 } from './state-requests.ts';
 
 export interface ShareCoordinatorOptions extends Omit<ShareShardOptions, 'clock'> {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   /** Of loading. */
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   readonly partitionLog: CoordinatorLog;
   /** Of `__share_group_state`, as it is now. */
   readonly statePartitions: () => number;
   readonly loadBufferBytes: number;
 }
 
-type Answering = {
-  [Q in StateQuestion]: (
+type RequestHandlers = {
+  [Q in StateRequestKind]: (
     key: ShareKey,
-    details: StateQuestions[Q],
+    details: StateRequests[Q],
     reply: Reply,
   ) => CoordinatorResult<ShareRecord> | undefined;
 };
 
 /** About what a question takes, with its append. */
-const QUESTION_US = 30;
+const REQUEST_US = 30;
 
 /** Keeps the state of the share partitions whose partitions of `__share_group_state` this broker leads. */
 export class ShareCoordinator implements StateKeeper {
   readonly runtime: CoordinatorRuntime<ShareRecord, ShareTimer, ShareShard>;
   private readonly statePartitions: () => number;
   /** Of its own: acknowledgements do not wait behind what is being loaded. */
-  private readonly pace: Pace;
+  private readonly pace: TimeSlicer;
 
   constructor(options: ShareCoordinatorOptions) {
     const { env, pace, partitionLog, writeTimeoutMs, loadBufferBytes } = options;
     const { clock, timers } = env;
     this.statePartitions = options.statePartitions;
-    this.pace = new Pace(timers);
+    this.pace = new TimeSlicer(timers);
     this.runtime = new CoordinatorRuntime({
       clock,
       timers,
@@ -68,18 +68,18 @@ export class ShareCoordinator implements StateKeeper {
     return coordinatorPartition(shareKeyText(key), this.statePartitions());
   }
 
-  async ask<Q extends StateQuestion>(
+  async ask<Q extends StateRequestKind>(
     question: Q,
     key: ShareKey,
-    details: StateQuestions[Q],
+    details: StateRequests[Q],
   ): Promise<StateAnswer> {
     if (this.pace.isSpent) await this.pace.nextTurn();
-    this.pace.spend(QUESTION_US);
+    this.pace.spend(REQUEST_US);
     return new Promise((reply) => {
       this.runtime.write(
         this.partitionFor(key),
-        (shard: Answering) => shard[question](key, details, reply),
-        (error) => reply(bareAnswer(error, errorOf(error).text)),
+        (shard: RequestHandlers) => shard[question](key, details, reply),
+        (error) => reply(emptyResponse(error, errorOf(error).text)),
       );
     });
   }

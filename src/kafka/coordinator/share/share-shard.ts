@@ -5,10 +5,10 @@ import { coordinatorWriteError } from '../write-errors.ts';
 import type { ShareRecord, ShareSnapshot, ShareUpdate } from './share-codec.ts';
 import { combineBatches, isWellFormed } from './state-batches.ts';
 import {
-  bareAnswer,
+  emptyResponse,
   type ShareKey,
   type StateAnswer,
-  type StateQuestions,
+  type StateRequests,
   type StateWrite,
   shareKeyText,
   UNSET,
@@ -28,7 +28,7 @@ export interface ShareShardOptions {
   readonly prune: (partition: number, offset: number) => void;
 }
 
-export type Reply = (answer: StateAnswer) => void;
+export type Reply = (response: StateAnswer) => void;
 type Result = CoordinatorResult<ShareRecord> | undefined;
 
 interface Kept {
@@ -56,7 +56,7 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
   private readonly options: ShareShardOptions;
   private readonly committed = new Map<string, Kept>();
   /** The state after each write under way, oldest first. */
-  private readonly underWay = new Map<string, { readonly kept: Kept | undefined }[]>();
+  private readonly pendingWrites = new Map<string, { readonly kept: Kept | undefined }[]>();
   private lastOffset = 0;
   /** Records that later ones have made unnecessary, or will with the next snapshot. */
   private redundant = 0;
@@ -66,16 +66,16 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     this.options = options;
   }
 
-  initialize(key: ShareKey, wish: StateQuestions['initialize'], reply: Reply): Result {
+  initialize(key: ShareKey, request: StateRequests['initialize'], reply: Reply): Result {
     const kept = this.latest(key);
-    const { stateEpoch, startOffset } = wish;
+    const { stateEpoch, startOffset } = request;
     const knownEpoch = kept?.state.stateEpoch ?? UNSET;
     const refusal =
       negativePartition(key) ??
       (stateEpoch !== UNSET && stateEpoch < knownEpoch ? fencedState(knownEpoch) : undefined) ??
       this.unknownPartition(key) ??
       (startOffset < UNSET ? invalid('A start offset is -1 or more.') : undefined);
-    if (refusal !== undefined) return answered(reply, refusal);
+    if (refusal !== undefined) return replyWith(reply, refusal);
     // A request that comes twice must not wipe out what was delivered in between, as it does in ShareCoordinatorShard (4.3).
     if (kept !== undefined && stateEpoch === knownEpoch) {
       return this.append(this.snapshotOf(key, kept.state), reply);
@@ -94,22 +94,22 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     return this.append({ kind: 'snapshot', key, value }, reply);
   }
 
-  read(key: ShareKey, { leaderEpoch }: StateQuestions['read'], reply: Reply): Result {
+  read(key: ShareKey, { leaderEpoch }: StateRequests['read'], reply: Reply): Result {
     const kept = this.latest(key);
-    if (kept === undefined) return answered(reply, negativePartition(key) ?? uninitialized());
+    if (kept === undefined) return replyWith(reply, negativePartition(key) ?? uninitialized());
     const refusal = leaderEpoch < kept.leaderEpoch ? fencedLeader(kept) : this.unknownPartition(key);
-    if (refusal !== undefined) return answered(reply, refusal);
+    if (refusal !== undefined) return replyWith(reply, refusal);
     const { state } = kept;
-    const answer = { ...bareAnswer(), ...state };
+    const response = { ...emptyResponse(), ...state };
     // Also when nothing changes: a coordinator that is cut off must not assure its own broker for ever, as 4.3's does.
-    return this.append(this.change(kept, { ...state, leaderEpoch, stateBatches: [] }), reply, answer);
+    return this.append(this.change(kept, { ...state, leaderEpoch, stateBatches: [] }), reply, response);
   }
 
   write(key: ShareKey, write: StateWrite, reply: Reply): Result {
     const kept = this.latest(key);
-    if (kept === undefined) return answered(reply, negativePartition(key) ?? uninitialized());
+    if (kept === undefined) return replyWith(reply, negativePartition(key) ?? uninitialized());
     const refusal = fenced(kept, write) ?? this.unknownPartition(key) ?? malformed(kept, write);
-    if (refusal !== undefined) return answered(reply, refusal);
+    if (refusal !== undefined) return replyWith(reply, refusal);
     const { snapshotEpoch, leaderEpoch } = kept.state;
     // A write that comes late would bring back what was accepted; ShareCoordinatorShard (4.3) lets it.
     const startOffset = Math.max(kept.state.startOffset, write.startOffset);
@@ -122,16 +122,16 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
 
   delete(key: ShareKey, _details: object, reply: Reply): Result {
     const text = shareKeyText(key);
-    if (this.committed.has(text) || this.underWay.has(text)) {
+    if (this.committed.has(text) || this.pendingWrites.has(text)) {
       return this.append({ kind: 'snapshot', key, value: null }, reply);
     }
-    return answered(reply, negativePartition(key) ?? this.unknownPartition(key) ?? bareAnswer());
+    return replyWith(reply, negativePartition(key) ?? this.unknownPartition(key) ?? emptyResponse());
   }
 
   summarize(key: ShareKey, _details: object, reply: Reply): Result {
     const state = this.committed.get(shareKeyText(key))?.state ?? { startOffset: UNSET };
     const refusal = negativePartition(key) ?? this.unknownPartition(key);
-    return answered(reply, refusal ?? { ...bareAnswer(), ...state });
+    return replyWith(reply, refusal ?? { ...emptyResponse(), ...state });
   }
 
   *topicIds(): Generator<string> {
@@ -174,10 +174,10 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
       const kept = this.latest(key);
       if (kept === undefined) return undefined;
       // What fails is due again with a later sweep.
-      const unheard = () => {};
+      const ignoreReply = () => {};
       return kind === 'forget'
-        ? this.delete(key, {}, unheard)
-        : this.append(this.snapshotOf(key, kept.state), unheard);
+        ? this.delete(key, {}, ignoreReply)
+        : this.append(this.snapshotOf(key, kept.state), ignoreReply);
     }
     if (event.kind === 'sweep') this.sweep();
     else this.prune();
@@ -205,7 +205,7 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
 
   private latest(key: ShareKey): Kept | undefined {
     const text = shareKeyText(key);
-    const last = this.underWay.get(text)?.at(-1);
+    const last = this.pendingWrites.get(text)?.at(-1);
     return last === undefined ? this.committed.get(text) : last.kept;
   }
 
@@ -223,25 +223,25 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     };
   }
 
-  private append(record: ShareRecord, reply: Reply, answer = bareAnswer()): Result {
+  private append(record: ShareRecord, reply: Reply, response = emptyResponse()): Result {
     const text = shareKeyText(record.key);
     const write = { kept: applied(this.latest(record.key), record, NOT_WRITTEN_YET) };
-    const writes = this.underWay.get(text) ?? [];
+    const writes = this.pendingWrites.get(text) ?? [];
     writes.push(write);
-    this.underWay.set(text, writes);
+    this.pendingWrites.set(text, writes);
     return {
       records: [record],
       settled: () => {
         writes.splice(writes.indexOf(write), 1);
-        if (writes.length === 0) this.underWay.delete(text);
+        if (writes.length === 0) this.pendingWrites.delete(text);
       },
-      committed: (error) => answered(reply, error === ErrorCode.NONE ? answer : notWritten(error)),
+      committed: (error) => replyWith(reply, error === ErrorCode.NONE ? response : notWritten(error)),
     };
   }
 
   private unknownPartition({ topicId, partition }: ShareKey): StateAnswer | undefined {
     if (this.options.hasPartition(topicId, partition)) return undefined;
-    return bareAnswer(
+    return emptyResponse(
       ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
       `There is no partition ${partition} of topic ${topicId}.`,
     );
@@ -274,8 +274,8 @@ function updated(state: ShareSnapshot, update: ShareUpdate): ShareSnapshot {
   };
 }
 
-function answered(reply: Reply, answer: StateAnswer): undefined {
-  reply(answer);
+function replyWith(reply: Reply, response: StateAnswer): undefined {
+  reply(response);
 }
 
 function fenced(kept: Kept, { leaderEpoch, stateEpoch }: StateWrite): StateAnswer | undefined {
@@ -307,24 +307,24 @@ function uninitialized(): StateAnswer {
 }
 
 function invalid(message: string): StateAnswer {
-  return bareAnswer(ErrorCode.INVALID_REQUEST, message);
+  return emptyResponse(ErrorCode.INVALID_REQUEST, message);
 }
 
 function fencedLeader({ leaderEpoch }: Kept): StateAnswer {
-  return bareAnswer(
+  return emptyResponse(
     ErrorCode.FENCED_LEADER_EPOCH,
     `The leader of epoch ${leaderEpoch} has taken the state over.`,
   );
 }
 
 function fencedState(stateEpoch: number): StateAnswer {
-  return bareAnswer(ErrorCode.FENCED_STATE_EPOCH, `The state has epoch ${stateEpoch}.`);
+  return emptyResponse(ErrorCode.FENCED_STATE_EPOCH, `The state has epoch ${stateEpoch}.`);
 }
 
 function notWritten(error: number): StateAnswer {
-  const told =
+  const mapped =
     error === ErrorCode.REQUEST_TIMED_OUT
       ? ErrorCode.COORDINATOR_NOT_AVAILABLE
       : coordinatorWriteError(error);
-  return bareAnswer(told, 'The state could not be written to __share_group_state.');
+  return emptyResponse(mapped, 'The state could not be written to __share_group_state.');
 }

@@ -34,7 +34,7 @@ export interface StateWrite {
 }
 
 /** What can be asked about a share partition, with what each question brings. */
-export interface StateQuestions {
+export interface StateRequests {
   readonly initialize: { readonly stateEpoch: number; readonly startOffset: number };
   /** From now on leaders of earlier epochs are refused. */
   readonly read: { readonly leaderEpoch: number };
@@ -43,7 +43,7 @@ export interface StateQuestions {
   readonly summarize: object;
 }
 
-export type StateQuestion = keyof StateQuestions;
+export type StateRequestKind = keyof StateRequests;
 
 /** The state is told to those who read and summarize. */
 export interface StateAnswer extends StateWrite {
@@ -53,10 +53,14 @@ export interface StateAnswer extends StateWrite {
 
 /** Whoever answers for the state of share partitions. Rejects only for bugs. */
 export interface StateKeeper {
-  ask<Q extends StateQuestion>(question: Q, key: ShareKey, details: StateQuestions[Q]): Promise<StateAnswer>;
+  ask<Q extends StateRequestKind>(
+    question: Q,
+    key: ShareKey,
+    details: StateRequests[Q],
+  ): Promise<StateAnswer>;
 }
 
-export function bareAnswer(
+export function emptyResponse(
   errorCode: number = ErrorCode.NONE,
   errorMessage: string | null = null,
 ): StateAnswer {
@@ -71,13 +75,13 @@ export function bareAnswer(
   };
 }
 
-const PASSING_ERRORS: ReadonlySet<number> = new Set([
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.NOT_COORDINATOR,
 ]);
 
 /** The coordinator could not say: a write may have been made or not, and asking again may help. */
-export function isUnanswered({ errorCode }: StateAnswer): boolean {
-  return PASSING_ERRORS.has(errorCode);
+export function isCoordinatorUnavailable({ errorCode }: StateAnswer): boolean {
+  return RETRIABLE_ERRORS.has(errorCode);
 }

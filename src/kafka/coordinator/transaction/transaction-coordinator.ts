@@ -1,4 +1,4 @@
-import type { Pace } from '../../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { TRANSACTION_STATES } from '../../../wire/kafka/transaction-states.ts';
@@ -43,7 +43,7 @@ export interface TransactionMarkers {
 
 export interface TransactionCoordinatorOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
-  readonly pace: Pace;
+  readonly pace: TimeSlicer;
   readonly config: TransactionConfig;
   readonly partitionLog: CoordinatorLog;
   /** Of `__transaction_state`, as it is now. */
@@ -140,7 +140,7 @@ export class TransactionCoordinator {
     if (!(await this.options.markers.write({ ...ended, coordinatorEpoch }))) return;
     this.runtime.write(
       statePartition,
-      (shard) => shard.told({ transactionalId, producerId, producerEpoch }),
+      (shard) => shard.markersWritten({ transactionalId, producerId, producerEpoch }),
       // Whoever leads the partition now tells of it anew.
       () => undefined,
     );
@@ -224,9 +224,9 @@ export class TransactionCoordinator {
     unknownStates: readonly string[];
     transactions: readonly ListedTransaction[];
   } {
-    const answer = (error: number) => ({ error, unknownStates: [], transactions: [] });
-    if (!this.isRunning) return answer(ErrorCode.COORDINATOR_NOT_AVAILABLE);
-    if (this.runtime.isLoading) return answer(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+    const failure = (error: number) => ({ error, unknownStates: [], transactions: [] });
+    if (!this.isRunning) return failure(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    if (this.runtime.isLoading) return failure(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     const states = new Set<string>(TRANSACTION_STATES);
     const nowMs = this.options.env.clock.nowMs();
     const isWanted = ({ state, producerId, startedMs }: Transaction): boolean => {

@@ -37,7 +37,7 @@ import {
 
 const EXPIRY_TIMER = 'expire';
 /** Ids that are taken away at a time. */
-const EXPIRED_AT_ONCE = 1000;
+const MAX_EXPIRED_PER_WRITE = 1000;
 /** How long after a failed write it is tried again. */
 const RETRY_MS = 100;
 /** What setting a timer takes, in microseconds. */
@@ -66,7 +66,7 @@ export interface TransactionShardOptions {
   readonly expirationMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms` */
   readonly expiryIntervalMs: number;
-  /** Has all partitions told; {@link TransactionShard.told} is to be called when they have been. */
+  /** Has all partitions told; {@link TransactionShard.markersWritten} is to be called when they have been. */
   readonly tell: (ended: EndedTransaction) => void;
 }
 
@@ -228,15 +228,15 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     respond: (error: number) => void,
   ): TransactionResult {
     const { transactionalId, protocol } = request;
-    const answer = (error: number): undefined => {
+    const respondNow = (error: number): undefined => {
       respond(error);
       return undefined;
     };
     const transaction = this.find(transactionalId);
-    if (transaction === undefined) return answer(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+    if (transaction === undefined) return respondNow(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
     const error = additionError(transaction, request, this.changing.has(transactionalId));
-    if (error !== ErrorCode.NONE) return answer(error);
-    if (transaction.state === 'Ongoing' && hasAll(transaction, partitions)) return answer(ErrorCode.NONE);
+    if (error !== ErrorCode.NONE) return respondNow(error);
+    if (transaction.state === 'Ongoing' && hasAll(transaction, partitions)) return respondNow(ErrorCode.NONE);
     const nowMs = this.options.clock.nowMs();
     return this.write(transactionalId, extended(transaction, partitions, { protocol, nowMs }), respond);
   }
@@ -262,17 +262,17 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     respond: (result: InitResult | typeof NEEDS_PRODUCER_ID) => void,
   ): TransactionResult {
     const { transactionalId, protocol, isCommit } = request;
-    const answer = (result: InitResult | typeof NEEDS_PRODUCER_ID): undefined => {
+    const respondNow = (result: InitResult | typeof NEEDS_PRODUCER_ID): undefined => {
       respond(result);
       return undefined;
     };
     const transaction = this.find(transactionalId);
-    if (transaction === undefined) return answer(initError(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
+    if (transaction === undefined) return respondNow(initError(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
     const verdict = endVerdict(transaction, request, this.changing.has(transactionalId));
-    if (verdict === 'repeated') return answer({ error: ErrorCode.NONE, ...producerAfter(transaction) });
-    if (verdict !== 'end') return answer(initError(verdict));
+    if (verdict === 'repeated') return respondNow({ error: ErrorCode.NONE, ...producerAfter(transaction) });
+    if (verdict !== 'end') return respondNow(initError(verdict));
     const needsId = protocol === 2 && isExhausted(transaction.producerEpoch);
-    if (needsId && newId === undefined) return answer(NEEDS_PRODUCER_ID);
+    if (needsId && newId === undefined) return respondNow(NEEDS_PRODUCER_ID);
     const step = { protocol, nowMs: this.options.clock.nowMs(), nextProducerId: needsId ? newId : undefined };
     const decided = ending(transaction, isCommit, step);
     return this.write(transactionalId, decided, (error) =>
@@ -336,7 +336,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
   }
 
   /** All partitions have the end of this transaction. */
-  told({ transactionalId, producerId, producerEpoch }: TransactionRequest): TransactionResult {
+  markersWritten({ transactionalId, producerId, producerEpoch }: TransactionRequest): TransactionResult {
     const transaction = this.transactions.get(transactionalId);
     if (transaction?.producerId !== producerId || transaction.producerEpoch !== producerEpoch)
       return undefined;
@@ -412,9 +412,9 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       if (transaction.state === 'Ongoing' || isEnding(transaction) || transaction.updatedMs > latestMs)
         continue;
       if (!this.changing.has(transactionalId)) expired.push(transactionalId);
-      if (expired.length === EXPIRED_AT_ONCE) break;
+      if (expired.length === MAX_EXPIRED_PER_WRITE) break;
     }
-    this.setExpiry(expired.length === EXPIRED_AT_ONCE ? RETRY_MS : undefined);
+    this.setExpiry(expired.length === MAX_EXPIRED_PER_WRITE ? RETRY_MS : undefined);
     if (expired.length === 0) return undefined;
     for (const transactionalId of expired) this.changing.add(transactionalId);
     return {

@@ -3,7 +3,7 @@ import { addInt64 } from '../../../base/int64.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { type BatchOptions, RecordBatchBuilder } from '../../../wire/kafka/records/builder.ts';
-import { REPACKED_BYTES_PER_US } from '../../../wire/kafka/records/compression-steps.ts';
+import { RECOMPRESSED_BYTES_PER_US } from '../../../wire/kafka/records/compression-steps.ts';
 import { LegacySetBuilder } from '../../../wire/kafka/records/legacy.ts';
 import { readInSteps } from '../../../wire/kafka/records/read-in-steps.ts';
 import type { LogRecord } from '../../../wire/kafka/records/record.ts';
@@ -168,7 +168,7 @@ export class BatchFilter {
       yield* builder.append(read);
     }
     if (builder === undefined) return undefined;
-    yield builder.uncompressedBytes / REPACKED_BYTES_PER_US;
+    yield builder.uncompressedBytes / RECOMPRESSED_BYTES_PER_US;
     return isWhole ? batch.bytes() : yield* builder.build();
   }
 

@@ -1,13 +1,13 @@
 import type { Steps } from '../../../base/steps.ts';
 import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
-import { REPACKED_BYTES_PER_US } from '../../../wire/kafka/records/compression-steps.ts';
+import { RECOMPRESSED_BYTES_PER_US } from '../../../wire/kafka/records/compression-steps.ts';
 import { bodyInSteps, RecordTally } from '../../../wire/kafka/records/read-in-steps.ts';
 import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
 
 /** Of a magic 2 batch. What is unpacked at once counts too: a single read may bring thousands of such batches. */
 export function* bodyOf(batch: RecordBatch): Steps<Buffer> {
   const body = yield* bodyInSteps(batch);
-  if (batch.isCompressed) yield body.length / REPACKED_BYTES_PER_US;
+  if (batch.isCompressed) yield body.length / RECOMPRESSED_BYTES_PER_US;
   return body;
 }
 

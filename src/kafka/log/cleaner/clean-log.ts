@@ -36,7 +36,7 @@ export class LogCleaning {
   private readonly log: CleanableLog;
   private readonly options: CleanLogOptions;
   private readonly map: OffsetMap;
-  private recordsOfTurn = 0;
+  private recordsThisTurn = 0;
 
   constructor(options: CleanLogOptions) {
     const { firstDirtyOffset, firstUncleanableOffset, log } = options.target;
@@ -98,7 +98,7 @@ export class LogCleaning {
         if (!batch.isControl && !isSkipped) isFull = !(yield* self.inTurns(self.mapRecords(batch, start)));
         if (isFull) return false;
         if (batch.lastOffset >= start) map.latestOffset = batch.lastOffset;
-        yield* self.passed(batch.count ?? 1);
+        yield* self.countRecords(batch.count ?? 1);
       }
       return true;
     });
@@ -191,7 +191,7 @@ export class LogCleaning {
       for (const batch of batchesIn(chunk)) {
         const bytes = yield* self.inTurns(filter.filter(batch));
         if (bytes !== undefined) kept.push(bytes);
-        yield* self.passed(batch.count ?? 1);
+        yield* self.countRecords(batch.count ?? 1);
       }
       if (kept.length > 0) {
         const bytes = Buffer.concat(kept);
@@ -235,14 +235,14 @@ export class LogCleaning {
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      if (step.value !== MUCH_MEMORY) yield* this.passed(step.value);
+      if (step.value !== MUCH_MEMORY) yield* this.countRecords(step.value);
     }
   }
 
-  private *passed(records: number): Cleaning<void> {
-    this.recordsOfTurn += records;
-    if (this.recordsOfTurn < RECORDS_PER_TURN) return;
-    this.recordsOfTurn = 0;
+  private *countRecords(records: number): Cleaning<void> {
+    this.recordsThisTurn += records;
+    if (this.recordsThisTurn < RECORDS_PER_TURN) return;
+    this.recordsThisTurn = 0;
     yield { kind: 'turn' };
   }
 }

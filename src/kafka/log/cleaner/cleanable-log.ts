@@ -13,7 +13,7 @@ import type { AbortedTransactionEntry } from '../segment/transaction-index.ts';
 import type { LastRecordOfProducer } from './batch-filter.ts';
 import type { Cleaning } from './cleaning.ts';
 
-export interface CleanableLogParts {
+export interface CleanableLogDependencies {
   readonly topicPartition: TopicPartition;
   readonly local: LocalLog;
   readonly offsets: LogOffsets;
@@ -43,7 +43,7 @@ export class CleanableLog {
    */
   isFullyReplicated: () => boolean = () => false;
 
-  constructor(parts: CleanableLogParts) {
+  constructor(parts: CleanableLogDependencies) {
     this.topicPartition = parts.topicPartition;
     this.local = parts.local;
     this.offsets = parts.offsets;

@@ -5,7 +5,7 @@ import { murmur3 } from '../../../base/murmur3.ts';
 const ENTRY_BYTES = 24;
 const HASH_WORDS = 4;
 /** Above this share of taken slots, looking for one takes many steps. */
-const COMFORTABLE_LOAD = 0.75;
+const TARGET_LOAD_FACTOR = 0.75;
 
 export interface OffsetMapLimits {
   /** Memory for the map; `log.cleaner.dedupe.buffer.size` shared among the cleaner's threads. */
@@ -36,7 +36,7 @@ export class OffsetMap {
     const slots = Math.floor(limits.bufferBytes / ENTRY_BYTES);
     this.capacity = Math.floor(slots * limits.loadFactor);
     assert(this.capacity > 0, 'log.cleaner.dedupe.buffer.size has room for keys');
-    this.slots = Math.min(slots, Math.ceil(maxKeys / COMFORTABLE_LOAD) + 1);
+    this.slots = Math.min(slots, Math.ceil(maxKeys / TARGET_LOAD_FACTOR) + 1);
     this.seed = seed;
     this.hashes = new Int32Array(this.slots * HASH_WORDS);
     this.offsets = new Float64Array(this.slots);

@@ -2,7 +2,7 @@ import { basename, dirname } from 'node:path';
 import type { Env } from '../../../env/env.ts';
 import { listAsync, removeAsync, removeDirectoryAsync, statAsync } from '../../../env/off-thread.ts';
 import type { Timer } from '../../../env/timers.ts';
-import type { Patience } from './descriptor-retry.ts';
+import type { DescriptorRetry } from './descriptor-retry.ts';
 import type { LogDirFailures } from './log-dir-failures.ts';
 import { isDiskError, LogError } from './log-error.ts';
 
@@ -11,7 +11,7 @@ const LARGE_BYTES = 1024 * 1024;
 /** How long to wait before retrying a directory that still contains an open file. */
 const RETRY_MS = 1000;
 
-export interface Removal {
+export interface FileDeletion {
   readonly logDir: string;
   /** Where they are: a log's directory may get another name meanwhile. */
   readonly directory: () => string;
@@ -27,21 +27,21 @@ export interface Removal {
  * other in each log directory: the larger a file the longer its removal takes, and many at once would leave no room for
  * others who wait for a disk.
  */
-export class Removals {
+export class DelayedFileDeleter {
   private readonly env: Env;
   private readonly failures: LogDirFailures;
-  private readonly patience: Patience;
+  private readonly descriptorRetry: DescriptorRetry;
   private readonly waiting = new Map<() => void, Timer>();
   private readonly queues = new Map<string, Promise<void>>();
   private isFinishing = false;
 
-  constructor(env: Env, failures: LogDirFailures, patience: Patience) {
+  constructor(env: Env, failures: LogDirFailures, descriptorRetry: DescriptorRetry) {
     this.env = env;
     this.failures = failures;
-    this.patience = patience;
+    this.descriptorRetry = descriptorRetry;
   }
 
-  schedule(removal: Removal): void {
+  schedule(removal: FileDeletion): void {
     const { logDir, delayMs, onceUnused = (action) => action() } = removal;
     const begin = () => {
       this.waiting.delete(begin);
@@ -66,10 +66,10 @@ export class Removals {
     await Promise.all(this.queues.values());
   }
 
-  private async removeAll({ logDir, directory, names }: Removal): Promise<void> {
+  private async removeAll({ logDir, directory, names }: FileDeletion): Promise<void> {
     if (this.failures.isOffline(logDir)) return;
     try {
-      await this.patience.insist(() =>
+      await this.descriptorRetry.run(() =>
         this.failures.guardRepeatableAsync(logDir, `remove ${directory()}/${names[0]}`, async () => {
           for (const name of names) await this.remove(logDir, `${directory()}/${name}`);
         }),

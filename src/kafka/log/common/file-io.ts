@@ -11,10 +11,10 @@ export interface FileRead {
   readonly isGlance?: boolean;
 }
 
-const GLANCE_BYTES = 8 * 1024;
-const MAX_SPARE_GLANCES = 64;
+const PEEK_BYTES = 8 * 1024;
+const MAX_POOLED_PEEK_BUFFERS = 64;
 /** Memory that has waited for a disk is old to the collector, and would lie about by the hundred megabytes. */
-const spareGlances: Buffer[] = [];
+const peekBufferPool: Buffer[] = [];
 
 /**
  * A computation that reads files: it yields what it wants to read and is given the bytes, fewer than wanted at
@@ -27,13 +27,13 @@ export function* readAt(file: ReadableFile, position: number, length: number): F
   return yield { file, position, length };
 }
 
-/** As {@link readAt}, of {@link GLANCE_BYTES} at most, which are good until the next read. */
-export function* glanceAt(file: ReadableFile, position: number, length: number): FileComputation<Buffer> {
-  return yield { file, position, length: Math.min(length, GLANCE_BYTES), isGlance: true };
+/** As {@link readAt}, of {@link PEEK_BYTES} at most, which are good until the next read. */
+export function* peekAt(file: ReadableFile, position: number, length: number): FileComputation<Buffer> {
+  return yield { file, position, length: Math.min(length, PEEK_BYTES), isGlance: true };
 }
 
 /** For a long computation: what is read off the main thread comes in a later turn, a single byte too. */
-export function* letOthersTurn(file: ReadableFile): FileComputation<void> {
+export function* yieldTurn(file: ReadableFile): FileComputation<void> {
   yield* readAt(file, 0, 1);
 }
 
@@ -64,7 +64,7 @@ export function runBlocking<T>(computation: FileComputation<T>): T {
 
 /** More than this is worth another thread's while. */
 const MAX_CACHED_BYTES = 64 * 1024;
-const cachedGlance = Buffer.allocUnsafeSlow(GLANCE_BYTES);
+const cachedPeekBuffer = Buffer.allocUnsafeSlow(PEEK_BYTES);
 
 /** Runs a computation at once, for as long as it wants little, and that from the page cache; `rest` goes on from there. */
 export function runCached<T>(
@@ -76,7 +76,7 @@ export function runCached<T>(
     const { file, position, length, isGlance } = step.value;
     leftBytes -= length;
     if (leftBytes < 0) break;
-    const target = isGlance === true ? cachedGlance.subarray(0, length) : Buffer.allocUnsafe(length);
+    const target = isGlance === true ? cachedPeekBuffer.subarray(0, length) : Buffer.allocUnsafe(length);
     if (file.readCached?.(target, position) !== true) break;
     step = computation.next(target);
   }
@@ -97,12 +97,12 @@ export async function runAsync<T>(
   let step = computation.next();
   while (!step.done) {
     const { file, position, length, isGlance } = step.value;
-    const lent = isGlance === true ? (spareGlances.pop() ?? Buffer.allocUnsafe(GLANCE_BYTES)) : undefined;
+    const lent = isGlance === true ? (peekBufferPool.pop() ?? Buffer.allocUnsafe(PEEK_BYTES)) : undefined;
     const target = lent?.subarray(0, length) ?? Buffer.allocUnsafe(length);
     const count = await file.readAsync(target, position);
     onRead?.(count);
     step = computation.next(count === length ? target : target.subarray(0, count));
-    if (lent !== undefined && spareGlances.length < MAX_SPARE_GLANCES) spareGlances.push(lent);
+    if (lent !== undefined && peekBufferPool.length < MAX_POOLED_PEEK_BUFFERS) peekBufferPool.push(lent);
   }
   return step.value;
 }

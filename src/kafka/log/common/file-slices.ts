@@ -19,7 +19,7 @@ export class FileSlice implements LateBytes {
   private readonly owner: FileSlices;
   private readonly position: number;
   private readonly isCommitted: boolean;
-  private isCut = false;
+  private isTruncated = false;
 
   constructor(owner: FileSlices, position: number, length: number, isCommitted: boolean) {
     this.isCommitted = isCommitted;
@@ -43,7 +43,7 @@ export class FileSlice implements LateBytes {
 
   /** A socket refers to the file until its peer has read: so not for records that the next leader may replace. */
   sendTo(sink: FileSink, from: number): Promise<number> | undefined {
-    if (!this.isCommitted || this.isCut) return undefined;
+    if (!this.isCommitted || this.isTruncated) return undefined;
     return this.owner.file.sendTo(sink, this.position + from, this.length - from)?.then((count) => {
       this.check();
       return count;
@@ -52,7 +52,7 @@ export class FileSlice implements LateBytes {
 
   /** The file ends here from now on. */
   cut(fileBytes: number): void {
-    if (this.position + this.length > fileBytes) this.isCut = true;
+    if (this.position + this.length > fileBytes) this.isTruncated = true;
   }
 
   close(): void {
@@ -60,7 +60,7 @@ export class FileSlice implements LateBytes {
   }
 
   private check(): void {
-    if (this.isCut) throw new SliceGoneError(`${this.owner.file.path} was truncated meanwhile`);
+    if (this.isTruncated) throw new SliceGoneError(`${this.owner.file.path} was truncated meanwhile`);
   }
 }
 
@@ -72,7 +72,7 @@ export class FileSlices {
   readonly file: SlicedFile;
   private readonly close: () => void;
   private readonly open = new Set<FileSlice>();
-  private isLetGo = false;
+  private isReleased = false;
 
   constructor(file: SlicedFile, close: () => void) {
     this.file = file;
@@ -80,7 +80,7 @@ export class FileSlices {
   }
 
   get isLeftOver(): boolean {
-    return this.isLetGo;
+    return this.isReleased;
   }
 
   /** `isCommitted`: all of it lies below the high watermark. */
@@ -95,12 +95,12 @@ export class FileSlices {
   }
 
   closed(slice: FileSlice): void {
-    if (this.open.delete(slice) && this.isLetGo && this.open.size === 0) this.close();
+    if (this.open.delete(slice) && this.isReleased && this.open.size === 0) this.close();
   }
 
   /** The log needs the file no longer: it is closed now, or with its last slice. */
   closeFile(): void {
-    this.isLetGo = true;
+    this.isReleased = true;
     if (this.open.size === 0) this.close();
   }
 }

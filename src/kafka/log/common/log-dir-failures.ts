@@ -49,7 +49,7 @@ export class LogDirFailures {
       try {
         return action();
       } catch (error) {
-        throw spared(logDir, what, error);
+        throw toRetriableError(logDir, what, error);
       }
     });
   }
@@ -60,7 +60,7 @@ export class LogDirFailures {
       try {
         return await action();
       } catch (error) {
-        throw spared(logDir, what, error);
+        throw toRetriableError(logDir, what, error);
       }
     });
   }
@@ -84,6 +84,6 @@ function failed(logDir: string, what: string, error: Error): Error {
 }
 
 /** What is no failure of the directory. */
-function spared(logDir: string, what: string, error: unknown): unknown {
+function toRetriableError(logDir: string, what: string, error: unknown): unknown {
   return error instanceof Error && isOutOfDescriptors(error) ? failed(logDir, what, error) : error;
 }

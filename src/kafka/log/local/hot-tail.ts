@@ -28,7 +28,7 @@ export interface HotReadOptions {
 }
 
 /** A slice that pins a much larger buffer is copied instead. */
-const LEAST_SHARE = 0.5;
+const MIN_BUFFER_FRACTION = 0.5;
 /**
  * A log that has grown by this much since its last read has no reader to keep a tail for. Memory that is kept
  * outlives the collector's cheap rounds: keeping none of it saves a broker that only takes records in most of
@@ -117,7 +117,7 @@ export class HotTail {
       return;
     }
     const { baseOffset, lastOffset, segmentBaseOffset, position } = chunk;
-    const own = buffer.length < buffer.buffer.byteLength * LEAST_SHARE ? Buffer.from(buffer) : buffer;
+    const own = buffer.length < buffer.buffer.byteLength * MIN_BUFFER_FRACTION ? Buffer.from(buffer) : buffer;
     const kept = { buffer: own, baseOffset, lastOffset, segmentBaseOffset, position };
     this.chunks.push(kept);
     this.budget.added(this, costOf(kept));

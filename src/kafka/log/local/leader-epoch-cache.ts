@@ -70,7 +70,7 @@ export class LeaderEpochCache {
    * bring back records that had been cut off, while the epochs of those in their place are known already. LogLoader of 3.9
    * only adds epochs, and such a replica keeps records that no other has. Returns whether something known was wrong.
    */
-  witness(epoch: number, baseOffset: number, lastOffset: number): boolean {
+  reconcileWithBatch(epoch: number, baseOffset: number, lastOffset: number): boolean {
     const latest = this.latest?.epoch ?? UNDEFINED_EPOCH;
     const last = this.epochFor(lastOffset);
     const isBeforeFirst = last === undefined && epoch <= latest;

@@ -10,8 +10,8 @@ import { damageAsLogError, isMissing, LogError } from '../common/log-error.ts';
 import type { LogOffsetMetadata } from '../common/log-types.ts';
 import { SegmentGoneError } from '../common/segment-errors.ts';
 import type { InBackground } from '../segment/index-file.ts';
-import { type AppendedBatch, LogSegment, type SegmentCut } from '../segment/segment.ts';
-import { markSwap, takePlaces } from '../segment/segment-swap.ts';
+import { type AppendedBatch, LogSegment, type SegmentTruncation } from '../segment/segment.ts';
+import { completeSwap, markSwap } from '../segment/segment-swap.ts';
 import type { Segments } from '../segment/segments.ts';
 import { splitSegment } from '../segment/split-segment.ts';
 import type { LogContext } from './log-context.ts';
@@ -237,13 +237,13 @@ export class LocalLog {
     const { failures, patience } = this.context;
     const what = `swap segments of ${this.path}`;
     const retry = (sync: () => Promise<void>) =>
-      patience.insist(() => failures.guardRepeatableAsync(this.logDir, what, sync));
+      patience.run(() => failures.guardRepeatableAsync(this.logDir, what, sync));
     let isSwapped = false;
     try {
       markSwap(segments);
       this.restOfSwap = () => {
         this.restOfSwap = undefined;
-        takePlaces(segments, removeOld);
+        completeSwap(segments, removeOld);
         for (const segment of segments) this.segments.add(segment);
         isSwapped = true;
       };
@@ -339,7 +339,7 @@ export class LocalLog {
   }
 
   /** Runs a computation over the files, off the main thread; `anew` answers in its place when a segment has left under it. */
-  async compute<T>(what: string, computation: FileComputation<T>, anew: () => Promise<T>): Promise<T> {
+  async compute<T>(what: string, computation: FileComputation<T>, restart: () => Promise<T>): Promise<T> {
     try {
       return await this.whileOpen(() =>
         this.context.failures.guardRepeatableAsync(this.logDir, `${what} in ${this.path}`, () =>
@@ -347,7 +347,7 @@ export class LocalLog {
         ),
       );
     } catch (error) {
-      if (error instanceof SegmentGoneError) return anew();
+      if (error instanceof SegmentGoneError) return restart();
       throw damageAsLogError(error);
     }
   }
@@ -394,18 +394,18 @@ export class LocalLog {
   }
 
   /** Drops everything from an offset on, after {@link LocalLog.finishSwap}; returns the segments dropped whole. */
-  truncate(cut: SegmentCut): LogSegment[] {
-    const { offset } = cut;
+  truncate(truncation: SegmentTruncation): LogSegment[] {
+    const { offset } = truncation;
     this.truncationCount += 1;
     const dropped = this.segments.all.filter((segment) => segment.baseOffset > offset);
     this.discard(dropped);
     this.rollMarkers.removeWhere((baseOffset) => baseOffset > offset);
-    cut.segment.truncate(cut);
+    truncation.segment.truncate(truncation);
     this.setEnd(offset);
     this.writes.truncated(this.segments.active);
     if (dropped.length > 0) this.hasUnsyncedRemovals = true;
     this.inBackground('sync a truncation', async () => {
-      const sync = cut.segment.syncRecords();
+      const sync = truncation.segment.syncRecords();
       this.truncationSync = sync;
       await sync;
       if (this.truncationSync === sync) this.truncationSync = undefined;

@@ -1,8 +1,8 @@
-import type { Lanes } from '../../../base/concurrency-limiter.ts';
+import type { ConcurrencyLimiter } from '../../../base/concurrency-limiter.ts';
 import type { Summary } from '../../../base/summary.ts';
 import type { Env } from '../../../env/env.ts';
-import type { Removals } from '../common/delayed-file-deleter.ts';
-import type { Patience } from '../common/descriptor-retry.ts';
+import type { DelayedFileDeleter } from '../common/delayed-file-deleter.ts';
+import type { DescriptorRetry } from '../common/descriptor-retry.ts';
 import type { LogDirFailures } from '../common/log-dir-failures.ts';
 import type { HotTailBudget } from './hot-tail.ts';
 
@@ -10,12 +10,12 @@ import type { HotTailBudget } from './hot-tail.ts';
 export interface LogContext {
   readonly env: Env;
   readonly failures: LogDirFailures;
-  readonly patience: Patience;
+  readonly patience: DescriptorRetry;
   readonly hotTails: HotTailBudget;
-  readonly removals: Removals;
+  readonly removals: DelayedFileDeleter;
   readonly flushMs: Summary;
   /** By which the small files that each log has go to the disk, a few at a time in a log directory. */
-  readonly smallWrites: (logDir: string) => Lanes;
+  readonly smallWrites: (logDir: string) => ConcurrencyLimiter;
   /** As it is now. */
   readonly producerIdExpirationMs: () => number;
 }

@@ -7,7 +7,7 @@ import { SegmentOverflowError } from '../common/segment-errors.ts';
 import { replayProducers } from '../producer/producer-replay.ts';
 import { ProducerSnapshotFiles } from '../producer/producer-snapshot-files.ts';
 import { ProducerStateManager } from '../producer/producer-state-manager.ts';
-import { LogSegment, type RecoveryCuts } from '../segment/segment.ts';
+import { LogSegment, type RecoveryTruncation } from '../segment/segment.ts';
 import { swapIn } from '../segment/segment-swap.ts';
 import { Segments } from '../segment/segments.ts';
 import { splitSegment } from '../segment/split-segment.ts';
@@ -201,7 +201,7 @@ export class LogLoader {
    */
   private *rebuildIndexes(
     baseOffset: number,
-    { why, cuts }: { readonly why: string | undefined; readonly cuts: RecoveryCuts },
+    { why, cuts }: { readonly why: string | undefined; readonly cuts: RecoveryTruncation },
   ): FileComputation<void> {
     const { directory, config, log } = this.options;
     const place = { directory, baseOffset, rebuildsIndexes: true };
@@ -222,7 +222,7 @@ export class LogLoader {
   private *split(
     segment: LogSegment,
     why: SegmentOverflowError,
-    cuts: RecoveryCuts,
+    cuts: RecoveryTruncation,
   ): FileComputation<number> {
     const { directory, config, log } = this.options;
     log.warn(`Splitting ${segment.path(FileSuffix.log)}: ${why.message}`);
@@ -232,16 +232,16 @@ export class LogLoader {
       config,
     });
     swapIn(this.context.env.disk, directory, pieces, () => this.renameAway([segment]));
-    let cut = lostBytes;
+    let truncatedBytes = lostBytes;
     for (const piece of pieces) {
-      cut += yield* this.recoverSegment(piece, cuts);
+      truncatedBytes += yield* this.recoverSegment(piece, cuts);
       this.segments.add(piece);
     }
-    return cut;
+    return truncatedBytes;
   }
 
   /** Checks every batch and rebuilds the indexes; returns the bytes cut off. */
-  private *recoverSegment(segment: LogSegment, cuts: RecoveryCuts): FileComputation<number> {
+  private *recoverSegment(segment: LogSegment, cuts: RecoveryTruncation): FileComputation<number> {
     const { options } = this;
     const snapshots = new ProducerSnapshotFiles(this.context.env.disk, options.directory);
     const producers = new ProducerStateManager(snapshots, {
@@ -255,14 +255,14 @@ export class LogLoader {
       messageFormatMagic: options.config.messageFormatMagic,
     });
     let next = segment.baseOffset;
-    const cut = yield* segment.recover(
+    const truncatedBytes = yield* segment.recover(
       cuts,
       (batch) => {
         if (batch.magic < 2) return;
         if (batch.baseOffset > next) this.hasGaps = true;
         next = batch.nextOffset;
         // Indexes are rebuilt one segment at a time, and of records whose epochs are durable.
-        if (cuts === 'damage') this.witnessEpoch(batch.leaderEpoch, batch.baseOffset, batch.lastOffset);
+        if (cuts === 'damage') this.reconcileEpoch(batch.leaderEpoch, batch.baseOffset, batch.lastOffset);
         const ended = producers.replay(batch);
         if (ended?.completed.aborted === true) {
           segment.transactionIndex.append({ ...ended.completed, lastStableOffset: ended.lastStableOffset });
@@ -275,7 +275,7 @@ export class LogLoader {
     );
     // The next segment's recovery goes on from here.
     producers.takeSnapshot(true);
-    return cut;
+    return truncatedBytes;
   }
 
   /**
@@ -296,12 +296,13 @@ export class LogLoader {
 
   private *readEpochs(): FileComputation<void> {
     for (const segment of this.segments.all) {
-      yield* readable(segment.readEpochs((...batch) => this.witnessEpoch(...batch)));
+      yield* readable(segment.readEpochs((...batch) => this.reconcileEpoch(...batch)));
     }
   }
 
-  private witnessEpoch(epoch: number, baseOffset: number, lastOffset: number): void {
-    if (this.options.epochs?.witness(epoch, baseOffset, lastOffset) === true) this.hasWrongEpochs = true;
+  private reconcileEpoch(epoch: number, baseOffset: number, lastOffset: number): void {
+    if (this.options.epochs?.reconcileWithBatch(epoch, baseOffset, lastOffset) === true)
+      this.hasWrongEpochs = true;
   }
 
   private *recoverLog(): FileComputation<{ recoveryPoint: number; logEndOffset: number }> {
@@ -341,17 +342,17 @@ export class LogLoader {
       options.log.info(
         `Recovering segment ${segment.baseOffset} of ${options.directory}, ${index + 1} of ${unflushed.length}`,
       );
-      const cut = yield* this.recoverOrSplit(segment);
+      const truncatedBytes = yield* this.recoverOrSplit(segment);
       options.onSegmentRecovered();
       const rest = unflushed.slice(index + 1);
       const last = rest[0] === undefined ? segments.active : segments.lower(rest[0].baseOffset);
       const end = yield* (last ?? segment).readNextOffset();
       // No flush comes back to a segment that ends at the recovery point, or is cut to it, and after a roll no recovery does.
-      if (cut > 0) (last ?? segment).syncNow();
+      if (truncatedBytes > 0) (last ?? segment).syncNow();
       else if (segment.baseOffset < options.recoveryPoint) (last ?? segment).syncIndexesNow();
-      if (cut === 0 && !this.isTailLost(last ?? segment, end, rest[0])) continue;
+      if (truncatedBytes === 0 && !this.isTailLost(last ?? segment, end, rest[0])) continue;
       options.log.warn(
-        `Cut ${cut} bytes from segment ${segment.baseOffset} of ${options.directory}, which ends at offset ` +
+        `Cut ${truncatedBytes} bytes from segment ${segment.baseOffset} of ${options.directory}, which ends at offset ` +
           `${end} now, and dropped ${rest.length} segments behind it`,
       );
       this.drop(rest);

@@ -28,7 +28,7 @@ function readsCommitted({ isolation }: ReadOptions): boolean {
 }
 
 /** False for bytes of the hot tail that are to be taken from their file all the same. */
-function takesRoom(options: ReadOptions, bytes: number): boolean {
+function reserveMemory(options: ReadOptions, bytes: number): boolean {
   const { room } = options;
   if (room === undefined) return true;
   return !(readsCommitted(options) && room.prefersFile?.(bytes, 'in memory') === true) && room.take(bytes);
@@ -64,14 +64,14 @@ export class LogReader {
     const hot = this.guard(() => this.readHot(options));
     if (hot !== undefined) return hot;
     const cached = this.guard(() => runCached(this.readFiles(options)));
-    return 'result' in cached ? cached.result : this.readAside(options, cached.rest);
+    return 'result' in cached ? cached.result : this.readOffThread(options, cached.rest);
   }
 
   async readAsync(options: ReadOptions): Promise<LogReadResult> {
-    return this.guard(() => this.readHot(options)) ?? this.readAside(options, this.readFiles(options));
+    return this.guard(() => this.readHot(options)) ?? this.readOffThread(options, this.readFiles(options));
   }
 
-  private async readAside(
+  private async readOffThread(
     options: ReadOptions,
     reading: FileComputation<LogReadResult>,
   ): Promise<LogReadResult> {
@@ -85,9 +85,9 @@ export class LogReader {
       });
     if (result === undefined) return this.readAsync(options);
     // With segments that retention has taken meanwhile it is forgotten which transactions were aborted.
-    const tellsAborted =
+    const hasAbortedList =
       options.isolation !== 'last-stable-offset' || options.startOffset >= this.offsets.logStart;
-    return truncations === this.local.truncations && tellsAborted ? result : this.readAsync(options);
+    return truncations === this.local.truncations && hasAbortedList ? result : this.readAsync(options);
   }
 
   /** Undefined when a file is needed. Throws OFFSET_OUT_OF_RANGE. */
@@ -112,7 +112,7 @@ export class LogReader {
       maxBytes,
       minOneMessage,
     });
-    if (read === undefined || (read.bytes > 0 && !takesRoom(options, read.bytes))) return undefined;
+    if (read === undefined || (read.bytes > 0 && !reserveMemory(options, read.bytes))) return undefined;
     return this.complete(options, read);
   }
 

@@ -3,7 +3,7 @@ import { MalformedError } from '../../../base/malformed-error.ts';
 import { batchAt, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
 import { scanRecords } from '../../../wire/kafka/records/scan-records.ts';
-import { type FileComputation, letOthersTurn, type ReadableFile, readAt } from '../common/file-io.ts';
+import { type FileComputation, type ReadableFile, readAt, yieldTurn } from '../common/file-io.ts';
 import { LogError } from '../common/log-error.ts';
 import { ListOffsetsTimestamp, type TimestampAndOffset } from '../common/log-types.ts';
 import { scanHeaders } from '../segment/batch-scan.ts';
@@ -153,7 +153,7 @@ function* findRecord(
       }
       leftUs -= tookUs;
       if (leftUs > 0) continue;
-      yield* letOthersTurn(file);
+      yield* yieldTurn(file);
       leftUs = TURN_US;
     }
   } catch (error) {

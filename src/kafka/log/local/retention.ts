@@ -2,9 +2,9 @@ import type { LogConfig } from '../common/log-config.ts';
 import type { LogSegment } from '../segment/segment.ts';
 
 /** Segments that go in one turn: each has some files to rename. */
-const MOST_AT_ONCE = 50;
+const MAX_SEGMENTS_PER_TURN = 50;
 
-export interface RetentionQuestion {
+export interface RetentionInput {
   readonly segments: readonly LogSegment[];
   readonly highWatermark: number;
   readonly logEndOffset: number;
@@ -31,16 +31,16 @@ export function* retentionRules(
  * The segments from the oldest on that may go by a rule, or the first of them. None at or above the high watermark goes, as it may
  * still be truncated, nor an active segment without records.
  */
-export function deletableSegments(question: RetentionQuestion, rule: RetentionRule['applies']): LogSegment[] {
+export function deletableSegments(input: RetentionInput, rule: RetentionRule['applies']): LogSegment[] {
   const deletable: LogSegment[] = [];
-  for (const [index, segment] of question.segments.entries()) {
-    const next = question.segments[index + 1];
-    const end = next?.baseOffset ?? question.logEndOffset;
+  for (const [index, segment] of input.segments.entries()) {
+    const next = input.segments[index + 1];
+    const end = next?.baseOffset ?? input.logEndOffset;
     const isEmptyActive = next === undefined && segment.sizeBytes === 0;
     if (
-      deletable.length === MOST_AT_ONCE ||
+      deletable.length === MAX_SEGMENTS_PER_TURN ||
       isEmptyActive ||
-      question.highWatermark < end ||
+      input.highWatermark < end ||
       !rule(segment, next)
     )
       break;

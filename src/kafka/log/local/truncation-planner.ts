@@ -2,12 +2,12 @@ import { assert } from '../../../base/assert.ts';
 import { asLongAs, type FileComputation, runBlocking } from '../common/file-io.ts';
 import { producersAt } from '../producer/producer-replay.ts';
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts';
-import type { LogSegment, SegmentCut } from '../segment/segment.ts';
+import type { LogSegment, SegmentTruncation } from '../segment/segment.ts';
 import type { LocalLog } from './local-log.ts';
 import type { LogOffsets } from './log-offsets.ts';
 
-interface CutPlan {
-  readonly cut: SegmentCut;
+interface TruncationPlan {
+  readonly cut: SegmentTruncation;
   readonly producers: ProducerStateManager;
   /** How many the log had been through when it was read. */
   readonly truncations: number;
@@ -17,11 +17,11 @@ interface CutPlan {
  * Reads what a truncation has to know, and changes nothing. A plan is about the records before its offset: appends, retention
  * and compaction leave it true, another truncation does not.
  */
-export class CutPlanner {
+export class TruncationPlanner {
   private readonly local: LocalLog;
   private readonly producers: ProducerStateManager;
   private readonly offsets: LogOffsets;
-  private prepared: CutPlan | undefined;
+  private prepared: TruncationPlan | undefined;
 
   constructor(local: LocalLog, producers: ProducerStateManager, offsets: LogOffsets) {
     this.local = local;
@@ -42,20 +42,22 @@ export class CutPlanner {
   }
 
   /** For a truncation in this turn. What is not prepared is read within the call. */
-  take(offset: number): CutPlan {
+  take(offset: number): TruncationPlan {
     const plan = this.isPrepared(offset) ? this.prepared : undefined;
     this.prepared = undefined;
     if (plan === undefined) return runBlocking(this.plan(offset));
     // The cleaner may have put another one in its place.
     const segment = this.segmentOf(offset);
-    return segment === plan.cut.segment ? plan : { ...plan, cut: runBlocking(segment.planCut(offset)) };
+    return segment === plan.cut.segment
+      ? plan
+      : { ...plan, cut: runBlocking(segment.planTruncation(offset)) };
   }
 
-  private *plan(offset: number): FileComputation<CutPlan> {
+  private *plan(offset: number): FileComputation<TruncationPlan> {
     const { truncations, segments } = this.local;
     const segment = this.segmentOf(offset);
     const producers = yield* producersAt(this.producers, segments, this.offsets, offset);
-    return { cut: yield* segment.planCut(offset), producers, truncations };
+    return { cut: yield* segment.planTruncation(offset), producers, truncations };
   }
 
   private segmentOf(offset: number): LogSegment {

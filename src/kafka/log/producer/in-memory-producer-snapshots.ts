@@ -6,7 +6,7 @@ const EVERY_BYTES = 32 * 1024 * 1024;
 /** Where so many producers write, a longer replay costs less than the memory. */
 const MAX_PRODUCERS = 2000;
 
-interface Keepsake {
+interface InMemorySnapshot {
   readonly offset: number;
   /** As in a snapshot file. */
   readonly state: Buffer;
@@ -16,8 +16,8 @@ interface Keepsake {
  * What a log's producers were like at some offsets of its last segment, in memory: a log that is cut there need not be
  * read from where the segment begins, which may be a gigabyte away.
  */
-export class ProducerKeepsakes {
-  private list: Keepsake[] = [];
+export class InMemoryProducerSnapshots {
+  private list: InMemorySnapshot[] = [];
   private bytesSince = 0;
 
   appended(bytes: number, offset: number, producers: ReadonlyMap<bigint, ProducerStateEntry>): void {
@@ -29,7 +29,7 @@ export class ProducerKeepsakes {
   }
 
   /** The last one at or before an offset. */
-  floor(offset: number): Keepsake | undefined {
+  floor(offset: number): InMemorySnapshot | undefined {
     return this.list.findLast((each) => each.offset <= offset);
   }
 

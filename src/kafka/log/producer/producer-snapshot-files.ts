@@ -9,7 +9,7 @@ export class ProducerSnapshotFiles {
   /** Ascending. */
   private offsets: number[] = [];
   /** Contents that their files may not have yet. */
-  private readonly underWay = new Map<number, Buffer>();
+  private readonly pendingWrites = new Map<number, Buffer>();
 
   constructor(disk: Disk, directory: string) {
     this.disk = disk;
@@ -37,7 +37,7 @@ export class ProducerSnapshotFiles {
   }
 
   read(offset: number): Buffer {
-    return this.underWay.get(offset) ?? this.disk.readFile(this.path(offset));
+    return this.pendingWrites.get(offset) ?? this.disk.readFile(this.path(offset));
   }
 
   /** Writes a snapshot; with `sync` it is durable on return. */
@@ -60,12 +60,12 @@ export class ProducerSnapshotFiles {
   }
 
   private async fill(file: DiskFile, offset: number, bytes: Buffer): Promise<void> {
-    this.underWay.set(offset, bytes);
+    this.pendingWrites.set(offset, bytes);
     try {
       await writeAsync(file, [bytes], 0);
       await file.sync();
     } finally {
-      if (this.underWay.get(offset) === bytes) this.underWay.delete(offset);
+      if (this.pendingWrites.get(offset) === bytes) this.pendingWrites.delete(offset);
       file.close();
     }
   }
@@ -119,7 +119,7 @@ export class ProducerSnapshotFiles {
   }
 
   private forget(offset: number): void {
-    this.underWay.delete(offset);
+    this.pendingWrites.delete(offset);
     this.offsets = this.offsets.filter((each) => each !== offset);
   }
 }

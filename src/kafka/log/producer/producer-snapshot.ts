@@ -87,7 +87,7 @@ function readEarlierBatches(reader: ByteReader, entries: readonly ProducerStateE
     const batches = Array.from({ length: reader.checkCount(reader.int8(), BATCH_BYTES) }, () =>
       readBatchMetadata(reader),
     );
-    entry?.recall(batches);
+    entry?.restoreEarlierBatches(batches);
   }
 }
 

@@ -8,7 +8,7 @@ import { decrementSequence, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '../../../wire
  */
 const BATCHES_KEPT = 25;
 /** Of a producer that has been silent for long. */
-const BATCHES_KEPT_AT_REST = 5;
+const BATCHES_KEPT_WHEN_IDLE = 5;
 
 export interface BatchMetadata {
   readonly lastSequence: number;
@@ -29,7 +29,7 @@ export class ProducerStateEntry {
   coordinatorEpoch = -1;
   lastTimestamp: Int64 = -1;
   /** When it was last heard of, or its state was loaded, by the monotonic clock: its records may have any time. */
-  heardMs = 0;
+  lastSeenMs = 0;
   /** First offset of the open transaction; undefined when none is open. */
   currentTransactionFirstOffset: number | undefined;
   /** The last batches, oldest first. */
@@ -98,12 +98,13 @@ export class ProducerStateEntry {
   }
 
   /** Has sent nothing for so long that hardly anything is under way. */
-  rest(): void {
-    if (this.batches.length > BATCHES_KEPT_AT_REST) this.batches = this.batches.slice(-BATCHES_KEPT_AT_REST);
+  trimIdleBatches(): void {
+    if (this.batches.length > BATCHES_KEPT_WHEN_IDLE)
+      this.batches = this.batches.slice(-BATCHES_KEPT_WHEN_IDLE);
   }
 
   /** Recalls batches before the only one that is known. */
-  recall(earlier: readonly BatchMetadata[]): void {
+  restoreEarlierBatches(earlier: readonly BatchMetadata[]): void {
     this.batches = [...earlier, ...this.batches].slice(-BATCHES_KEPT);
   }
 

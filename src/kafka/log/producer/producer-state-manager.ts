@@ -10,14 +10,14 @@ import {
   type LogOffsetMetadata,
   offsetOnly,
 } from '../common/log-types.ts';
-import { ProducerKeepsakes } from './in-memory-producer-snapshots.ts';
+import { InMemoryProducerSnapshots } from './in-memory-producer-snapshots.ts';
 import { type CompletedTransaction, ProducerAppend, type StartedTransaction } from './producer-append.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
 import type { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
 import { ProducerStateEntry } from './producer-state-entry.ts';
 
 /** Longer than clients try to deliver a batch. */
-const REST_AFTER_MS = 600_000;
+const IDLE_AFTER_MS = 600_000;
 
 interface UnreplicatedTransaction {
   readonly firstOffset: LogOffsetMetadata;
@@ -43,7 +43,7 @@ export class ProducerStateManager {
   private open = new Map<number, StartedTransaction>();
   private unreplicated = new Map<number, UnreplicatedTransaction>();
   readonly snapshots: ProducerSnapshotFiles;
-  private readonly keepsakes = new ProducerKeepsakes();
+  private readonly memorySnapshots = new InMemoryProducerSnapshots();
   /** State covers the log up to here. */
   private endOffset = 0;
   private lastSnapshotOffset = 0;
@@ -71,7 +71,7 @@ export class ProducerStateManager {
   /** The log has grown by so many bytes, whose producers are known, and ends at `offset`. */
   appended(offset: number, bytes: number): void {
     this.endOffset = offset;
-    this.keepsakes.appended(bytes, offset, this.producers);
+    this.memorySnapshots.appended(bytes, offset, this.producers);
   }
 
   get isEmpty(): boolean {
@@ -142,7 +142,7 @@ export class ProducerStateManager {
       const entry = this.producers.get(updated.producerId) ?? new ProducerStateEntry(updated.producerId);
       this.producers.set(updated.producerId, entry);
       entry.update(updated);
-      entry.heardMs = this.clock.monotonicMs();
+      entry.lastSeenMs = this.clock.monotonicMs();
       started.push(...append.started);
     }
     this.begin(started);
@@ -198,7 +198,7 @@ export class ProducerStateManager {
     if (this.endOffset <= this.lastSnapshotOffset) return;
     this.snapshots.write(this.endOffset, encodeProducerSnapshot(this.producers.values()), sync);
     this.lastSnapshotOffset = this.endOffset;
-    this.keepsakes.clear();
+    this.memorySnapshots.clear();
   }
 
   /** As {@link takeSnapshot}, of the state at the call; resolves when it is durable. */
@@ -209,7 +209,7 @@ export class ProducerStateManager {
       encodeProducerSnapshot(this.producers.values()),
     );
     this.lastSnapshotOffset = this.endOffset;
-    this.keepsakes.clear();
+    this.memorySnapshots.clear();
     await durable;
   }
 
@@ -243,12 +243,14 @@ export class ProducerStateManager {
   earlier(logStartOffset: number, offset: number): ProducerStateManager {
     const { clock, log, expirationMs, snapshots } = this;
     const state = new ProducerStateManager(snapshots, { clock, log, expirationMs });
-    const keepsake = this.keepsakes.floor(offset);
-    const noted = keepsake === undefined ? snapshots.all : [...snapshots.all, keepsake.offset];
+    const memorySnapshot = this.memorySnapshots.floor(offset);
+    const noted = memorySnapshot === undefined ? snapshots.all : [...snapshots.all, memorySnapshot.offset];
     state.endOffset = logStartOffset;
     for (const at of noted.filter((each) => each > logStartOffset && each <= offset).sort((a, b) => b - a)) {
       try {
-        state.load(decodeProducerSnapshot(at === keepsake?.offset ? keepsake.state : snapshots.read(at)));
+        state.load(
+          decodeProducerSnapshot(at === memorySnapshot?.offset ? memorySnapshot.state : snapshots.read(at)),
+        );
         state.endOffset = at;
         break;
       } catch (error) {
@@ -262,7 +264,7 @@ export class ProducerStateManager {
   /** The log is cut where `state` ends, which is of no use afterwards. */
   adopt(state: ProducerStateManager, logStartOffset: number): void {
     this.removeSnapshotsOutside(logStartOffset, state.endOffset);
-    this.keepsakes.clear();
+    this.memorySnapshots.clear();
     this.producers = state.producers;
     this.open = state.open;
     this.unreplicated = state.unreplicated;
@@ -316,7 +318,7 @@ export class ProducerStateManager {
     this.loadedMs = nowMs;
     for (const entry of entries) {
       const idleMs = Math.max(0, wallMs - Number(entry.lastTimestamp));
-      entry.heardMs = nowMs - Math.min(idleMs, longestMs);
+      entry.lastSeenMs = nowMs - Math.min(idleMs, longestMs);
       this.producers.set(entry.producerId, entry);
       const first = entry.currentTransactionFirstOffset;
       if (first !== undefined) {
@@ -331,10 +333,10 @@ export class ProducerStateManager {
     const nowMs = this.clock.monotonicMs();
     const expiredMs = nowMs - this.expirationMs();
     for (const [producerId, entry] of this.producers) {
-      const { heardMs, currentTransactionFirstOffset } = entry;
+      const { lastSeenMs: heardMs, currentTransactionFirstOffset } = entry;
       if (currentTransactionFirstOffset === undefined && heardMs <= expiredMs)
         this.producers.delete(producerId);
-      else if (Math.max(heardMs, this.loadedMs) <= nowMs - REST_AFTER_MS) entry.rest();
+      else if (Math.max(heardMs, this.loadedMs) <= nowMs - IDLE_AFTER_MS) entry.trimIdleBatches();
     }
   }
 
@@ -347,7 +349,7 @@ export class ProducerStateManager {
   truncateFullyAndStartAt(offset: number): void {
     this.clear();
     for (const snapshot of [...this.snapshots.all]) this.snapshots.remove(snapshot);
-    this.keepsakes.clear();
+    this.memorySnapshots.clear();
     this.lastSnapshotOffset = 0;
     this.endOffset = offset;
   }

@@ -16,7 +16,7 @@ export interface TransactionalWrite {
   readonly hasOwnEpoch: boolean;
 }
 
-interface Begun {
+interface PendingVerification {
   readonly verification: symbol;
   readonly producerEpoch: number;
   /** Of all requests that have come: the first may have found no coordinator, and comes again. */
@@ -25,7 +25,7 @@ interface Begun {
 }
 
 /** More producers than ever wait for a coordinator's word at a time; the oldest have given up. */
-const MOST = 10_000;
+const MAX_PENDING_VERIFICATIONS = 10_000;
 
 /**
  * Who is about to begin a transaction in a log, while the transaction's coordinator is asked whether it has this partition.
@@ -34,7 +34,7 @@ const MOST = 10_000;
  */
 export class Verifications {
   private readonly producers: Pick<ProducerStateManager, 'hasOpenTransaction' | 'entry'>;
-  private readonly begun = new Map<bigint, Begun>();
+  private readonly pending = new Map<bigint, PendingVerification>();
 
   constructor(producers: Pick<ProducerStateManager, 'hasOpenTransaction' | 'entry'>) {
     this.producers = producers;
@@ -45,16 +45,16 @@ export class Verifications {
     const { producerId, producerEpoch, hasOwnEpoch } = write;
     if (this.hasBegun(producerId, producerEpoch)) return undefined;
     const firstSequence = hasOwnEpoch ? 0 : write.firstSequence;
-    const known = this.begun.get(producerId);
+    const known = this.pending.get(producerId);
     const isBehind =
       known?.producerEpoch === producerEpoch
         ? known.lowestSequence <= firstSequence
         : (known?.producerEpoch ?? -1) > producerEpoch;
     if (known !== undefined && isBehind) return known.verification;
     const verification = known?.verification ?? Symbol();
-    this.begun.set(producerId, { verification, producerEpoch, lowestSequence: firstSequence, hasOwnEpoch });
-    const [oldest] = this.begun.keys();
-    if (this.begun.size > MOST && oldest !== undefined) this.begun.delete(oldest);
+    this.pending.set(producerId, { verification, producerEpoch, lowestSequence: firstSequence, hasOwnEpoch });
+    const [oldest] = this.pending.keys();
+    if (this.pending.size > MAX_PENDING_VERIFICATIONS && oldest !== undefined) this.pending.delete(oldest);
     return verification;
   }
 
@@ -68,13 +68,13 @@ export class Verifications {
       if (!batch.isTransactional || batch.isControl) continue;
       const { producerId, producerEpoch, baseSequence } = batch;
       if (this.hasBegun(producerId, producerEpoch)) continue;
-      const begun = this.begun.get(producerId);
-      if (begun === undefined || begun.verification !== verification)
+      const pending = this.pending.get(producerId);
+      if (pending === undefined || pending.verification !== verification)
         throw new LogError('INVALID_TXN_STATE', 'Record was not part of an ongoing transaction');
-      if (baseSequence <= begun.lowestSequence || this.producers.entry(producerId) !== undefined) continue;
+      if (baseSequence <= pending.lowestSequence || this.producers.entry(producerId) !== undefined) continue;
       throw new LogError(
         'OUT_OF_ORDER_SEQUENCE_NUMBER',
-        `producer ${producerId}: sequence ${baseSequence} before ${begun.lowestSequence}, which comes first`,
+        `producer ${producerId}: sequence ${baseSequence} before ${pending.lowestSequence}, which comes first`,
       );
     }
   }
@@ -90,15 +90,15 @@ export class Verifications {
 
   /** Transactions have been begun or ended here. */
   appended(batches: readonly RecordBatch[]): void {
-    if (this.begun.size === 0) return;
+    if (this.pending.size === 0) return;
     for (const { isTransactional, isControl, producerId, producerEpoch } of batches) {
-      const begun = isTransactional ? this.begun.get(producerId) : undefined;
-      if (begun === undefined) continue;
+      const pending = isTransactional ? this.pending.get(producerId) : undefined;
+      if (pending === undefined) continue;
       // Records of the transaction before have an earlier epoch, and its end has this one.
       const isOfEarlier = isControl
-        ? producerEpoch <= begun.producerEpoch
-        : producerEpoch < begun.producerEpoch;
-      if (!begun.hasOwnEpoch || !isOfEarlier) this.begun.delete(producerId);
+        ? producerEpoch <= pending.producerEpoch
+        : producerEpoch < pending.producerEpoch;
+      if (!pending.hasOwnEpoch || !isOfEarlier) this.pending.delete(producerId);
     }
   }
 

@@ -8,7 +8,7 @@ import {
   RecordBatch,
 } from '../../../wire/kafka/records/batch.ts';
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
-import { type FileComputation, glanceAt, type ReadableFile, readAt } from '../common/file-io.ts';
+import { type FileComputation, peekAt, type ReadableFile, readAt } from '../common/file-io.ts';
 
 /** Reads of a whole segment; large, as every read off the main thread costs a turn. */
 const WHOLE_CHUNK_BYTES = 4 * 1024 * 1024;
@@ -62,7 +62,7 @@ export function* scanHeaders(
 ): FileComputation<number> {
   let position = range.from;
   while (position < range.to) {
-    const buffer = yield* glanceAt(file, position, range.to - position);
+    const buffer = yield* peekAt(file, position, range.to - position);
     const chunkStart = position;
     while (position - chunkStart < buffer.length) {
       const at = position - chunkStart;

@@ -1,5 +1,5 @@
 import { assert } from '../../../base/assert.ts';
-import { Gathered } from '../../../base/coalesced-task.ts';
+import { CoalescedTask } from '../../../base/coalesced-task.ts';
 import type { Int64 } from '../../../base/int64.ts';
 import type { Disk, DiskFile } from '../../../env/disk.ts';
 import { writeAsync } from '../../../env/off-thread.ts';
@@ -53,13 +53,13 @@ export class IndexFile {
   private tailStart = 0;
   private page: Page | undefined;
   /** Within a lookup that must not wait for the disk: what has been read for it. */
-  private atHand: readonly Page[] | undefined;
-  private cuts = 0;
+  private loadedPages: readonly Page[] | undefined;
+  private truncations = 0;
   /** Counts what was done to the file; it may hold what is not durable when it is opened. */
   private changes = 1;
   /** How many of the changes are durable. */
   private syncedChanges = 0;
-  private rounds: Gathered | undefined;
+  private rounds: CoalescedTask | undefined;
   private isSyncWanted = false;
   private isWriting = false;
   /** Without it, as while a log is loaded, full pages are written within the call. */
@@ -102,18 +102,18 @@ export class IndexFile {
       let wanted: Page;
       // From the same page it takes the same way.
       this.page = from;
-      this.atHand = pages;
+      this.loadedPages = pages;
       try {
         return lookup();
       } catch (error) {
         if (!(error instanceof PageWanted)) throw error;
         wanted = error.page;
       } finally {
-        this.atHand = undefined;
+        this.loadedPages = undefined;
       }
-      const { cuts } = this;
+      const { truncations: cuts } = this;
       wanted.buffer.set(yield* readAt(this.file, wanted.first * this.entryBytes, wanted.buffer.length));
-      if (cuts === this.cuts) pages.push(wanted);
+      if (cuts === this.truncations) pages.push(wanted);
       else [from, pages] = [undefined, []];
     }
   }
@@ -143,12 +143,12 @@ export class IndexFile {
 
   private pageOf(index: number): Page {
     const hasIt = ({ first, end }: Page): boolean => index >= first && index < end;
-    const known = this.page !== undefined && hasIt(this.page) ? this.page : this.atHand?.find(hasIt);
+    const known = this.page !== undefined && hasIt(this.page) ? this.page : this.loadedPages?.find(hasIt);
     if (known !== undefined) return known;
     const first = index - (index % this.pageEntries);
     const end = Math.min(first + this.pageEntries, this.persisted);
     const page = { first, end, buffer: Buffer.alloc((end - first) * this.entryBytes) };
-    if (this.atHand !== undefined) throw new PageWanted(page);
+    if (this.loadedPages !== undefined) throw new PageWanted(page);
     this.file.read(page.buffer, first * this.entryBytes);
     return page;
   }
@@ -182,8 +182,8 @@ export class IndexFile {
     this.persisted = Math.min(this.persisted, entries);
     this.count = entries;
     this.page = undefined;
-    this.cuts += 1;
-    this.file.use('write', (file) => this.cut(file));
+    this.truncations += 1;
+    this.file.use('write', (file) => this.truncateFile(file));
     if (entries <= this.tailStart) this.readTail();
   }
 
@@ -212,7 +212,7 @@ export class IndexFile {
   }
 
   private nextRound(): Promise<void> {
-    this.rounds ??= new Gathered(() => this.round());
+    this.rounds ??= new CoalescedTask(() => this.round());
     return this.rounds.run();
   }
 
@@ -229,7 +229,7 @@ export class IndexFile {
   }
 
   private async writeWaiting(file: DiskFile): Promise<void> {
-    const { count, cuts } = this;
+    const { count, truncations: cuts } = this;
     if (this.persisted === count) return;
     this.isWriting = true;
     try {
@@ -237,16 +237,16 @@ export class IndexFile {
     } finally {
       this.isWriting = false;
     }
-    if (cuts === this.cuts) {
+    if (cuts === this.truncations) {
       this.wrote(count);
       return;
     }
     // A cut has overtaken the write.
-    this.cut(file);
+    this.truncateFile(file);
     await this.writeWaiting(file);
   }
 
-  private cut(file: DiskFile): void {
+  private truncateFile(file: DiskFile): void {
     file.truncate(this.persisted * this.entryBytes);
     this.changes += 1;
   }

@@ -18,7 +18,7 @@ export interface WriteListener {
 }
 
 /** Chunks that follow one another in the file. */
-interface Stretch {
+interface WriteRange {
   readonly start: number;
   readonly chunks: readonly Uint8Array[];
   readonly end: number;
@@ -43,14 +43,14 @@ export class RecordFile implements ReadableFile {
   private end: number;
   /** The page cache has everything below. */
   private writtenBytes: number;
-  private underWay: Stretch | undefined;
+  private inFlight: WriteRange | undefined;
   private waiting: Uint8Array[] = [];
   private waitingBytes = 0;
   /** How long the file is, or is about to be: longer than its records when it was made so, or cut and not yet cut there. */
   private fileBytes: number;
   /** Where the file has to be cut before anything more is written. */
-  private cutAt: number | undefined;
-  private isCutting = false;
+  private truncateAt: number | undefined;
+  private isTruncating = false;
   private isHeld = false;
   private error: Error | undefined;
   private closes = false;
@@ -79,11 +79,11 @@ export class RecordFile implements ReadableFile {
 
   /** Nothing is on its way to the file. */
   get isSettled(): boolean {
-    return !this.isBusy && !this.isHeld && this.cutAt === undefined && this.waiting.length === 0;
+    return !this.isBusy && !this.isHeld && this.truncateAt === undefined && this.waiting.length === 0;
   }
 
   private get isBusy(): boolean {
-    return this.underWay !== undefined || this.isCutting;
+    return this.inFlight !== undefined || this.isTruncating;
   }
 
   /** From now on nobody waits for the file within a call. */
@@ -98,7 +98,7 @@ export class RecordFile implements ReadableFile {
       () => {
         this.isHeld = false;
         this.work();
-        this.tellWaiting();
+        this.notifyWaiters();
         this.listener?.written();
       },
       (error: Error) => {
@@ -126,7 +126,7 @@ export class RecordFile implements ReadableFile {
   }
 
   /** Drops what lies behind `length`, also zeros behind the records, for which the file may have been made larger. */
-  cut(length: number): void {
+  truncateTo(length: number): void {
     assert(length <= this.end, `cutting ${this.path} to more than it has`);
     this.slices.cut(length);
     const rest = Math.max(0, length - this.waitingStart);
@@ -142,7 +142,7 @@ export class RecordFile implements ReadableFile {
       this.file.truncate(length);
       return;
     }
-    this.cutAt = length;
+    this.truncateAt = length;
     this.work();
   }
 
@@ -182,7 +182,7 @@ export class RecordFile implements ReadableFile {
     const wanted = Math.max(0, Math.min(target.length, this.end - position));
     const fromFile = Math.max(0, Math.min(wanted, this.writtenBytes - position));
     if (fromFile === wanted) return fromFile;
-    const { underWay } = this;
+    const { inFlight: underWay } = this;
     const start = this.waitingStart;
     if (underWay !== undefined)
       copyFrom(underWay.chunks, underWay.start, target.subarray(0, wanted), position);
@@ -206,7 +206,7 @@ export class RecordFile implements ReadableFile {
   async settled(): Promise<void> {
     const upTo = this.end;
     const isDone = (): boolean =>
-      this.writtenBytes >= upTo && !this.isHeld && this.cutAt === undefined && !this.isCutting;
+      this.writtenBytes >= upTo && !this.isHeld && this.truncateAt === undefined && !this.isTruncating;
     while (!this.isSettled && !isDone()) {
       await new Promise<void>((resolve, reject) => this.whenIdle.push({ resolve, reject }));
     }
@@ -220,7 +220,7 @@ export class RecordFile implements ReadableFile {
     this.dropWaiting();
     if (this.isBusy) return;
     this.slices.closeFile();
-    this.tellWaiting();
+    this.notifyWaiters();
   }
 
   /** Runs during cleanup, also after the disk has failed. A file without a listener has no unsynced records to lose. */
@@ -237,7 +237,7 @@ export class RecordFile implements ReadableFile {
     this.slices.cut(this.writtenBytes);
     this.waiting = [];
     this.waitingBytes = 0;
-    this.cutAt = undefined;
+    this.truncateAt = undefined;
   }
 
   /** Where in the file the first chunk that waits will be. */
@@ -247,32 +247,32 @@ export class RecordFile implements ReadableFile {
 
   private work(): void {
     if (this.isBusy || this.isHeld || this.closes || this.error !== undefined) return;
-    const { cutAt } = this;
+    const { truncateAt: cutAt } = this;
     if (cutAt !== undefined) {
-      this.cutAt = undefined;
-      this.isCutting = true;
+      this.truncateAt = undefined;
+      this.isTruncating = true;
       this.follow(
         () => truncateAsync(this.file, cutAt),
         () => {
-          this.isCutting = false;
+          this.isTruncating = false;
         },
       );
     } else if (this.waiting.length > 0) {
       const next = this.takeWaiting();
-      this.underWay = next;
+      this.inFlight = next;
       this.fileBytes = Math.max(this.fileBytes, next.end);
       this.follow(
         () => writeAsync(this.file, next.chunks, next.start),
         () => {
-          this.underWay = undefined;
+          this.inFlight = undefined;
           // Of what has been cut meanwhile nothing counts.
-          this.writtenBytes = Math.min(next.end, this.cutAt ?? next.end);
+          this.writtenBytes = Math.min(next.end, this.truncateAt ?? next.end);
         },
       );
     }
   }
 
-  private takeWaiting(): Stretch {
+  private takeWaiting(): WriteRange {
     const start = this.waitingStart;
     let end = start;
     let count = 0;
@@ -308,14 +308,14 @@ export class RecordFile implements ReadableFile {
     );
   }
 
-  private tellWaiting(): void {
-    const heard = this.whenIdle;
+  private notifyWaiters(): void {
+    const waiters = this.whenIdle;
     this.whenIdle = [];
-    for (const { resolve } of heard) resolve();
+    for (const { resolve } of waiters) resolve();
   }
 
   private progressed(): void {
-    this.tellWaiting();
+    this.notifyWaiters();
     if (this.closes) {
       this.slices.closeFile();
       return;
@@ -326,13 +326,13 @@ export class RecordFile implements ReadableFile {
 
   private fail(error: Error): void {
     this.error = error;
-    this.underWay = undefined;
-    this.isCutting = false;
+    this.inFlight = undefined;
+    this.isTruncating = false;
     this.dropWaiting();
     this.end = this.writtenBytes;
-    const heard = this.whenIdle;
+    const waiters = this.whenIdle;
     this.whenIdle = [];
-    for (const { reject } of heard) reject(error);
+    for (const { reject } of waiters) reject(error);
     if (this.closes) this.slices.closeFile();
     // Also of a file that nobody needs any more: the disk is the same.
     this.listener?.failed(error);

@@ -16,7 +16,7 @@ export function swapIn(
   disk.syncDirectory(directory);
   markSwap(segments);
   disk.syncDirectory(directory);
-  takePlaces(segments, removeOld);
+  completeSwap(segments, removeOld);
   disk.syncDirectory(directory);
   for (const segment of segments) segment.namesSynced();
 }
@@ -28,7 +28,7 @@ export function markSwap(segments: readonly LogSegment[]): void {
 }
 
 /** Once {@link markSwap} is durable. */
-export function takePlaces(segments: readonly LogSegment[], removeOld: () => void): void {
+export function completeSwap(segments: readonly LogSegment[], removeOld: () => void): void {
   removeOld();
   for (const segment of segments) segment.changeSuffix('');
 }

@@ -44,7 +44,7 @@ export interface AppendedBatch {
   readonly bytes: number;
 }
 
-export interface RollQuestion {
+export interface RollParams {
   readonly config: LogConfig;
   readonly nowMs: number;
   readonly bytes: number;
@@ -56,7 +56,7 @@ export interface RollQuestion {
  * What a recovery cuts off: everything from the first damaged batch on, as a crash leaves it; only an end that follows
  * no format, behind which nothing can be appended; or nothing.
  */
-export type RecoveryCuts = 'damage' | 'end' | 'nothing';
+export type RecoveryTruncation = 'damage' | 'end' | 'nothing';
 
 export interface BatchPlace {
   readonly position: number;
@@ -65,7 +65,7 @@ export interface BatchPlace {
 }
 
 /** What has to be read before a segment is cut. It holds until the next cut. */
-export interface SegmentCut {
+export interface SegmentTruncation {
   readonly segment: LogSegment;
   readonly offset: number;
   readonly keptBytes: number;
@@ -222,17 +222,17 @@ export class LogSegment {
     return this.firstBatchTimestamp ?? -1;
   }
 
-  shouldRoll(question: RollQuestion): boolean {
-    const { config } = question;
-    if (this.sizeBytes > 0 && this.sizeBytes > config.segmentBytes - question.bytes) return true;
-    if (this.sizeBytes > 0 && this.ageMs(question) > maxSegmentMs(config) - this.rollJitterMs) return true;
-    return this.offsetIndex.isFull || this.timeIndex.isFull || !this.offsetIndex.fits(question.lastOffset);
+  shouldRoll(params: RollParams): boolean {
+    const { config } = params;
+    if (this.sizeBytes > 0 && this.sizeBytes > config.segmentBytes - params.bytes) return true;
+    if (this.sizeBytes > 0 && this.ageMs(params) > maxSegmentMs(config) - this.rollJitterMs) return true;
+    return this.offsetIndex.isFull || this.timeIndex.isFull || !this.offsetIndex.fits(params.lastOffset);
   }
 
   /** How long the first record has waited, by the records' own time if they have one. */
-  private ageMs(question: RollQuestion): number {
+  private ageMs(params: RollParams): number {
     const first = this.firstBatchTimestampMs;
-    return first >= 0 ? Number(question.maxTimestamp) - Number(first) : question.nowMs - this.createdMs;
+    return first >= 0 ? Number(params.maxTimestamp) - Number(first) : params.nowMs - this.createdMs;
   }
 
   /** Spares {@link LogSegment.firstBatchTimestampMs} the disk. */
@@ -305,11 +305,11 @@ export class LogSegment {
 
   /** Tells of each batch its leader epoch and first offset, without looking at its records. */
   *readEpochs(
-    tell: (epoch: number, baseOffset: number, lastOffset: number) => void,
+    onBatch: (epoch: number, baseOffset: number, lastOffset: number) => void,
     from = 0,
   ): FileComputation<void> {
     yield* scanHeaders(this.file, { from, to: this.sizeBytes }, (batch) => {
-      if (batch.leaderEpoch >= 0) tell(batch.leaderEpoch, batch.baseOffset, batch.lastOffset);
+      if (batch.leaderEpoch >= 0) onBatch(batch.leaderEpoch, batch.baseOffset, batch.lastOffset);
       return true;
     });
   }
@@ -328,7 +328,7 @@ export class LogSegment {
    * may. Returns the bytes cut.
    */
   *recover(
-    cuts: RecoveryCuts,
+    cuts: RecoveryTruncation,
     visit: (batch: RecordBatch) => void,
     onDamage: (at: number, error: Error) => void,
   ): FileComputation<number> {
@@ -365,11 +365,11 @@ export class LogSegment {
       if (!(error instanceof MalformedError)) throw error;
       onDamage(validBytes, error);
     }
-    const cut = cuts === 'nothing' ? 0 : this.sizeBytes - validBytes;
-    if (cut > 0) this.cutTo(validBytes);
+    const truncatedBytes = cuts === 'nothing' ? 0 : this.sizeBytes - validBytes;
+    if (truncatedBytes > 0) this.truncateFile(validBytes);
     this.closeTimeIndex();
     this.bytesSinceIndexEntry = 0;
-    return cut;
+    return truncatedBytes;
   }
 
   /** The indexes that were written anew take the places of the others; a crash on the way leaves work, not damage. */
@@ -382,7 +382,7 @@ export class LogSegment {
     }
     disk.syncDirectory(this.directory);
     this.indexSuffix = this.suffix;
-    this.tellPaths();
+    this.updateIndexPaths();
   }
 
   private get indexFiles(): IndexFile[] {
@@ -403,8 +403,8 @@ export class LogSegment {
     return transaction === undefined ? undefined : `the transaction index is damaged, ${transaction}`;
   }
 
-  private cutTo(length: number): void {
-    this.file.cut(length);
+  private truncateFile(length: number): void {
+    this.file.truncateTo(length);
     this.cuts += 1;
     this.readEnds.clear();
   }
@@ -419,7 +419,7 @@ export class LogSegment {
    * Changes nothing. With each entry of the offset index the time index got the latest timestamp until there, so no batch
    * before the last such entry that stays has to be looked at.
    */
-  *planCut(offset: number): FileComputation<SegmentCut> {
+  *planTruncation(offset: number): FileComputation<SegmentTruncation> {
     const from = yield* this.positionBefore(offset - 1);
     let largest = yield* this.timeIndex.file.paged(() => this.timeIndex.lastBefore(offset));
     let keptBytes = this.sizeBytes;
@@ -432,11 +432,11 @@ export class LogSegment {
   }
 
   /** Drops the batches from the one that holds the offset on. */
-  truncate({ offset, keptBytes, largest }: SegmentCut): void {
+  truncate({ offset, keptBytes, largest }: SegmentTruncation): void {
     this.offsetIndex.truncateTo(offset);
     this.timeIndex.truncateTo(offset);
     this.transactionIndex.truncateTo(offset);
-    if (keptBytes < this.sizeBytes) this.cutTo(keptBytes);
+    if (keptBytes < this.sizeBytes) this.truncateFile(keptBytes);
     if (this.sizeBytes === 0) {
       this.createdMs = this.context.clock.nowMs();
       this.firstBatchTimestamp = undefined;
@@ -447,7 +447,7 @@ export class LogSegment {
 
   /** No more appends: the last timestamp goes to the time index, and the indexes to their files. */
   seal(when: 'now' | 'soon' = 'now'): void {
-    this.file.cut(this.sizeBytes);
+    this.file.truncateTo(this.sizeBytes);
     this.closeTimeIndex();
     for (const index of this.indexFiles) {
       if (when === 'now') index.persist();
@@ -514,7 +514,7 @@ export class LogSegment {
   /** The log's directory has a new name. */
   moved(directory: string): void {
     this.directory = directory;
-    this.tellPaths();
+    this.updateIndexPaths();
   }
 
   /** Renames all files, as in adding `.deleted`. */
@@ -526,7 +526,7 @@ export class LogSegment {
       if (this.context.disk.stat(path) === undefined) continue;
       renameSegmentFile(this.context.disk, this.context.random, path, this.path(SUFFIXES[index] ?? ''));
     }
-    this.tellPaths();
+    this.updateIndexPaths();
   }
 
   /** Makes the files as old as those whose place they take. */
@@ -559,7 +559,7 @@ export class LogSegment {
     return `${this.directory}/${offsetFileName(this.baseOffset, suffix)}${this.indexSuffix}`;
   }
 
-  private tellPaths(): void {
+  private updateIndexPaths(): void {
     this.offsetIndex.file.moved(this.indexPath(FileSuffix.offsetIndex));
     this.timeIndex.file.moved(this.indexPath(FileSuffix.timeIndex));
     this.transactionIndex.moved(this.indexPath(FileSuffix.transactionIndex));

@@ -73,7 +73,8 @@ export class Fetchers {
 
   /** A broker has come (back), or has another address. */
   brokerChanged(brokerId: number): void {
-    for (const { leaderId, fetcher } of this.fetchers.values()) if (leaderId === brokerId) fetcher.nudge();
+    for (const { leaderId, fetcher } of this.fetchers.values())
+      if (leaderId === brokerId) fetcher.skipBackoff();
   }
 
   /** Lets fetchers go that have nothing to do. */

@@ -56,7 +56,7 @@ export function entryOf(
 }
 
 /** Whether an answer is to what would be asked now. */
-export function isAnswerFor(entry: Entry, asked: WantedPartition): boolean {
+export function isResponseCurrent(entry: Entry, asked: WantedPartition): boolean {
   return (
     entry.phase === 'fetching' &&
     asked.fetchOffset === entry.fetchOffset &&

@@ -13,8 +13,8 @@ import { LogError } from '../../log/common/log-error.ts';
 import { ListOffsetsTimestamp } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { ReplicaQuota } from '../../quota/replication-quota.ts';
-import { type Entry, entryOf, type FollowedPartition, isAnswerFor } from './followed-partition.ts';
-import { FollowerCuts } from './follower-truncator.ts';
+import { type Entry, entryOf, type FollowedPartition, isResponseCurrent } from './followed-partition.ts';
+import { FollowerTruncator } from './follower-truncator.ts';
 import type { LeaderPort, ReplicationProtocol } from './leader-port.ts';
 import { RequestingSession, type WantedPartition } from './requesting-session.ts';
 import { type Truncation, truncationFor } from './truncation.ts';
@@ -68,8 +68,8 @@ export class ReplicaFetcher {
   private readonly leaderId: number;
   private readonly entries = new Map<string, Entry>();
   private readonly session = new RequestingSession();
-  private readonly cuts: FollowerCuts;
-  private asking = false;
+  private readonly truncator: FollowerTruncator;
+  private isRequestInFlight = false;
   private closed = false;
   private failing = false;
   /** Monotonic time of the next attempt after a failed one. */
@@ -84,7 +84,7 @@ export class ReplicaFetcher {
     this.settings = settings;
     this.leaderId = leaderId;
     this.port = port;
-    this.cuts = new FollowerCuts(env.timers);
+    this.truncator = new FollowerTruncator(env.timers);
   }
 
   get size(): number {
@@ -116,7 +116,7 @@ export class ReplicaFetcher {
   }
 
   /** The leader may be reachable again: no need to wait for the back-off. */
-  nudge(): void {
+  skipBackoff(): void {
     this.pausedUntilMs = 0;
     this.schedule();
   }
@@ -139,7 +139,7 @@ export class ReplicaFetcher {
   }
 
   private work(): void {
-    if (this.asking || this.closed) return;
+    if (this.isRequestInFlight || this.closed) return;
     this.timer?.cancel();
     this.timer = undefined;
     const nowMs = this.env.clock.monotonicMs();
@@ -166,15 +166,15 @@ export class ReplicaFetcher {
     return Math.max(1, nextMs - nowMs);
   }
 
-  private ask<Q extends Message, R extends Message>(
+  private send<Q extends Message, R extends Message>(
     messages: { readonly request: Q; readonly response: R },
     version: number,
     body: Parameters<LeaderPort['request']>[2],
-    answered: (answer: Infer<R>) => void,
+    onResponse: (answer: Infer<R>) => void,
   ): void {
-    this.asking = true;
+    this.isRequestInFlight = true;
     const settle = (action: () => void): void => {
-      this.asking = false;
+      this.isRequestInFlight = false;
       if (this.closed) return;
       action();
       this.work();
@@ -183,7 +183,7 @@ export class ReplicaFetcher {
       (answer) =>
         settle(() => {
           this.failing = false;
-          answered(answer);
+          onResponse(answer);
         }),
       (error: unknown) => settle(() => this.pause(error instanceof Error ? error.message : String(error))),
     );
@@ -232,7 +232,7 @@ export class ReplicaFetcher {
       if (leaderEpoch !== undefined && this.settings.protocol.knowsLeaderEpochs) {
         asked.set(entry.key, { entry, leaderEpoch });
       } else {
-        this.cut(entry, { offset: entry.fetchOffset, complete: true });
+        this.truncateLog(entry, { offset: entry.fetchOffset, complete: true });
       }
     }
     if (asked.size === 0) return false;
@@ -249,14 +249,14 @@ export class ReplicaFetcher {
         })),
       })),
     };
-    this.ask(OffsetForLeaderEpoch, version, body, (answer) => {
+    this.send(OffsetForLeaderEpoch, version, body, (answer) => {
       for (const { topic, partitions } of answer.topics) {
         for (const { partition, errorCode, leaderEpoch, endOffset } of partitions) {
           const entry = asked.get(topicPartitionKey({ topic, partition }))?.entry;
           if (entry === undefined || this.entries.get(entry.key) !== entry) continue;
           asked.delete(entry.key);
           if (errorCode !== ErrorCode.NONE) this.retryLater(entry, errorCode);
-          else this.cutByAnswer(entry, { leaderEpoch, endOffset });
+          else this.truncateToEpochEnd(entry, { leaderEpoch, endOffset });
         }
       }
       // What the leader has said nothing about.
@@ -265,33 +265,33 @@ export class ReplicaFetcher {
     return true;
   }
 
-  private cutByAnswer(entry: Entry, answer: { leaderEpoch: number; endOffset: number }): void {
+  private truncateToEpochEnd(entry: Entry, answer: { leaderEpoch: number; endOffset: number }): void {
     const { localLog } = entry.partition;
-    if (localLog !== undefined) this.cut(entry, truncationFor(localLog, answer, entry.fetchOffset));
+    if (localLog !== undefined) this.truncateLog(entry, truncationFor(localLog, answer, entry.fetchOffset));
   }
 
-  private cut(entry: Entry, { offset, complete }: Truncation): void {
+  private truncateLog(entry: Entry, { offset, complete }: Truncation): void {
     const { partition } = entry;
     const log = partition.localLog;
     if (log === undefined) return;
     const next = complete || this.settings.protocol.truncatesOnFetch ? 'fetching' : 'truncating';
     if (offset < log.logEndOffset)
-      this.awaitCut(entry, next, (isWanted) => this.cuts.truncateTo(partition, offset, isWanted));
-    else if (this.guard(entry, () => partition.truncateTo(offset))) this.goOnFrom(entry, log, next);
+      this.awaitTruncation(entry, next, (isWanted) => this.truncator.truncateTo(partition, offset, isWanted));
+    else if (this.guard(entry, () => partition.truncateTo(offset))) this.resumeFrom(entry, log, next);
   }
 
   /** The other partitions go on meanwhile. */
-  private awaitCut(
+  private awaitTruncation(
     entry: Entry,
     next: Entry['phase'],
-    cut: (isWanted: () => boolean) => Promise<void>,
+    truncateLog: (isWanted: () => boolean) => Promise<void>,
   ): void {
     entry.phase = 'cutting';
-    cut(() => this.entries.get(entry.key) === entry)
+    truncateLog(() => this.entries.get(entry.key) === entry)
       .then(
         () => {
           const log = entry.partition.localLog;
-          if (log !== undefined) this.goOnFrom(entry, log, next);
+          if (log !== undefined) this.resumeFrom(entry, log, next);
         },
         (error: unknown) => this.failed(entry, error),
       )
@@ -320,7 +320,7 @@ export class ReplicaFetcher {
         })),
       })),
     };
-    this.ask(ListOffsets, this.settings.protocol.listOffsetsVersion, body, (answer) => {
+    this.send(ListOffsets, this.settings.protocol.listOffsetsVersion, body, (answer) => {
       const waiting = new Set(asked);
       for (const { name: topic, partitions } of answer.topics) {
         for (const { partitionIndex, errorCode, offset, oldStyleOffsets } of partitions) {
@@ -348,10 +348,12 @@ export class ReplicaFetcher {
     if (!isEnd) {
       if (offset <= log.logEndOffset) {
         // The leader has the offset after all, or cannot tell yet where the logs part.
-        this.goOnFrom(entry, log);
+        this.resumeFrom(entry, log);
         this.delay(entry);
       } else
-        this.awaitCut(entry, 'fetching', (isWanted) => this.cuts.startAt(entry.partition, offset, isWanted));
+        this.awaitTruncation(entry, 'fetching', (isWanted) =>
+          this.truncator.startAt(entry.partition, offset, isWanted),
+        );
       return;
     }
     if (offset >= log.logEndOffset) {
@@ -362,10 +364,10 @@ export class ReplicaFetcher {
     this.env.log.warn(
       `The log of ${entry.key} is cut from ${log.logEndOffset} to its leader's end, ${offset}`,
     );
-    this.cut(entry, { offset, complete: true });
+    this.truncateLog(entry, { offset, complete: true });
   }
 
-  private goOnFrom(entry: Entry, log: UnifiedLog, phase: Entry['phase'] = 'fetching'): void {
+  private resumeFrom(entry: Entry, log: UnifiedLog, phase: Entry['phase'] = 'fetching'): void {
     entry.phase = phase;
     entry.leaderEndOffset = undefined;
     entry.fetchOffset = log.logEndOffset;
@@ -413,7 +415,7 @@ export class ReplicaFetcher {
         : { replicaId: settings.brokerId };
     const { waitMaxMs: maxWaitMs, minBytes, responseMaxBytes: maxBytes } = settings;
     const body = { maxWaitMs, minBytes, maxBytes, ...replica, ...session };
-    this.ask(Fetch, version, body, (answer) => this.fetched(answer));
+    this.send(Fetch, version, body, (answer) => this.fetched(answer));
     return true;
   }
 
@@ -456,7 +458,7 @@ export class ReplicaFetcher {
         const asked = this.session.asked(name, topicId, fetched.partitionIndex);
         if (asked === undefined) continue;
         const entry = this.entries.get(topicPartitionKey(asked));
-        if (entry !== undefined && isAnswerFor(entry, asked)) this.take(entry, fetched);
+        if (entry !== undefined && isResponseCurrent(entry, asked)) this.take(entry, fetched);
       }
     }
   }
@@ -473,7 +475,7 @@ export class ReplicaFetcher {
     }
     const { epoch, endOffset } = fetched.divergingEpoch;
     if (epoch >= 0 && this.settings.protocol.truncatesOnFetch) {
-      this.cutByAnswer(entry, { leaderEpoch: epoch, endOffset });
+      this.truncateToEpochEnd(entry, { leaderEpoch: epoch, endOffset });
       return;
     }
     const records = fetched.records ?? Buffer.alloc(0);
@@ -497,7 +499,7 @@ export class ReplicaFetcher {
       this.env.log.error(
         `The log of ${entry.key} ends at ${log.logEndOffset}, not at ${entry.fetchOffset}: looking again where it stands`,
       );
-      this.lookAgain(entry);
+      this.resetPosition(entry);
       return;
     }
     const info = partition.appendFetched(records, { highWatermark, logStartOffset }, entry.leaderEpoch);
@@ -527,11 +529,11 @@ export class ReplicaFetcher {
   private failed(entry: Entry, error: unknown): void {
     if (!(error instanceof LogError)) throw error;
     this.env.log.error(`Cannot replicate ${entry.key} from broker ${this.leaderId} now: ${error.message}`);
-    this.lookAgain(entry);
+    this.resetPosition(entry);
   }
 
   /** Begins from where the log stands, after the back-off. */
-  private lookAgain(entry: Entry): void {
+  private resetPosition(entry: Entry): void {
     const log = entry.partition.localLog;
     if (log !== undefined) Object.assign(entry, entryOf(entry.key, entry, log, this.settings.protocol));
     this.delay(entry);

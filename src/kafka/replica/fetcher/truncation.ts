@@ -17,8 +17,12 @@ export interface Truncation {
  * Where a follower cuts its log, by what the leader says about the end of the follower's last epoch (KIP-101 and
  * KIP-279, `AbstractFetcherThread.getOffsetTruncationState`). `initialOffset` is where fetching was to begin.
  */
-export function truncationFor(log: TruncatedLog, answer: EpochEndOffset, initialOffset: number): Truncation {
-  const { leaderEpoch, endOffset } = answer;
+export function truncationFor(
+  log: TruncatedLog,
+  response: EpochEndOffset,
+  initialOffset: number,
+): Truncation {
+  const { leaderEpoch, endOffset } = response;
   if (endOffset < 0) return { offset: initialOffset, complete: true };
   const leaderEnd = Math.min(endOffset, log.logEndOffset);
   // A leader of before KIP-279 does not tell which epoch it speaks of.

@@ -50,7 +50,7 @@ export class AlterPartitionQueue implements IsrChanges {
   private readonly controller: AlterPartitionPort;
   /** Not answered yet, by partition name: a topic made anew under the same name waits for the old one. */
   private readonly pending = new Map<string, Pending>();
-  private asking = false;
+  private isRequestInFlight = false;
   private closed = false;
   private timer: Timer | undefined;
 
@@ -72,7 +72,7 @@ export class AlterPartitionQueue implements IsrChanges {
     }
     this.pending.set(key, { change, done });
     // At the end of the turn, so that changes that come together go together.
-    if (!this.asking && this.timer === undefined) this.askAfter(0);
+    if (!this.isRequestInFlight && this.timer === undefined) this.sendAfter(0);
   }
 
   close(): void {
@@ -81,54 +81,54 @@ export class AlterPartitionQueue implements IsrChanges {
     this.pending.clear();
   }
 
-  private askAfter(delayMs: number): void {
+  private sendAfter(delayMs: number): void {
     this.timer = this.env.timers.after(delayMs, () => {
       this.timer = undefined;
-      this.ask();
+      this.send();
     });
   }
 
-  private ask(): void {
+  private send(): void {
     const asked = [...this.pending.values()];
     if (asked.length === 0) return;
-    this.asking = true;
+    this.isRequestInFlight = true;
     const { brokerId, brokerEpoch } = this.options;
     const partitions = asked.map(({ change }) => change);
     this.controller.alterPartition({ brokerId, brokerEpoch: brokerEpoch(), partitions }).then(
-      (result) => this.answered(asked, result),
+      (result) => this.onResponse(asked, result),
       (error: unknown) => {
         this.env.log.debug('a change of ISRs has no answer, and is sent again', { error: String(error) });
-        this.goOn(RETRY_MS);
+        this.scheduleNext(RETRY_MS);
       },
     );
   }
 
-  private answered(asked: readonly Pending[], { errorCode, partitions }: AlterPartitionResult): void {
+  private onResponse(asked: readonly Pending[], { errorCode, partitions }: AlterPartitionResult): void {
     if (errorCode !== ErrorCode.NONE) {
       const error = errorOf(errorCode).name;
       this.env.log.info('the controller does not take changes of ISRs now, they are sent again', {
         error: String(error),
       });
-      this.goOn(RETRY_MS);
+      this.scheduleNext(RETRY_MS);
       return;
     }
-    const answers = new Map(partitions.map((partition) => [topicPartitionKey(partition), partition]));
-    const isSmooth = asked.every(({ change }) => {
-      const answer = answers.get(topicPartitionKey(change));
-      return answer !== undefined && answer.errorCode === ErrorCode.NONE;
+    const responses = new Map(partitions.map((partition) => [topicPartitionKey(partition), partition]));
+    const allSucceeded = asked.every(({ change }) => {
+      const response = responses.get(topicPartitionKey(change));
+      return response !== undefined && response.errorCode === ErrorCode.NONE;
     });
     // First, so that those who are answered can ask for the next change; some do so at once after an error.
-    this.goOn(isSmooth ? 0 : RETRY_MS);
+    this.scheduleNext(allSucceeded ? 0 : RETRY_MS);
     for (const { change, done } of asked) {
       const key = topicPartitionKey(change);
-      const answer = answers.get(key);
-      if (answer === undefined || !this.pending.delete(key)) continue;
-      done(answer.state === null ? { error: answer.errorCode } : { state: answer.state });
+      const response = responses.get(key);
+      if (response === undefined || !this.pending.delete(key)) continue;
+      done(response.state === null ? { error: response.errorCode } : { state: response.state });
     }
   }
 
-  private goOn(delayMs: number): void {
-    this.asking = false;
-    if (!this.closed) this.askAfter(delayMs);
+  private scheduleNext(delayMs: number): void {
+    this.isRequestInFlight = false;
+    if (!this.closed) this.sendAfter(delayMs);
   }
 }

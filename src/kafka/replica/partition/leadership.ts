@@ -25,7 +25,7 @@ const OUT_OF_DATE: ReadonlySet<number> = new Set([
   ErrorCode.NEW_LEADER_ELECTED,
 ]);
 
-export interface LeadershipParts {
+export interface LeadershipDependencies {
   readonly context: PartitionContext;
   readonly topicPartition: TopicPartition;
   readonly topicId: () => string;
@@ -39,7 +39,7 @@ export interface LeadershipParts {
  * epochs if need be.
  */
 export class Leadership {
-  private readonly parts: LeadershipParts;
+  private readonly parts: LeadershipDependencies;
   private log: UnifiedLog;
   private readonly followers = new Map<number, FollowerState>();
   private current: IsrState = committedIsr([]);
@@ -48,9 +48,9 @@ export class Leadership {
   /** Where this leader's epoch begins. */
   private epochStart: number;
   /** What has been logged since the ISR was last set. */
-  private readonly told = new Set<string>();
+  private readonly logged = new Set<string>();
 
-  constructor(parts: LeadershipParts, log: UnifiedLog, state: LeaderAndIsrPartition) {
+  constructor(parts: LeadershipDependencies, log: UnifiedLog, state: LeaderAndIsrPartition) {
     this.parts = parts;
     this.log = log;
     this.state = state;
@@ -97,7 +97,7 @@ export class Leadership {
     this.state = state;
     this.partitionEpoch = state.partitionEpoch;
     this.current = committedIsr(state.isr);
-    this.told.clear();
+    this.logged.clear();
     for (const id of this.followers.keys()) if (!state.replicas.includes(id)) this.followers.delete(id);
     for (const id of state.replicas) {
       if (id !== context.brokerId && !this.followers.has(id)) this.followers.set(id, new FollowerState());
@@ -148,7 +148,8 @@ export class Leadership {
   fetched(replicaId: number, fetch: FollowerFetch): ErrorCode {
     const follower = this.followers.get(replicaId);
     if (follower === undefined) return ErrorCode.UNKNOWN_LEADER_EPOCH;
-    if (this.isOutlived(replicaId, follower, fetch.brokerEpoch)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (this.hasStaleBrokerEpoch(replicaId, follower, fetch.brokerEpoch))
+      return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     follower.record(fetch);
     if (this.hasLostRecords(replicaId, follower)) this.change(this.isrWithout(replicaId));
     else this.maybeExpand(replicaId, follower);
@@ -170,7 +171,7 @@ export class Leadership {
   }
 
   /** Whether the fetch is of an earlier life of the broker than the leader knows of (KIP-903). */
-  private isOutlived(replicaId: number, follower: FollowerState, brokerEpoch: number): boolean {
+  private hasStaleBrokerEpoch(replicaId: number, follower: FollowerState, brokerEpoch: number): boolean {
     const { guards } = this.parts.context;
     if (!guards.comparesBrokerEpochs || brokerEpoch === UNKNOWN_BROKER_EPOCH) return false;
     const registered = this.parts.context.liveBrokerEpoch(replicaId) ?? UNKNOWN_BROKER_EPOCH;
@@ -183,17 +184,17 @@ export class Leadership {
     const { log } = this;
     const { context } = this.parts;
     const { logEnd } = log;
-    let least = storedEnd(log, context.guards);
-    const { maximal } = context.guards.waitsForMaximalIsr ? this.current : { maximal: this.wishedIsr() };
+    let min = storedEnd(log, context.guards);
+    const { maximal } = context.guards.waitsForMaximalIsr ? this.current : { maximal: this.proposedIsr() };
     for (const [id, follower] of this.followers) {
-      if (follower.logEnd.messageOffset >= least.messageOffset) continue;
-      if (maximal.has(id) || this.isAboutToJoin(id, follower, logEnd.messageOffset)) least = follower.logEnd;
+      if (follower.logEnd.messageOffset >= min.messageOffset) continue;
+      if (maximal.has(id) || this.isAboutToJoin(id, follower, logEnd.messageOffset)) min = follower.logEnd;
     }
-    return least.messageOffset < 0 ? undefined : least;
+    return min.messageOffset < 0 ? undefined : min;
   }
 
   /** The hole that KIP-497 closed: taking what was asked for as if it were granted. */
-  private wishedIsr(): ReadonlySet<number> {
+  private proposedIsr(): ReadonlySet<number> {
     const { change, isr } = this.current;
     return change === undefined ? isr : new Set(change.isr.map(({ brokerId }) => brokerId));
   }
@@ -254,7 +255,7 @@ export class Leadership {
       partitionEpoch: this.partitionEpoch,
       controllerEpoch: this.state.controllerEpoch,
     };
-    this.tellOnce(
+    this.logOnce(
       `ISR of ${topicPartition.topic}-${topicPartition.partition}: asking for ${isr} instead of ${[...this.current.isr]}`,
     );
     const pending = pendingIsr(this.current, change);
@@ -263,9 +264,9 @@ export class Leadership {
   }
 
   /** A change that is not applied is asked for again with every fetch. */
-  private tellOnce(line: string): void {
-    if (!this.told.has(line)) this.parts.context.log.info(line);
-    this.told.add(line);
+  private logOnce(line: string): void {
+    if (!this.logged.has(line)) this.parts.context.log.info(line);
+    this.logged.add(line);
   }
 
   /** The life of the broker in which it was in sync. Of one that has not fetched yet there is nothing to say. */
@@ -279,11 +280,11 @@ export class Leadership {
   private submit(pending: IsrState, change: IsrChange): void {
     this.parts.context.isrChanges.submit(change, (outcome) => {
       // The controller has said something else meanwhile.
-      if (this.current === pending) this.answered(pending, change, outcome);
+      if (this.current === pending) this.onResponse(pending, change, outcome);
     });
   }
 
-  private answered(pending: IsrState, change: IsrChange, outcome: IsrChangeOutcome): void {
+  private onResponse(pending: IsrState, change: IsrChange, outcome: IsrChangeOutcome): void {
     if ('state' in outcome) {
       this.granted(outcome.state);
       return;
@@ -291,7 +292,7 @@ export class Leadership {
     this.parts.context.counts.failedIsrUpdates += 1;
     const { error } = outcome;
     const { topic, partition } = change;
-    this.tellOnce(`The ISR of ${topic}-${partition} is not changed: ${errorOf(error).name}`);
+    this.logOnce(`The ISR of ${topic}-${partition} is not changed: ${errorOf(error).name}`);
     if (NOT_APPLIED.has(error)) {
       this.current = committedIsr(pending.isr);
       this.parts.onChange();
@@ -306,18 +307,17 @@ export class Leadership {
     if (state.isr.length < this.current.isr.size) counts.isrShrinks += 1;
     else if (state.isr.length > this.current.isr.size) counts.isrExpands += 1;
     this.current = committedIsr(state.isr);
-    this.told.clear();
+    this.logged.clear();
     this.partitionEpoch = state.partitionEpoch;
     this.parts.onChange();
   }
 
   /** The least log start of the replicas that live: what is deleted everywhere (DeleteRecords). */
   lowWatermark(): number {
-    let least = this.log.logStartOffset;
+    let min = this.log.logStartOffset;
     for (const [id, { logStartOffset }] of this.followers) {
-      if (logStartOffset < least && this.parts.context.liveBrokerEpoch(id) !== undefined)
-        least = logStartOffset;
+      if (logStartOffset < min && this.parts.context.liveBrokerEpoch(id) !== undefined) min = logStartOffset;
     }
-    return least;
+    return min;
   }
 }

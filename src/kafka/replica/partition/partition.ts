@@ -65,11 +65,11 @@ export class Partition {
   private state: LeaderAndIsrPartition | undefined;
   /** While it leads. */
   private leading: Leadership | undefined;
-  private resting = false;
+  private stopped = false;
   private readonly flushes: Flushes;
   /** Of a follower: what lies below counts as flushed. */
   private trustedEnd = 0;
-  private cutIsKnown: Promise<void> | undefined;
+  private truncationCheckpoint: Promise<void> | undefined;
 
   constructor(
     context: PartitionContext,
@@ -101,8 +101,8 @@ export class Partition {
   }
 
   /** The controller has stopped this replica, and may set it going again in the same leader epoch. */
-  get isResting(): boolean {
-    return this.resting;
+  get isStopped(): boolean {
+    return this.stopped;
   }
 
   get isOffline(): boolean {
@@ -133,7 +133,7 @@ export class Partition {
   makeLeader(state: LeaderAndIsrPartition, log: UnifiedLog): void {
     this.use(log);
     this.role = 'leader';
-    this.resting = false;
+    this.stopped = false;
     this.state = state;
     if (this.leading === undefined) {
       const { context, topicPartition } = this;
@@ -150,7 +150,7 @@ export class Partition {
   makeFollower(state: LeaderAndIsrPartition, log: UnifiedLog): void {
     this.use(log);
     this.role = 'follower';
-    this.resting = false;
+    this.stopped = false;
     this.state = state;
     this.leading = undefined;
     if (!this.context.guards.countsWhatIsFlushed) this.trustedEnd = log.logEndOffset;
@@ -159,7 +159,7 @@ export class Partition {
   /** The controller wants this replica to rest; the log stays. */
   stop(): void {
     if (this.state !== undefined) this.state = { ...this.state, leader: noLeader };
-    this.resting = true;
+    this.stopped = true;
     this.role = 'follower';
     this.leading = undefined;
   }
@@ -250,7 +250,7 @@ export class Partition {
   settled(): Promise<boolean> | undefined {
     const { log } = this;
     if (log === undefined) return undefined;
-    if (this.cutIsKnown !== undefined) return this.cutIsKnown.then(() => true);
+    if (this.truncationCheckpoint !== undefined) return this.truncationCheckpoint.then(() => true);
     const flushed = log.logEndOffset <= this.trustedEnd ? undefined : this.flushes.due(log);
     if (flushed !== undefined || log.writes.isSettled || !this.context.guards.countsWhatIsWritten)
       return flushed;
@@ -356,7 +356,7 @@ export class Partition {
     const info = appendReplicated(log, records, leaderEpoch);
     this.context.counts.replicationBytesIn += records.length;
     if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
-    if (info.firstOffset >= 0 && info.firstOffset < before) this.hasCut(log);
+    if (info.firstOffset >= 0 && info.firstOffset < before) this.onTruncated(log);
     const known = Math.min(leader.highWatermark, log.logEndOffset);
     if (log.highWatermark < known && log.maybeIncrementHighWatermark(offsetOnly(known)) !== undefined) {
       this.listener.highWatermarkMoved(this);
@@ -367,15 +367,15 @@ export class Partition {
   }
 
   /** Until this resolves no records may come in place of those that were cut off; undefined when they may. */
-  get recoveryKnowsCut(): Promise<void> | undefined {
-    return this.cutIsKnown;
+  get pendingTruncationCheckpoint(): Promise<void> | undefined {
+    return this.truncationCheckpoint;
   }
 
-  private hasCut(log: UnifiedLog): void {
+  private onTruncated(log: UnifiedLog): void {
     const isKnown = this.listener.truncated(this, log).then(() => {
-      if (this.cutIsKnown === isKnown) this.cutIsKnown = undefined;
+      if (this.truncationCheckpoint === isKnown) this.truncationCheckpoint = undefined;
     });
-    this.cutIsKnown = isKnown;
+    this.truncationCheckpoint = isKnown;
   }
 
   /** As {@link UnifiedLog.prepareTruncation}. */
@@ -395,7 +395,7 @@ export class Partition {
         `${topic}-${partition} is cut to ${offset}, below its high watermark ${log.highWatermark}`,
       );
     }
-    if (log.truncateTo(offset)) this.hasCut(log);
+    if (log.truncateTo(offset)) this.onTruncated(log);
   }
 
   /** Drops everything: the leader's log starts beyond the end of this one. Throws LogError. */
@@ -403,7 +403,7 @@ export class Partition {
     const { log } = this;
     if (log === undefined || this.isLeader) return;
     log.truncateFullyAndStartAt(offset);
-    this.hasCut(log);
+    this.onTruncated(log);
   }
 
   // --- reading

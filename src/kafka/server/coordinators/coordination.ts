@@ -30,7 +30,7 @@ export interface Coordination {
   close(): void;
 }
 
-export interface CoordinationParts {
+export interface CoordinationDependencies {
   readonly env: Env;
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
@@ -45,7 +45,7 @@ export interface CoordinationParts {
   readonly shareGuards: Partial<ShareGuards> | undefined;
 }
 
-export async function createCoordination(parts: CoordinationParts): Promise<Coordination> {
+export async function createCoordination(parts: CoordinationDependencies): Promise<Coordination> {
   const { config, stores } = parts;
   const topicOf = (name: string, partitions: () => number) =>
     new CoordinatorTopic(name, stores.topics, partitions);

@@ -23,10 +23,10 @@ import { ConfigAlterations } from '../../api/configs/config-alterations.ts';
 import { ClientQuotaAdmin } from '../../api/quotas/client-quota-admin.ts';
 import { ScramAdmin } from '../../api/scram/scram-admin.ts';
 import { configRules } from './config-rules.ts';
-import type { HandlerParts } from './handler-dependencies.ts';
+import type { HandlerDependencies } from './handler-dependencies.ts';
 
 /** Handlers for those who look after a cluster: configuration, quotas, credentials, ACLs, tokens, producers. */
-export function adminHandlers(parts: HandlerParts): Handler[] {
+export function adminHandlers(parts: HandlerDependencies): Handler[] {
   const { metadata, replicas, acls, tokens } = parts;
   return [
     ...configHandlers(parts),
@@ -43,7 +43,7 @@ export function adminHandlers(parts: HandlerParts): Handler[] {
   ];
 }
 
-function configHandlers(parts: HandlerParts): Handler[] {
+function configHandlers(parts: HandlerDependencies): Handler[] {
   const { env, config, security, identity, metadata, stores, groupConfigs } = parts;
   const rules = configRules({ random: env.random, config, security });
   const configuredGroups = () => groupConfigs.groupIds();
@@ -64,7 +64,11 @@ function configHandlers(parts: HandlerParts): Handler[] {
   ];
 }
 
-function userHandlers({ env: { net, log }, stores: { configs }, controller }: HandlerParts): Handler[] {
+function userHandlers({
+  env: { net, log },
+  stores: { configs },
+  controller,
+}: HandlerDependencies): Handler[] {
   const alterations = new ConfigAlterations();
   const quotas = new ClientQuotaAdmin({ configs, net, alterations, log });
   const scram = new ScramAdmin({ configs, alterations, log });

@@ -14,7 +14,7 @@ import { asStored, inClear, isDynamicPassword } from '../../config/dynamic-passw
 
 type Settings = ReadonlyMap<string, string>;
 
-export interface BrokerAlterationParts {
+export interface BrokerAlterationDependencies {
   readonly random: Random;
   /** As it is now. */
   readonly config: () => BrokerConfig;
@@ -23,7 +23,7 @@ export interface BrokerAlterationParts {
 
 /** Changes to the settings of brokers, from what stands in ZooKeeper to what is to stand there. */
 export function brokerAlterations(
-  parts: BrokerAlterationParts,
+  parts: BrokerAlterationDependencies,
 ): Pick<ConfigRules, 'alterBroker' | 'replaceBroker'> {
   const { config } = parts;
   return {
@@ -41,7 +41,7 @@ export function brokerAlterations(
 }
 
 async function toStore(
-  { random, config, security }: BrokerAlterationParts,
+  { random, config, security }: BrokerAlterationDependencies,
   scope: BrokerScope,
   outcome: AlterOutcome,
   untouched: Settings,

@@ -19,7 +19,7 @@ import type { CommandTarget } from '../../metadata/controller-commands.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import { REPLICATION_GUARDS, type ReplicationGuards } from '../../replica/partition/safety-checks.ts';
 
-export interface ClusterHandlersParts {
+export interface ClusterHandlersDependencies {
   readonly env: { readonly timers: Timers; readonly log: Log };
   readonly config: () => BrokerConfig;
   readonly commands: CommandTarget;
@@ -30,7 +30,7 @@ export interface ClusterHandlersParts {
 }
 
 /** What the controller asks of brokers, and what brokers and operators ask of the controller. */
-export function clusterHandlers(parts: ClusterHandlersParts): Handler[] {
+export function clusterHandlers(parts: ClusterHandlersDependencies): Handler[] {
   const { env, config, commands, controller, metadata } = parts;
   const { refusesLateCommands } = { ...REPLICATION_GUARDS, ...parts.guards };
   const order = new CommandOrder(env.log, refusesLateCommands);

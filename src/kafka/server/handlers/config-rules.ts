@@ -12,10 +12,10 @@ import {
   describeTopic,
 } from '../../config/describe-configs.ts';
 import { hasGroupConfigs } from '../../config/group-rules.ts';
-import { type BrokerAlterationParts, brokerAlterations } from './broker-alterations.ts';
+import { type BrokerAlterationDependencies, brokerAlterations } from './broker-alterations.ts';
 
 /** The rules of configuration keys, over the broker's configuration as it is at each call. */
-export function configRules(parts: BrokerAlterationParts): ConfigRules {
+export function configRules(parts: BrokerAlterationDependencies): ConfigRules {
   const { config } = parts;
   return {
     describeTopic: (overrides, options) => describeTopic(config(), overrides, options),

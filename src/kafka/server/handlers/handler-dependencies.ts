@@ -17,7 +17,7 @@ import type { Coordination } from '../coordinators/coordination.ts';
 import type { BrokerIdentity } from '../startup/broker-identity.ts';
 
 /** The parts of a broker, as its handlers reach them. */
-export interface HandlerParts {
+export interface HandlerDependencies {
   readonly env: Env;
   /** As it is now: dynamic configuration replaces it. */
   readonly config: () => BrokerConfig;

@@ -21,13 +21,13 @@ import { FetchSessions } from '../../replica/fetch-session.ts';
 import { createTopicCreation } from '../coordinators/common/topic-creation.ts';
 import { adminHandlers } from './admin-handlers.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
-import type { HandlerParts } from './handler-dependencies.ts';
+import type { HandlerDependencies } from './handler-dependencies.ts';
 
 /** `min.incremental.fetch.session.eviction.ms`, which no configuration changes. */
 const FETCH_SESSION_EVICTION_MS = 120_000;
 
 /** Every handler of the broker, with what it needs. */
-export function createHandlers(parts: HandlerParts): Handler[] {
+export function createHandlers(parts: HandlerDependencies): Handler[] {
   return [
     ...dataHandlers(parts),
     ...topicHandlers(parts),
@@ -36,7 +36,7 @@ export function createHandlers(parts: HandlerParts): Handler[] {
   ];
 }
 
-function dataHandlers(parts: HandlerParts): Handler[] {
+function dataHandlers(parts: HandlerDependencies): Handler[] {
   const { env, config, metadata, logs, topicConfigs, replicas } = parts;
   const { gate } = parts.coordination.transactions;
   const sessions = new FetchSessions({
@@ -57,7 +57,7 @@ function dataHandlers(parts: HandlerParts): Handler[] {
   ];
 }
 
-function topicHandlers(parts: HandlerParts): Handler[] {
+function topicHandlers(parts: HandlerDependencies): Handler[] {
   const { env, config, identity, stores, metadata, controller } = parts;
   const { clusterId } = identity;
   const { timers, log } = env;

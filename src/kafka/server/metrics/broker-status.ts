@@ -8,7 +8,7 @@ import { gauge, type MetricFamily, type MetricSource } from '../../../metrics/fa
 import type { Observed } from '../../../metrics/routes.ts';
 import { METRICS_LISTENER, metricsAddress } from '../../config/broker-defs/metrics-listener.ts';
 import { RequestCounts } from '../../network/request-counts.ts';
-import type { ServingMetrics, ServingParts } from './serving-metrics.ts';
+import type { ServingDependencies, ServingMetrics } from './serving-metrics.ts';
 
 const importServingMetrics = lazyImport(() => import('./serving-metrics.ts'));
 
@@ -28,7 +28,7 @@ export class BrokerStatus implements Observed, MetricSource {
   readonly requests: RequestCounts;
   private readonly env: Env;
   private readonly process: ProcessFacts | undefined;
-  private parts: ServingParts | undefined;
+  private parts: ServingDependencies | undefined;
   private serving: ServingMetrics | undefined;
   private endpoint: MetricsEndpoint | undefined;
 
@@ -57,7 +57,7 @@ export class BrokerStatus implements Observed, MetricSource {
     this.env.log.info('metrics are served', { url: this.url });
   }
 
-  serve(parts: ServingParts): void {
+  serve(parts: ServingDependencies): void {
     this.parts = parts;
     this.phase = 'serving';
   }

@@ -1,9 +1,13 @@
 import type { Steps } from '../../../base/steps.ts';
-import type { Pace } from '../../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import { gauge, type MetricFamily, type Sample } from '../../../metrics/families.ts';
 import { topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import type { GroupShard } from '../../coordinator/group/group-shard.ts';
-import { endHere, endsElsewhere, type PartitionEndsParts } from '../../inter-broker/partition-ends.ts';
+import {
+  localHighWatermark,
+  type PartitionEndsDependencies,
+  remoteHighWatermarks,
+} from '../../inter-broker/partition-ends.ts';
 import type { PartitionImage } from '../../metadata/cluster-image.ts';
 import { countOf, each } from './series.ts';
 
@@ -26,30 +30,34 @@ interface Progress {
 }
 
 /** The groups that a broker coordinates, as they were when a scrape began. */
-export interface GroupCensus {
+export interface GroupSnapshot {
   readonly groups: Group[];
   readonly progress: Progress[];
   /** Partitions with offsets that other brokers lead. */
   readonly elsewhere: Set<PartitionImage>;
 }
 
-export async function takeCensus(
+export async function snapshotGroups(
   shards: readonly GroupShard[],
-  parts: PartitionEndsParts,
-  pace: Pace,
-): Promise<GroupCensus> {
-  const census: GroupCensus = { groups: [], progress: [], elsewhere: new Set() };
-  for (const shard of shards) await pace.run(readShard(shard, parts, census), () => true);
+  parts: PartitionEndsDependencies,
+  pace: TimeSlicer,
+): Promise<GroupSnapshot> {
+  const snapshot: GroupSnapshot = { groups: [], progress: [], elsewhere: new Set() };
+  for (const shard of shards) await pace.run(readShard(shard, parts, snapshot), () => true);
   // The ends after the offsets: none is then behind an offset that a consumer has come to by reading.
-  const ends = await endsElsewhere(parts, census.elsewhere);
-  await pace.run(findLags(census.progress, parts, ends), () => true);
-  return census;
+  const ends = await remoteHighWatermarks(parts, snapshot.elsewhere);
+  await pace.run(findLags(snapshot.progress, parts, ends), () => true);
+  return snapshot;
 }
 
-function* readShard(shard: GroupShard, parts: PartitionEndsParts, census: GroupCensus): Steps<void> {
+function* readShard(
+  shard: GroupShard,
+  parts: PartitionEndsDependencies,
+  snapshot: GroupSnapshot,
+): Steps<void> {
   for (const { groupId: consumergroup, state, groupType } of shard.list()) {
-    const size = shard.findEpochGroup(consumergroup)?.members.size ?? shard.find(consumergroup)?.size;
-    census.groups.push({ consumergroup, state, members: groupType === 'share' ? undefined : size });
+    const size = shard.findModernGroup(consumergroup)?.members.size ?? shard.find(consumergroup)?.size;
+    snapshot.groups.push({ consumergroup, state, members: groupType === 'share' ? undefined : size });
     let count = 1;
     for (const [topic, offsets] of shard.store.offsets(consumergroup)) {
       const known = parts.metadata.image.topic(topic)?.partitions;
@@ -57,10 +65,10 @@ function* readShard(shard: GroupShard, parts: PartitionEndsParts, census: GroupC
       for (const [partition, stored] of offsets) {
         const image = known?.get(partition);
         if (image === undefined || stored.offset < 0 || shard.removal.isForgotten(stored)) continue;
-        if (image.leader !== parts.brokerId) census.elsewhere.add(image);
+        if (image.leader !== parts.brokerId) snapshot.elsewhere.add(image);
         partitions.push({ partition, offset: Number(stored.offset), lag: undefined });
       }
-      if (partitions.length > 0) census.progress.push({ labels: { consumergroup, topic }, partitions });
+      if (partitions.length > 0) snapshot.progress.push({ labels: { consumergroup, topic }, partitions });
       count += offsets.size;
     }
     yield count * STEP_US;
@@ -69,20 +77,20 @@ function* readShard(shard: GroupShard, parts: PartitionEndsParts, census: GroupC
 
 function* findLags(
   progress: readonly Progress[],
-  parts: PartitionEndsParts,
+  parts: PartitionEndsDependencies,
   ends: ReadonlyMap<string, number>,
 ): Steps<void> {
   for (const { labels, partitions } of progress) {
     for (const one of partitions) {
       const topicPartition = { topic: labels.topic, partition: one.partition };
-      const end = ends.get(topicPartitionKey(topicPartition)) ?? endHere(parts, topicPartition);
+      const end = ends.get(topicPartitionKey(topicPartition)) ?? localHighWatermark(parts, topicPartition);
       if (end !== undefined) one.lag = Math.max(0, end - one.offset);
       yield STEP_US;
     }
   }
 }
 
-export function* groupMetrics({ groups, progress }: GroupCensus): Iterable<MetricFamily> {
+export function* groupMetrics({ groups, progress }: GroupSnapshot): Iterable<MetricFamily> {
   const offsets = progress.reduce((sum, { partitions }) => sum + partitions.length, 0);
   yield gauge(`${MANAGER}_numgroups`, 'Groups that this broker coordinates.', groups.length);
   yield gauge(`${MANAGER}_numoffsets`, 'Their committed offsets.', offsets);

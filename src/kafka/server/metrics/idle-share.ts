@@ -1,5 +1,5 @@
 /** Of two scrapers one may come just behind the other, and the time between them is then all spent on scraping. */
-const SHORTEST_SPAN_MS = 4000;
+const MIN_SPAN_MS = 4000;
 
 /** The share of the latest time in which the event loop was idle: since the last scrape, or an earlier one if that was just now. */
 export class IdleShare {
@@ -8,8 +8,7 @@ export class IdleShare {
   private next = this.from;
 
   at(atMs: number, idleSeconds: number): number {
-    if (atMs - this.next.atMs >= SHORTEST_SPAN_MS)
-      [this.from, this.next] = [this.next, { atMs, idleSeconds }];
+    if (atMs - this.next.atMs >= MIN_SPAN_MS) [this.from, this.next] = [this.next, { atMs, idleSeconds }];
     return Math.min(1, ((idleSeconds - this.from.idleSeconds) * 1000) / (atMs - this.from.atMs));
   }
 }

@@ -1,4 +1,4 @@
-import { Pace } from '../../../base/time-slicer.ts';
+import { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import type { ProcessFacts } from '../../../env/process-facts.ts';
 import { counter, gauge, type MetricFamily, type MetricSource } from '../../../metrics/families.ts';
@@ -11,10 +11,10 @@ import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import type { RequestCounts } from '../../network/request-counts.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { ZkConnection } from '../../zk/zk-connection.ts';
-import type { BrokerPresence } from '../startup/broker-registration.ts';
+import type { BrokerRegistrar } from '../startup/broker-registration.ts';
 import { clusterMetrics, leaderMetrics } from './cluster-metrics.ts';
 import { controllerMetrics } from './controller-metrics.ts';
-import { type GroupCensus, groupMetrics, takeCensus } from './group-metrics.ts';
+import { type GroupSnapshot, groupMetrics, snapshotGroups } from './group-metrics.ts';
 import { IdleShare } from './idle-share.ts';
 import { logMetrics } from './log-metrics.ts';
 import { replicaMetrics } from './replica-metrics.ts';
@@ -22,14 +22,14 @@ import { requestMetrics } from './request-metrics.ts';
 import { histogram } from './series.ts';
 
 /** Well within the 10 s for which Prometheus waits. */
-const LEADER_PATIENCE_MS = 2000;
+const LEADER_TIMEOUT_MS = 2000;
 
 /** The parts of a broker that serves. */
-export interface ServingParts {
+export interface ServingDependencies {
   readonly brokerId: number;
   readonly metadata: MetadataCache;
   readonly zk: ZkConnection;
-  readonly presence: BrokerPresence;
+  readonly presence: BrokerRegistrar;
   readonly logs: LogManager;
   readonly replicas: ReplicaManager;
   readonly controller: Controller;
@@ -41,31 +41,36 @@ export interface ServingParts {
 /** All that a broker which serves has to tell. */
 export class ServingMetrics implements MetricSource {
   private readonly env: Env;
-  private readonly parts: ServingParts;
+  private readonly parts: ServingDependencies;
   private readonly requests: RequestCounts;
   private readonly process: ProcessFacts | undefined;
   private readonly links: BrokerLinks;
   private readonly idleShare = new IdleShare();
-  private census: GroupCensus | undefined;
+  private census: GroupSnapshot | undefined;
 
-  constructor(env: Env, parts: ServingParts, requests: RequestCounts, process: ProcessFacts | undefined) {
+  constructor(
+    env: Env,
+    parts: ServingDependencies,
+    requests: RequestCounts,
+    process: ProcessFacts | undefined,
+  ) {
     this.env = env;
     this.parts = parts;
     this.requests = requests;
     this.process = process;
     this.links = new BrokerLinks({
       ...parts,
-      connectTimeouts: { firstMs: LEADER_PATIENCE_MS, maxMs: LEADER_PATIENCE_MS },
-      requestTimeoutMs: LEADER_PATIENCE_MS,
+      connectTimeouts: { firstMs: LEADER_TIMEOUT_MS, maxMs: LEADER_TIMEOUT_MS },
+      requestTimeoutMs: LEADER_TIMEOUT_MS,
     });
   }
 
   async prepareMetrics(): Promise<void> {
     const { env, parts, links } = this;
-    this.census = await takeCensus(
+    this.census = await snapshotGroups(
       parts.groups.shards,
       { ...parts, links, log: env.log },
-      new Pace(env.timers),
+      new TimeSlicer(env.timers),
     );
   }
 

@@ -8,7 +8,7 @@ export class AddressTakenError extends Error {
   override name = 'AddressTakenError';
 }
 
-const LOOK_AGAIN_MS = 500;
+const POLL_INTERVAL_MS = 500;
 const CONNECT_TIMEOUT_MS = 1000;
 
 /**
@@ -36,7 +36,7 @@ export async function checkAdvertisedAddresses(
     }
     if (isFirst)
       env.log.warn('waiting for the session that has registered this address to expire', { ...taken });
-    await new Promise<void>((resolve) => void env.timers.after(LOOK_AGAIN_MS, resolve));
+    await new Promise<void>((resolve) => void env.timers.after(POLL_INTERVAL_MS, resolve));
   }
 }
 

@@ -11,7 +11,7 @@ import { checkAdvertisedAddresses } from './advertised-addresses.ts';
 /** How much longer than a session's life the registration of an earlier life of this broker is waited for. */
 const REGISTRATION_GRACE_MS = 2_000;
 
-export interface PresenceParts {
+export interface RegistrarDependencies {
   readonly env: Env;
   readonly brokerId: number;
   /** As it is now. */
@@ -20,7 +20,7 @@ export interface PresenceParts {
 }
 
 /** Where a broker listens, and the registration in ZooKeeper by which others find it there. */
-export class BrokerPresence {
+export class BrokerRegistrar {
   listeners: readonly BoundListener[] = [];
   /** Of the registration that stands (KIP-380). */
   epoch = -1;
@@ -28,10 +28,10 @@ export class BrokerPresence {
   isRegistered = false;
   /** What these have registered is this broker's own. */
   readonly ownSessions = new Set<bigint>();
-  private readonly parts: PresenceParts;
+  private readonly parts: RegistrarDependencies;
   private ownName = '';
 
-  constructor(parts: PresenceParts) {
+  constructor(parts: RegistrarDependencies) {
     this.parts = parts;
   }
 
@@ -41,20 +41,24 @@ export class BrokerPresence {
 
   /** Resolves when no other process is registered under this broker's id. */
   async vacant(): Promise<void> {
-    await this.parts.brokers.vacant(this.parts.brokerId, this.patienceMs(), this.ownSessions);
+    await this.parts.brokers.vacant(this.parts.brokerId, this.registrationTimeoutMs(), this.ownSessions);
   }
 
   /** Opens the ports, then lets the cluster know of them. */
   async open(sockets: SocketServer): Promise<void> {
     const { env, brokers, config } = this.parts;
-    await checkAdvertisedAddresses(env, brokers, this.registration(), this.patienceMs());
+    await checkAdvertisedAddresses(env, brokers, this.registration(), this.registrationTimeoutMs());
     this.listeners = await sockets.start(config().resolvedListeners.endpoints);
     await this.findOwnName();
     await this.register();
   }
 
   async register(): Promise<void> {
-    this.epoch = await this.parts.brokers.register(this.registration(), this.patienceMs(), this.ownSessions);
+    this.epoch = await this.parts.brokers.register(
+      this.registration(),
+      this.registrationTimeoutMs(),
+      this.ownSessions,
+    );
     this.isRegistered = true;
   }
 
@@ -84,7 +88,7 @@ export class BrokerPresence {
   }
 
   /** How long the registration of a broker that was killed may stand. */
-  private patienceMs(): number {
+  private registrationTimeoutMs(): number {
     return this.parts.config().zookeeperSessionTimeoutMs + REGISTRATION_GRACE_MS;
   }
 

@@ -27,7 +27,7 @@ export { internalTopics } from '../../metadata/topic-name.ts';
 
 export type StoredAcl = Acl;
 
-export interface ProvisionParts {
+export interface ProvisionDependencies {
   readonly clusterId: string;
   readonly configs: ConfigStore;
   readonly acls: AclAdmin | undefined;

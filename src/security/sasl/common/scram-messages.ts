@@ -1,7 +1,7 @@
 /** The messages of RFC 5802 in the grammar of Kafka's ScramMessages. Parsers give undefined for what does not follow it. */
 
 /** Beyond any client's; it bounds what a peer that is not known yet makes a server keep. */
-const MOST_BYTES = 65_536;
+const MAX_BYTES = 65_536;
 
 /** A name as the headers of SCRAM and OAUTHBEARER have it: ASCII, with `,` and `=` escaped. */
 export function isSaslName(text: string): boolean {
@@ -21,7 +21,7 @@ const isNonce = (text: string): boolean => /^[!-~]+$/.test(text);
 const isBase64 = (text: string): boolean => text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text);
 
 const fieldsOf = (bytes: Buffer): string[] =>
-  bytes.length > MOST_BYTES ? [] : bytes.toString('latin1').split(',');
+  bytes.length > MAX_BYTES ? [] : bytes.toString('latin1').split(',');
 
 function attribute(
   field: string | undefined,

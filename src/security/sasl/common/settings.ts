@@ -30,11 +30,11 @@ export class SaslSettings {
     return this.exact(this.prefix + key) ?? this.exact(key);
   }
 
-  number(key: string, otherwise: number, least: number, most = Number.POSITIVE_INFINITY): number {
+  number(key: string, otherwise: number, min: number, max = Number.POSITIVE_INFINITY): number {
     const text = this.text(key);
     const value = text === undefined ? otherwise : Number(text);
-    if (Number.isFinite(value) && value >= least && value <= most) return value;
-    const range = Number.isFinite(most) ? `from ${least} to ${most}` : `of at least ${least}`;
+    if (Number.isFinite(value) && value >= min && value <= max) return value;
+    const range = Number.isFinite(max) ? `from ${min} to ${max}` : `of at least ${min}`;
     throw invalidValue(key, text, `Value must be a number ${range}`);
   }
 

@@ -7,7 +7,7 @@ import { type JaasSections, parseJaasFile } from './parse.ts';
 /** The system property that names the file. */
 export const JAAS_FILE_PROPERTY = 'java.security.auth.login.config';
 
-const MOST_BYTES = 16 << 20;
+const MAX_BYTES = 16 << 20;
 
 /** The file that system properties name, read at a start; undefined where they name none. */
 export function readJaasFile(disk: Disk, properties: ReadonlyMap<string, string>): JaasSections | undefined {
@@ -19,7 +19,7 @@ export function readJaasFile(disk: Disk, properties: ReadonlyMap<string, string>
     const path = /^file:/i.test(named) ? fileURLToPath(named) : named;
     const stat = disk.stat(path);
     if (stat?.kind === 'directory') throw new Error('it is a directory');
-    if ((stat?.size ?? 0) > MOST_BYTES) throw new Error('it is too large to be one');
+    if ((stat?.size ?? 0) > MAX_BYTES) throw new Error('it is too large to be one');
     content = disk.readFile(path);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);

@@ -15,7 +15,7 @@ import { escapeName, isSaslName, unescapeName } from '../common/scram-messages.t
 
 const SEPARATOR = '\x01';
 /** Kafka has no bound but the size of a frame; a session keeps its extensions. */
-const MOST_PAIRS = 1000;
+const MAX_PAIRS = 1000;
 const KEY = /^[A-Za-z]+$/;
 const VALUE = /^[ -~\t\r\n]+$/;
 const TOKEN = /^[\w~+/.-]+=*$/;
@@ -33,8 +33,8 @@ export class InsufficientScope extends MalformedError {
 }
 
 function parseFirst(bytes: Buffer) {
-  const [header = '', ...pairs] = bytes.toString('latin1').split(SEPARATOR, MOST_PAIRS + 4);
-  if (pairs.length > MOST_PAIRS + 2 || pairs.pop() !== '' || pairs.pop() !== '') return undefined;
+  const [header = '', ...pairs] = bytes.toString('latin1').split(SEPARATOR, MAX_PAIRS + 4);
+  if (pairs.length > MAX_PAIRS + 2 || pairs.pop() !== '' || pairs.pop() !== '') return undefined;
   const authorizationId = header.slice('n,a='.length, -1);
   if (header !== 'n,,' && (header !== `n,a=${authorizationId},` || !isSaslName(authorizationId)))
     return undefined;
@@ -66,11 +66,11 @@ export function bearerServer(validate: TokenValidator): SaslServer {
         error instanceof InsufficientScope
           ? `{"status":"insufficient_scope", "scope":"[${error.required.join(', ')}]"}`
           : '{"status":"invalid_token"}';
-      const answer = yield { kind: 'challenge', bytes: Buffer.from(status) };
+      const reply = yield { kind: 'challenge', bytes: Buffer.from(status) };
       // OAuthBearerSaslServer (3.9.2) takes another token in the place of the acknowledgement: guesses without the delay of a failure.
       return failed(
         `the token is refused: ${error.message}`,
-        answer.toString('latin1') === SEPARATOR ? status : undefined,
+        reply.toString('latin1') === SEPARATOR ? status : undefined,
       );
     }
     if (authorizationId !== '' && authorizationId !== holder.name) {
@@ -117,11 +117,11 @@ export function bearerClient({ value, extensions = {}, authorizationId }: Bearer
   return exchangeOf(function* (): ClientSteps {
     const header = `n,${authorizationId ? `a=${escapeName(authorizationId)}` : ''},`;
     const pairs = Object.entries(extensions).map(([name, text]) => `${name}=${text}`);
-    const answer = yield {
+    const reply = yield {
       kind: 'send',
       bytes: Buffer.from([header, `auth=Bearer ${value}`, ...pairs, '', ''].join(SEPARATOR)),
     };
-    if (answer.length === 0) return { kind: 'done' };
+    if (reply.length === 0) return { kind: 'done' };
     yield { kind: 'send', bytes: Buffer.from(SEPARATOR) };
     return failed('the server has refused the token');
   });

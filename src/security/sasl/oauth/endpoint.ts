@@ -3,8 +3,8 @@ import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import { openAsync } from '../../../env/off-thread.ts';
 import type { TlsContext } from '../../../env/tls.ts';
-import type { HttpAnswer } from '../../../http/http-answer.ts';
 import { exchange, type OutgoingRequest } from '../../../http/http-client.ts';
+import type { IncomingResponse } from '../../../http/http-response-reader.ts';
 import { textOfFile } from '../../../storage/text-file.ts';
 
 /** Where keys or tokens come from: a file, or an identity provider. */
@@ -27,8 +27,8 @@ export interface Post {
   readonly form: string;
 }
 
-const MOST_FILE_BYTES = 1 << 20;
-const MOST_REDIRECTS = 5;
+const MAX_FILE_BYTES = 1 << 20;
+const MAX_REDIRECTS = 5;
 const REDIRECTS = [301, 302, 303, 307, 308];
 /** Statuses after which Kafka does not ask again. */
 const FINAL = [400, 401, 402, 403, 404, 405, 406, 407, 409, 410, 411, 412, 413, 414, 415, 501, 505];
@@ -42,7 +42,7 @@ export const shownUrl = ({ protocol, host, pathname }: URL): string => `${protoc
 class StatusError extends Error {
   readonly isFinal: boolean;
 
-  constructor({ status, body }: HttpAnswer) {
+  constructor({ status, body }: IncomingResponse) {
     // The code of RFC 6749 alone: descriptions repeat what was sent.
     const code = /"error"\s*:\s*"([a-z_]{1,40})"/.exec(body.toString('latin1', 0, 4096))?.[1];
     super(`the answer has the status ${status}${code === undefined ? '' : ` (${code})`}`);
@@ -77,7 +77,7 @@ export async function fetchText(
 async function readFile({ disk }: Env, path: string): Promise<string> {
   const file = await openAsync(disk, path, 'read');
   try {
-    if (file.size() > MOST_FILE_BYTES) throw new Error(`the file has more than ${MOST_FILE_BYTES} bytes`);
+    if (file.size() > MAX_FILE_BYTES) throw new Error(`the file has more than ${MAX_FILE_BYTES} bytes`);
     const content = Buffer.alloc(file.size());
     return textOfFile(content.subarray(0, await file.readAsync(content, 0)));
   } finally {
@@ -93,14 +93,14 @@ async function follow(
 ): Promise<string> {
   let { url } = endpoint;
   for (let redirects = 0; ; redirects++) {
-    const answer = await exchange(env, requestOf(url, post), endpoint, signal);
-    if (answer.status === 200 || answer.status === 201) return textOfFile(answer.body);
-    const location = REDIRECTS.includes(answer.status) ? answer.headers.get('location') : undefined;
+    const response = await exchange(env, requestOf(url, post), endpoint, signal);
+    if (response.status === 200 || response.status === 201) return textOfFile(response.body);
+    const location = REDIRECTS.includes(response.status) ? response.headers.get('location') : undefined;
     // A secret goes to the address that was set and to no other, and https never becomes http.
-    if (location === undefined || post !== undefined || redirects === MOST_REDIRECTS)
-      throw new StatusError(answer);
+    if (location === undefined || post !== undefined || redirects === MAX_REDIRECTS)
+      throw new StatusError(response);
     url = new URL(location, url);
-    if (url.protocol !== endpoint.url.protocol) throw new StatusError(answer);
+    if (url.protocol !== endpoint.url.protocol) throw new StatusError(response);
   }
 }
 

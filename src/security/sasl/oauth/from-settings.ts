@@ -22,7 +22,7 @@ const TOKEN_URL = 'sasl.oauthbearer.token.endpoint.url';
 const ALLOWED_URLS = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
 /** jose4j's. Kafka waits for a token for ever unless it is told otherwise. */
 const TIMEOUT_MS = 20_000;
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_DELAY_MS = 2 ** 31 - 1;
 
 function urlOf(settings: SaslSettings, key: string): URL {
   const text = settings.text(key) ?? '';
@@ -60,14 +60,14 @@ function endpointOf(
     return tlsContext(env, await withJdkSettings(env, trusting, 'client', flag));
   };
   const timeoutMs = (key: string) =>
-    (urlKey === TOKEN_URL && settings.number(key, 0, 0, LONGEST_MS)) || TIMEOUT_MS;
+    (urlKey === TOKEN_URL && settings.number(key, 0, 0, MAX_DELAY_MS)) || TIMEOUT_MS;
   return {
     url,
     tls: url.protocol === 'https:' ? tls : undefined,
     connectTimeoutMs: timeoutMs('sasl.login.connect.timeout.ms'),
     readTimeoutMs: timeoutMs('sasl.login.read.timeout.ms'),
     backoffMs: settings.number(`${retryPrefix}.retry.backoff.ms`, 100, 0),
-    backoffMaxMs: Math.min(settings.number(`${retryPrefix}.retry.backoff.max.ms`, 10_000, 0), LONGEST_MS),
+    backoffMaxMs: Math.min(settings.number(`${retryPrefix}.retry.backoff.max.ms`, 10_000, 0), MAX_DELAY_MS),
   };
 }
 
@@ -82,7 +82,7 @@ function claimNamesOf(settings: SaslSettings): ClaimNames {
 export function jwksServer(env: Env, entry: JaasEntry, settings: SaslSettings): ServerMechanism {
   const endpoint = endpointOf(env, entry, settings, JWKS_URL, 'sasl.oauthbearer.jwks.endpoint');
   const refreshMs = settings.number('sasl.oauthbearer.jwks.endpoint.refresh.ms', 3_600_000, 1);
-  const keys = new KeySet(env, endpoint, Math.min(refreshMs, LONGEST_MS));
+  const keys = new KeySet(env, endpoint, Math.min(refreshMs, MAX_DELAY_MS));
   const audiences = settings.text('sasl.oauthbearer.expected.audience')?.split(',') ?? [];
   const validate = signedValidator(env.clock, keys, {
     issuer: settings.text('sasl.oauthbearer.expected.issuer'),

@@ -4,7 +4,7 @@ import { type Endpoint, fetchText, shownUrl, textOfError } from './endpoint.ts';
 import { type KeySource, parseJwks, type WebKey } from './signed.ts';
 
 /** RefreshingHttpsJwks (3.9.2) fetches once for each unknown id, of which anybody can make up as many as they like. */
-const LEAST_MS_BETWEEN_MISSES = 10_000;
+const MIN_MISS_REFRESH_INTERVAL_MS = 10_000;
 
 /** The keys of an identity provider, fetched anew in the background. While that fails the last ones serve. */
 export class KeySet implements KeySource {
@@ -66,7 +66,7 @@ export class KeySet implements KeySource {
       const fields = { url: shownUrl(this.endpoint.url), reason: textOfError(error) };
       this.env.log.warn('The JWKS cannot be refreshed; the keys from before stay in use', fields);
     }
-    this.earliestForMissMs = this.env.clock.monotonicMs() + LEAST_MS_BETWEEN_MISSES;
+    this.earliestForMissMs = this.env.clock.monotonicMs() + MIN_MISS_REFRESH_INTERVAL_MS;
     this.refreshIn(this.refreshMs);
   }
 }

@@ -24,10 +24,10 @@ export const DEFAULT_REFRESH: RefreshRule = {
 
 const RETRY_MS = 10_000;
 /** A provider that never answers one call must not keep all later logins waiting for that. */
-const MOST_MS_SHARED = 30_000;
+const MAX_SHARED_FETCH_MS = 30_000;
 /** A provider that gives the same token until it ends would be asked ever more often. */
-const LEAST_REFRESH_MS = 500;
-const MOST_REFRESH_MS = 2 ** 31 - 1;
+const MIN_REFRESH_MS = 500;
+const MAX_REFRESH_MS = 2 ** 31 - 1;
 
 type LoginEnv = Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
 
@@ -60,7 +60,7 @@ export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAU
         env.log.warn('The token for OAUTHBEARER cannot be renewed', { reason: textOfError(error) });
         refreshIn(RETRY_MS);
       });
-    const boundedMs = Math.min(Math.max(delayMs, LEAST_REFRESH_MS), MOST_REFRESH_MS);
+    const boundedMs = Math.min(Math.max(delayMs, MIN_REFRESH_MS), MAX_REFRESH_MS);
     timer = env.timers.after(boundedMs, () => void refresh(), { inBackground: true });
   }
 
@@ -83,7 +83,7 @@ export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAU
 
   function fetchOnce(): Promise<BearerToken> {
     const nowMs = env.clock.monotonicMs();
-    if (fetching !== undefined && nowMs - fetching.sinceMs < MOST_MS_SHARED) return fetching.token;
+    if (fetching !== undefined && nowMs - fetching.sinceMs < MAX_SHARED_FETCH_MS) return fetching.token;
     const token = fetchToken().finally(() => {
       if (fetching?.token === token) fetching = undefined;
     });

@@ -4,9 +4,9 @@ import { DecompressionError } from './errors.ts';
 
 /** How far back DEFLATE refers. */
 const WINDOW_BYTES = 32 * 1024;
-const PIECE_BYTES = 128 * 1024;
-const LONGEST_MATCH = 258;
-const LONGEST_CODE = 15;
+const CHUNK_BYTES = 128 * 1024;
+const MAX_MATCH_BYTES = 258;
+const MAX_CODE_BITS = 15;
 const END_OF_BLOCK = 256;
 
 const LENGTH_BASES = [
@@ -33,13 +33,13 @@ function damaged(what: string): DecompressionError {
 
 /** `mayBeShort`: a single code of one bit is allowed, and none at all. */
 function codeTable(lengths: Uint8Array, mayBeShort: boolean): CodeTable {
-  const counts = new Uint16Array(LONGEST_CODE + 1);
+  const counts = new Uint16Array(MAX_CODE_BITS + 1);
   for (const length of lengths) counts[length] = (counts[length] ?? 0) + 1;
   counts[0] = 0;
   const longest = counts.findLastIndex((count) => count > 0);
-  const next = new Uint16Array(LONGEST_CODE + 2);
+  const next = new Uint16Array(MAX_CODE_BITS + 2);
   let free = 1;
-  for (let length = 1; length <= LONGEST_CODE; length++) {
+  for (let length = 1; length <= MAX_CODE_BITS; length++) {
     const count = counts[length] ?? 0;
     free = free * 2 - count;
     if (free < 0) throw damaged('too many codes');
@@ -80,7 +80,7 @@ export class Inflate {
   /** Index of the next byte of the input: after the stream, once there are no more pieces. */
   position: number;
   private readonly input: Buffer;
-  private readonly out = Buffer.allocUnsafeSlow(WINDOW_BYTES + PIECE_BYTES + LONGEST_MATCH);
+  private readonly out = Buffer.allocUnsafeSlow(WINDOW_BYTES + CHUNK_BYTES + MAX_MATCH_BYTES);
   private outAt = 0;
   /** Bits that have been taken from the input and not been used, and how many. */
   private hold = 0;
@@ -113,7 +113,7 @@ export class Inflate {
     if (keptFrom > 0) out.copyWithin(0, keptFrom, this.outAt);
     this.outAt -= keptFrom;
     const start = this.outAt;
-    while (this.block !== 'none' && this.outAt < out.length - LONGEST_MATCH) {
+    while (this.block !== 'none' && this.outAt < out.length - MAX_MATCH_BYTES) {
       if (this.block === 'coded') this.decode();
       else this.copyStored();
     }
@@ -169,7 +169,7 @@ export class Inflate {
 
   private copyStored(): void {
     const { input, out, position } = this;
-    const length = Math.min(this.storedLeft, out.length - LONGEST_MATCH - this.outAt);
+    const length = Math.min(this.storedLeft, out.length - MAX_MATCH_BYTES - this.outAt);
     if (length > input.length - position) throw damaged('it is cut short');
     input.copy(out, this.outAt, position, position + length);
     this.position += length;
@@ -181,7 +181,7 @@ export class Inflate {
   /** The loop that takes the time: up to the end of the block or of the piece. */
   private decode(): void {
     const { input, out, literals, distances } = this;
-    const end = out.length - LONGEST_MATCH;
+    const end = out.length - MAX_MATCH_BYTES;
     const literalMask = literals.length - 1;
     const distanceMask = distances.length - 1;
     let { position, hold, held, outAt } = this;
@@ -228,7 +228,7 @@ export class Inflate {
   }
 
   private takeSymbol(table: CodeTable): number {
-    this.need(LONGEST_CODE);
+    this.need(MAX_CODE_BITS);
     const entry = table[this.hold & (table.length - 1)] ?? 0;
     if (entry === 0) throw damaged('an unknown code');
     this.drop(entry & 15);

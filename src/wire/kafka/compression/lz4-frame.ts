@@ -57,18 +57,18 @@ export function decompressLz4(bytes: Buffer, limitBytes: number, historicHeaderC
   const header = readHeader(bytes);
   const right = headerChecksum(bytes.subarray(4, header.checksumAt));
   const frame = bytes.subarray(0, checkBlocks(bytes, header, limitBytes));
-  if (bytes[header.checksumAt] === right) return unpack(frame, limitBytes);
+  if (bytes[header.checksumAt] === right) return decompressFrame(frame, limitBytes);
   if (!historicHeaderChecksum) throw new DecompressionError('LZ4 frame header has a wrong checksum');
-  const mended = Buffer.from(frame);
-  mended[header.checksumAt] = right;
-  return unpack(mended, limitBytes);
+  const corrected = Buffer.from(frame);
+  corrected[header.checksumAt] = right;
+  return decompressFrame(corrected, limitBytes);
 }
 
 /**
  * Unpacks a frame block by block. Checksums of the content are not looked at: those of Kafka's batches cover what is
  * packed.
  */
-export function* lz4Pieces(bytes: Buffer, historicHeaderChecksum: boolean): Generator<Buffer, void> {
+export function* lz4Chunks(bytes: Buffer, historicHeaderChecksum: boolean): Generator<Buffer, void> {
   const header = readHeader(bytes);
   const right = headerChecksum(bytes.subarray(4, header.checksumAt));
   if (bytes[header.checksumAt] !== right && !historicHeaderChecksum) {
@@ -82,9 +82,9 @@ export function* lz4Pieces(bytes: Buffer, historicHeaderChecksum: boolean): Gene
     const block = bytes.subarray(start, end);
     // As much memory is taken for the block as it may unpack to.
     const mostBytes = Math.min(header.maxBlockBytes, block.length * MAX_RATIO);
-    const piece = compressed ? unpackBlock(block, mostBytes, window) : block;
-    yield piece;
-    if (isLinked) window = Buffer.concat([window, piece]).subarray(-WINDOW_BYTES);
+    const chunk = compressed ? decompressBlock(block, mostBytes, window) : block;
+    yield chunk;
+    if (isLinked) window = Buffer.concat([window, chunk]).subarray(-WINDOW_BYTES);
   }
 }
 
@@ -105,7 +105,7 @@ export function lz4Blocks(bytes: Buffer): Iterable<unknown> {
   return blocksIn(bytes, readHeader(bytes));
 }
 
-function unpackBlock(block: Buffer, maxBytes: number, window: Buffer): Buffer {
+function decompressBlock(block: Buffer, maxBytes: number, window: Buffer): Buffer {
   const withSize = Buffer.allocUnsafe(4 + block.length);
   withSize.writeUInt32LE(maxBytes);
   block.copy(withSize, 4);
@@ -116,7 +116,7 @@ function unpackBlock(block: Buffer, maxBytes: number, window: Buffer): Buffer {
   }
 }
 
-function unpack(frame: Buffer, limitBytes: number): Buffer {
+function decompressFrame(frame: Buffer, limitBytes: number): Buffer {
   let result: Buffer;
   try {
     result = lz4.decompressFrameSync(frame);

@@ -28,13 +28,13 @@ export function compressXerial(bytes: Buffer): Buffer {
 }
 
 export function decompressSnappy(bytes: Buffer, limitBytes: number): Buffer {
-  const parts = [...snappyPieces(bytes, limitBytes)];
+  const parts = [...snappyChunks(bytes, limitBytes)];
   const only = parts[0];
   return parts.length === 1 && only !== undefined ? only : Buffer.concat(parts);
 }
 
 /** Unpacks block by block. */
-export function* snappyPieces(bytes: Buffer, limitBytes: number): Generator<Buffer, void> {
+export function* snappyChunks(bytes: Buffer, limitBytes: number): Generator<Buffer, void> {
   let total = 0;
   for (const block of snappyBlocks(bytes)) {
     const part = decompressBlock(block, limitBytes - total);

@@ -44,30 +44,30 @@ export class ZstdLiterals {
     this.length = size;
     if (type === LiteralsType.raw) block.copy(this.bytes, 0, start, end);
     else if (type === LiteralsType.repeated) this.bytes.fill(block[start] ?? 0, 0, size);
-    else this.unpack(block.subarray(start, end), header);
+    else this.decompress(block.subarray(start, end), header);
     return end;
   }
 
-  private unpack(packed: Buffer, { type, size, streams }: LiteralsHeader): void {
+  private decompress(compressed: Buffer, { type, size, streams }: LiteralsHeader): void {
     let at = 0;
     if (type === LiteralsType.compressed) {
-      const read = readCodes(packed);
+      const read = readCodes(compressed);
       this.codes = read.table;
       at = read.end;
     }
     const { codes } = this;
     if (codes === undefined) throw new DecompressionError('zstd literals without codes');
     if (streams === 1) {
-      this.decode(codes, packed.subarray(at), 0, size);
+      this.decode(codes, compressed.subarray(at), 0, size);
       return;
     }
-    if (packed.length - at < 6) throw new DecompressionError('zstd literals are cut short');
+    if (compressed.length - at < 6) throw new DecompressionError('zstd literals are cut short');
     const each = (size + 3) >> 2;
     let from = at + 6;
     for (let stream = 0; stream < 4; stream++) {
-      const end = stream === 3 ? packed.length : from + packed.readUInt16LE(at + 2 * stream);
+      const end = stream === 3 ? compressed.length : from + compressed.readUInt16LE(at + 2 * stream);
       const begin = stream * each;
-      this.decode(codes, packed.subarray(from, end), begin, stream === 3 ? size : begin + each);
+      this.decode(codes, compressed.subarray(from, end), begin, stream === 3 ? size : begin + each);
       from = end;
     }
   }
@@ -117,24 +117,24 @@ function readHeader(block: Buffer): LiteralsHeader {
   return { type, size, packedSize: (b2 >> 6) | (b3 << 2) | (b4 << 10), streams: 4, start: 5 };
 }
 
-function readCodes(packed: Buffer): { table: HuffmanTable; end: number } {
-  const head = packed[0] ?? 0;
+function readCodes(compressed: Buffer): { table: HuffmanTable; end: number } {
+  const head = compressed[0] ?? 0;
   if (head < 128) {
     const end = 1 + head;
-    if (end > packed.length) throw new DecompressionError('zstd codes are cut short');
-    return { table: huffmanTable(unpackWeights(packed.subarray(1, end))), end };
+    if (end > compressed.length) throw new DecompressionError('zstd codes are cut short');
+    return { table: huffmanTable(decodeWeights(compressed.subarray(1, end))), end };
   }
   const weights = Array.from({ length: head - 127 }, (_, index) => {
-    const pair = packed[1 + (index >> 1)] ?? 0;
+    const pair = compressed[1 + (index >> 1)] ?? 0;
     return index % 2 === 0 ? pair >> 4 : pair & 15;
   });
   return { table: huffmanTable(weights), end: 1 + ((weights.length + 1) >> 1) };
 }
 
 /** Weights are packed by two states in turn, until the bits are used up. */
-function unpackWeights(packed: Buffer): number[] {
-  const { table, end } = readEntropyTable(packed, 0, WEIGHTS_LIMITS);
-  const stream = new BackwardBits(packed.subarray(end));
+function decodeWeights(compressed: Buffer): number[] {
+  const { table, end } = readEntropyTable(compressed, 0, WEIGHTS_LIMITS);
+  const stream = new BackwardBits(compressed.subarray(end));
   const weights: number[] = [];
   let state = stream.read(table.log);
   let other = stream.read(table.log);

@@ -5,7 +5,7 @@ import { checkFreeDescriptors } from '../../../base/lazy-import.ts';
 
 const PACKAGE = '@bokuweb/zstd-wasm';
 /** What a program may keep. It takes several times what it packs or unpacks, and its memory never shrinks. */
-const MOST_KEPT_BYTES = 32 * 1024 * 1024;
+const MAX_KEPT_BYTES = 32 * 1024 * 1024;
 
 type Library = typeof import('@bokuweb/zstd-wasm');
 
@@ -37,7 +37,7 @@ export function useZstd<T>(action: (library: Library) => T): T {
   try {
     return action(library);
   } finally {
-    if ((loader.HEAPU8?.length ?? 0) > MOST_KEPT_BYTES) running = undefined;
+    if ((loader.HEAPU8?.length ?? 0) > MAX_KEPT_BYTES) running = undefined;
   }
 }
 

@@ -7,11 +7,11 @@ export interface Sequence {
 }
 
 /** Three states and three numbers come to no more. */
-const MOST_SEQUENCE_BYTES = 10;
+const MAX_SEQUENCE_BYTES = 10;
 
 /** The part of a block that begins with the modes, by the usual tables. It is read from its end, so all is written in reverse. */
 export function writeSequences(sequences: readonly Sequence[]): Buffer {
-  const out = new Bits((sequences.length + 1) * MOST_SEQUENCE_BYTES);
+  const out = new Bits((sequences.length + 1) * MAX_SEQUENCE_BYTES);
   out.write(0, 8);
   const literals = new CodeWriter(LITERAL_LENGTHS, out);
   const matches = new CodeWriter(MATCH_LENGTHS, out);
@@ -32,8 +32,8 @@ class Bits {
   private readonly bytes: Buffer;
   private count = 0;
 
-  constructor(mostBytes: number) {
-    this.bytes = Buffer.alloc(mostBytes);
+  constructor(maxBytes: number) {
+    this.bytes = Buffer.alloc(maxBytes);
   }
 
   /** Up to 25 bits. */

@@ -40,7 +40,7 @@ function rawBlocks(content: Buffer): Buffer {
  */
 class Splice {
   private readonly reader = new SequenceReader();
-  private readonly ofPacker = new RecentOffsets();
+  private readonly ofCompressor = new RecentOffsets();
   private readonly ofReader = new RecentOffsets();
   /** The last sequences were written anew, without their tables. */
   private lacksTables = false;
@@ -50,7 +50,7 @@ class Splice {
   }
 
   fit(block: Buffer): Buffer {
-    const agree = this.ofPacker.recent.every((offset, place) => offset === this.ofReader.recent[place]);
+    const agree = this.ofCompressor.recent.every((offset, place) => offset === this.ofReader.recent[place]);
     if (agree && !this.lacksTables) return block;
     const { count, modesAt } = countSequences(block, endOfLiterals(block));
     if (count === 0) return block;
@@ -68,7 +68,7 @@ class Splice {
   }
 
   private forReader(offsetValue: number, literalLength: number): number {
-    const offset = this.ofPacker.offsetOf(offsetValue, literalLength);
+    const offset = this.ofCompressor.offsetOf(offsetValue, literalLength);
     const { recent } = this.ofReader;
     if (this.ofReader.offsetOf(offsetValue, literalLength) === offset) return offsetValue;
     this.ofReader.recent = [offset, recent[0], recent[1]];

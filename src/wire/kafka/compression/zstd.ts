@@ -57,7 +57,11 @@ export function decompressZstd(bytes: Buffer, limitBytes: number): Buffer {
         if (frame.contentBytes > left) throw new DecompressionLimitError(limitBytes);
         throw new DecompressionError(`zstd frame announces ${frame.contentBytes} bytes`);
       }
-      const part = unpack(bytes.subarray(at, frame.end), Math.min(left, frame.boundBytes), limitBytes);
+      const part = decompressFrame(
+        bytes.subarray(at, frame.end),
+        Math.min(left, frame.boundBytes),
+        limitBytes,
+      );
       total += part.length;
       parts.push(part);
     }
@@ -67,7 +71,7 @@ export function decompressZstd(bytes: Buffer, limitBytes: number): Buffer {
   return parts.length === 1 && only !== undefined ? only : Buffer.concat(parts, total);
 }
 
-function unpack(frame: Buffer, roomBytes: number, limitBytes: number): Buffer {
+function decompressFrame(frame: Buffer, roomBytes: number, limitBytes: number): Buffer {
   try {
     if (native.zstdDecompressSync !== undefined) {
       return native.zstdDecompressSync(frame, { maxOutputLength: Math.max(roomBytes, 1) });

@@ -96,9 +96,9 @@ export class RecordBatchBuilder {
 
   build(): Buffer {
     const { compression = 'none', compressionLevel } = this.options;
-    const packed = compress(compression, this.body.toBuffer(), 2, compressionLevel);
-    const batch = Buffer.allocUnsafe(BATCH_OVERHEAD + packed.length);
-    packed.copy(batch, BATCH_OVERHEAD);
+    const compressed = compress(compression, this.body.toBuffer(), 2, compressionLevel);
+    const batch = Buffer.allocUnsafe(BATCH_OVERHEAD + compressed.length);
+    compressed.copy(batch, BATCH_OVERHEAD);
     this.writeHeader(batch);
     return batch;
   }
@@ -106,8 +106,8 @@ export class RecordBatchBuilder {
   /** As {@link build}, with pauses where the batch is large. */
   *buildInSteps(): Steps<Buffer> {
     const { compression: codec = 'none', compressionLevel: level } = this.options;
-    const packed = yield* compressInSteps(this.body.parts(), { codec, magic: 2, level });
-    const batch = yield* joinInSteps([Buffer.allocUnsafe(BATCH_OVERHEAD), ...packed]);
+    const compressed = yield* compressInSteps(this.body.parts(), { codec, magic: 2, level });
+    const batch = yield* joinInSteps([Buffer.allocUnsafe(BATCH_OVERHEAD), ...compressed]);
     this.writeHeader(batch);
     return batch;
   }

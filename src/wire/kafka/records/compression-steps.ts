@@ -1,18 +1,18 @@
 import { MUCH_MEMORY, type Steps } from '../../../base/steps.ts';
 import { DecompressionLimitError } from '../compression/errors.ts';
 import type { CompressionName, Magic } from './batch.ts';
-import { compress, decompress, decompressInPieces, hasManyBlocks } from './compression.ts';
-import { type Packing, packerOf } from './packers.ts';
+import { compress, decompress, decompressInChunks, hasManyBlocks } from './compression.ts';
+import { type CompressorOptions, compressorOf } from './compressors.ts';
 
 /** So much is packed, unpacked or copied without a pause: what producers send as a rule, and soon done. */
 export const AT_ONCE_BYTES = 2 * 1024 * 1024;
 /** About as many bytes are unpacked and packed again in a microsecond. */
-export const REPACKED_BYTES_PER_US = 30;
-const UNPACKED_BYTES_PER_US = 100;
+export const RECOMPRESSED_BYTES_PER_US = 30;
+const DECOMPRESSED_BYTES_PER_US = 100;
 /** Into memory that has not been touched yet. */
 const COPIED_BYTES_PER_US = 1000;
 /** What a piece takes besides, which may be a block of next to nothing. */
-const PIECE_US = 20;
+const CHUNK_US = 20;
 
 /** As {@link decompress}. */
 export function* decompressInSteps(
@@ -29,46 +29,53 @@ export function* decompressInSteps(
   }
   const parts: Buffer[] = [];
   let total = 0;
-  for (const piece of decompressInPieces(codec, bytes, magic, limitBytes)) {
-    parts.push(Buffer.from(piece));
-    yield PIECE_US + piece.length / UNPACKED_BYTES_PER_US;
-    if (total <= AT_ONCE_BYTES && total + piece.length > AT_ONCE_BYTES) yield MUCH_MEMORY;
-    total += piece.length;
+  for (const chunk of decompressInChunks(codec, bytes, magic, limitBytes)) {
+    parts.push(Buffer.from(chunk));
+    yield CHUNK_US + chunk.length / DECOMPRESSED_BYTES_PER_US;
+    if (total <= AT_ONCE_BYTES && total + chunk.length > AT_ONCE_BYTES) yield MUCH_MEMORY;
+    total += chunk.length;
   }
   return yield* joinInSteps(parts);
 }
 
 /** As {@link compress}, of parts and to parts. */
-export function* compressInSteps(parts: readonly Buffer[], packing: Packing): Steps<readonly Buffer[]> {
-  const { codec, magic, level } = packing;
+export function* compressInSteps(
+  parts: readonly Buffer[],
+  options: CompressorOptions,
+): Steps<readonly Buffer[]> {
+  const { codec, magic, level } = options;
   if (codec === 'none') return parts;
   if (lengthOf(parts) <= AT_ONCE_BYTES) return [compress(codec, Buffer.concat(parts), magic, level)];
-  return yield* packPieces(parts, packing, Number.POSITIVE_INFINITY);
+  return yield* compressChunks(parts, options, Number.POSITIVE_INFINITY);
 }
 
 /** The parts of one stream, which is broken off once it is longer than the limit. A piece need only be good until the next. */
-export function* packPieces(pieces: Iterable<Buffer>, packing: Packing, limitBytes: number): Steps<Buffer[]> {
-  const packer = packerOf(packing);
+export function* compressChunks(
+  chunks: Iterable<Buffer>,
+  options: CompressorOptions,
+  limitBytes: number,
+): Steps<Buffer[]> {
+  const compressor = compressorOf(options);
   const parts: Buffer[] = [];
-  const block = Buffer.allocUnsafe(packer.blockBytes);
+  const block = Buffer.allocUnsafe(compressor.blockBytes);
   let filled = 0;
-  let packedBytes = 0;
-  for (const piece of pieces) {
-    for (let at = 0; at < piece.length; ) {
-      const count = piece.copy(block, filled, at);
+  let compressedBytes = 0;
+  for (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; ) {
+      const count = chunk.copy(block, filled, at);
       at += count;
       filled = (filled + count) % block.length;
       if (filled > 0) break;
-      const packed = packer.pack(block);
-      parts.push(packed);
-      packedBytes += packed.length;
-      if (packedBytes > limitBytes) return parts;
-      yield block.length / REPACKED_BYTES_PER_US;
+      const compressed = compressor.pack(block);
+      parts.push(compressed);
+      compressedBytes += compressed.length;
+      if (compressedBytes > limitBytes) return parts;
+      yield block.length / RECOMPRESSED_BYTES_PER_US;
     }
-    yield PIECE_US + Math.min(piece.length, block.length) / UNPACKED_BYTES_PER_US;
+    yield CHUNK_US + Math.min(chunk.length, block.length) / DECOMPRESSED_BYTES_PER_US;
   }
-  if (filled > 0) parts.push(packer.pack(block.subarray(0, filled)));
-  const [head, tail] = packer.ends();
+  if (filled > 0) parts.push(compressor.pack(block.subarray(0, filled)));
+  const [head, tail] = compressor.ends();
   return [head, ...parts, tail];
 }
 

@@ -1,17 +1,17 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { unreachable } from '../../../base/assert.ts';
 import { DecompressionError, DecompressionLimitError } from '../compression/errors.ts';
-import { gunzipPieces } from '../compression/gzip-pieces.ts';
-import { compressLz4, decompressLz4, lz4Blocks, lz4Pieces } from '../compression/lz4-frame.ts';
+import { gunzipChunks } from '../compression/gzip-chunks.ts';
+import { compressLz4, decompressLz4, lz4Blocks, lz4Chunks } from '../compression/lz4-frame.ts';
 import {
   compressXerial,
   decompressSnappy,
   snappyBlocks,
-  snappyPieces,
+  snappyChunks,
 } from '../compression/xerial-snappy.ts';
 import { compressZstd, decompressZstd } from '../compression/zstd.ts';
+import { unzstdChunks } from '../compression/zstd-chunks.ts';
 import { measureFrame } from '../compression/zstd-frame.ts';
-import { unzstdPieces } from '../compression/zstd-pieces.ts';
 import type { CompressionName, Magic } from './batch.ts';
 
 /** What one batch may unpack to when the caller sets no limit of its own. */
@@ -66,7 +66,7 @@ export function decompress(
 }
 
 /** Unpacked bytes that come at a time: they are walked over in a millisecond or two. */
-const PIECE_BYTES = 128 * 1024;
+const CHUNK_BYTES = 128 * 1024;
 
 /** A gzip stream does not tell how many blocks it has; of so many bytes even the smallest are soon unpacked. */
 const SMALL_GZIP_BYTES = 128 * 1024;
@@ -97,36 +97,36 @@ function hasManyZstdBlocks(bytes: Buffer): boolean {
  * As {@link decompress}, piece by piece: what comes out may be large, and takes no memory. A piece is good until the next
  * one is asked for. There is one for every block at least, for each takes its time: some are empty.
  */
-export function* decompressInPieces(
+export function* decompressInChunks(
   codec: CompressionName,
   bytes: Buffer,
   magic: Magic,
   limitBytes: number,
 ): Generator<Buffer, void> {
   let total = 0;
-  for (const piece of piecesOf(codec, bytes, magic, limitBytes)) {
-    if (codec !== 'none') total += piece.length;
+  for (const chunk of chunksOf(codec, bytes, magic, limitBytes)) {
+    if (codec !== 'none') total += chunk.length;
     if (total > limitBytes) throw new DecompressionLimitError(limitBytes);
     let at = 0;
     do {
-      yield piece.subarray(at, at + PIECE_BYTES);
-      at += PIECE_BYTES;
-    } while (at < piece.length);
+      yield chunk.subarray(at, at + CHUNK_BYTES);
+      at += CHUNK_BYTES;
+    } while (at < chunk.length);
   }
 }
 
-function piecesOf(codec: CompressionName, bytes: Buffer, magic: Magic, limitBytes: number): Iterable<Buffer> {
+function chunksOf(codec: CompressionName, bytes: Buffer, magic: Magic, limitBytes: number): Iterable<Buffer> {
   switch (codec) {
     case 'none':
       return [bytes];
     case 'gzip':
-      return gunzipPieces(bytes);
+      return gunzipChunks(bytes);
     case 'snappy':
-      return snappyPieces(bytes, limitBytes);
+      return snappyChunks(bytes, limitBytes);
     case 'lz4':
-      return lz4Pieces(bytes, magic === 0);
+      return lz4Chunks(bytes, magic === 0);
     case 'zstd':
-      return unzstdPieces(bytes);
+      return unzstdChunks(bytes);
     default:
       return unreachable(codec, 'codec');
   }

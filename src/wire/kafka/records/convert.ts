@@ -1,6 +1,6 @@
 import type { Steps } from '../../../base/steps.ts';
 import { NO_TIMESTAMP, type RecordBatch } from './batch.ts';
-import { REPACKED_BYTES_PER_US } from './compression-steps.ts';
+import { RECOMPRESSED_BYTES_PER_US } from './compression-steps.ts';
 import { UnsupportedCompressionError } from './errors.ts';
 import { type LegacyMagic, LegacySetBuilder } from './legacy.ts';
 import { readInSteps } from './read-in-steps.ts';
@@ -56,6 +56,6 @@ function* convertOne(
     else if (batch.isCompressed || read.offset >= firstOffset) yield* builder.append(read);
   }
   const converted = yield* builder.build();
-  yield BATCH_US + builder.uncompressedBytes / REPACKED_BYTES_PER_US;
+  yield BATCH_US + builder.uncompressedBytes / RECOMPRESSED_BYTES_PER_US;
   return converted.length === 0 ? undefined : converted;
 }

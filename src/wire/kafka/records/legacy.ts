@@ -93,14 +93,14 @@ export function unwrap(
   wrapper: RecordBatch,
   limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
 ): [RecordBatch, ...RecordBatch[]] {
-  const bytes = decompress(wrapper.compression, packedMessages(wrapper), wrapper.magic, limitBytes);
+  const bytes = decompress(wrapper.compression, compressedMessages(wrapper), wrapper.magic, limitBytes);
   const [first, ...rest] = messagesIn(wrapper, bytes);
   assert(first !== undefined, 'a wrapper has messages');
   return [first, ...rest];
 }
 
 /** The value of a wrapper, as it lies there. */
-export function packedMessages(wrapper: RecordBatch): Buffer {
+export function compressedMessages(wrapper: RecordBatch): Buffer {
   if (wrapper.compression === 'zstd') throw new InvalidRecordError('zstd does not exist in magic 0 and 1');
   const { value } = readLegacyFields(wrapper);
   if (value === null) throw new InvalidRecordError('a compressed message has no value');

@@ -3,9 +3,9 @@ import { LegacyField, type RecordBatch } from './batch.ts';
 import { DEFAULT_UNCOMPRESSED_LIMIT_BYTES } from './compression.ts';
 import { AT_ONCE_BYTES, decompressInSteps } from './compression-steps.ts';
 import { CorruptBatchError } from './errors.ts';
-import { checksumOf, messagesIn, packedMessages, readInner } from './legacy.ts';
+import { checksumOf, compressedMessages, messagesIn, readInner } from './legacy.ts';
 import type { LogRecord } from './record.ts';
-import { packedBody, readBatch, readBody } from './records.ts';
+import { rawBody, readBatch, readBody } from './records.ts';
 
 /** About what it takes to read a record and write it anew, and how many of its bytes take a microsecond more. */
 const RECORD_US = 1;
@@ -35,8 +35,8 @@ export function bodyInSteps(
   batch: RecordBatch,
   limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
 ): Steps<Buffer> {
-  const packed = batch.magic === 2 ? packedBody(batch) : packedMessages(batch);
-  return decompressInSteps(batch.compression, packed, batch.magic, limitBytes);
+  const compressed = batch.magic === 2 ? rawBody(batch) : compressedMessages(batch);
+  return decompressInSteps(batch.compression, compressed, batch.magic, limitBytes);
 }
 
 interface ReadOptions {
@@ -53,7 +53,7 @@ export function* readInSteps(
   options: ReadOptions = {},
 ): Generator<LogRecord | number, void> {
   const tally = new RecordTally();
-  for (const record of yield* unpacked(batch, options)) {
+  for (const record of yield* decompressed(batch, options)) {
     yield record;
     const { key, value, headers } = record;
     const headerBytes = headers.reduce((sum, header) => sum + BYTES_PER_US + header.key.length, 0);
@@ -61,7 +61,7 @@ export function* readInSteps(
   }
 }
 
-function* unpacked(
+function* decompressed(
   batch: RecordBatch,
   { limitBytes, checksInner, onUnpacked }: ReadOptions,
 ): Steps<Iterable<LogRecord>> {

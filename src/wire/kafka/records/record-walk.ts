@@ -16,8 +16,8 @@ const Field = {
   end: 9,
 } as const;
 
-const LONGEST_NUMBER = 5;
-const LONGEST_TIMESTAMP = 10;
+const MAX_VARINT_BYTES = 5;
+const MAX_VARLONG_BYTES = 10;
 
 /**
  * Walks over the records of a batch body as {@link RecordScanner} does, with the same errors, where the body comes in
@@ -38,7 +38,7 @@ export class RecordWalk implements ScannedRecord {
   private recordLeft = 0;
   private headersLeft = 0;
   /** The bytes of the number under way. */
-  private readonly digits = new Uint8Array(LONGEST_TIMESTAMP);
+  private readonly digits = new Uint8Array(MAX_VARLONG_BYTES);
   private digitCount = 0;
 
   constructor(count: number) {
@@ -101,7 +101,7 @@ export class RecordWalk implements ScannedRecord {
       } else this.accept(this.numberOf(digits));
       return;
     }
-    const longest = this.field === Field.timestamp ? LONGEST_TIMESTAMP : LONGEST_NUMBER;
+    const longest = this.field === Field.timestamp ? MAX_VARLONG_BYTES : MAX_VARINT_BYTES;
     if (this.digitCount === longest) throw new InvalidRecordError(`a number of more than ${longest} bytes`);
   }
 

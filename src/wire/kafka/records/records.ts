@@ -7,13 +7,13 @@ import { legacyFirstOffset, readLegacy } from './legacy.ts';
 import { type LogRecord, readRecord } from './record.ts';
 
 /** The records part of a magic 2 batch, as it lies there. */
-export function packedBody(batch: RecordBatch): Buffer {
+export function rawBody(batch: RecordBatch): Buffer {
   return batch.buffer.subarray(batch.start + BATCH_OVERHEAD, batch.end);
 }
 
 /** The records part of a magic 2 batch, unpacked when it is compressed. */
 export function batchBody(batch: RecordBatch, limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES): Buffer {
-  return decompress(batch.compression, packedBody(batch), batch.magic, limitBytes);
+  return decompress(batch.compression, rawBody(batch), batch.magic, limitBytes);
 }
 
 /**

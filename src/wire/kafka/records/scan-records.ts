@@ -1,10 +1,10 @@
 import { DecompressionLimitError } from '../compression/errors.ts';
 import { isStoredLz4 } from '../compression/lz4-frame.ts';
 import type { RecordBatch } from './batch.ts';
-import { decompressInPieces, hasManyBlocks } from './compression.ts';
+import { decompressInChunks, hasManyBlocks } from './compression.ts';
 import { RecordScanner, type ScannedRecord } from './record-scanner.ts';
 import { RecordWalk } from './record-walk.ts';
-import { batchBody, packedBody } from './records.ts';
+import { batchBody, rawBody } from './records.ts';
 
 /** Up to here a body is unpacked at once: what producers send as a rule, and soon done. */
 const SMALL_BODY_BYTES = 2 * 1024 * 1024;
@@ -16,7 +16,7 @@ const BYTES_PER_US = 100;
 const BYTES_AT_ONCE_PER_US = 300;
 const RECORDS_PER_US = 20;
 /** What a piece takes besides, which may be a block of next to nothing. */
-const PIECE_US = 20;
+const CHUNK_US = 20;
 
 /**
  * Shows all records of a magic 2 batch to `visit`, in order. A small batch takes one step; a large one, or one that is
@@ -31,9 +31,9 @@ export function* scanRecords(
 ): Generator<number, number> {
   const count = batch.count ?? 0;
   const smallBytes = batch.compression === 'lz4' ? SMALL_LZ4_BYTES : SMALL_BODY_BYTES;
-  const isSmall = batch.sizeInBytes <= smallBytes && !hasManyBlocks(batch.compression, packedBody(batch));
+  const isSmall = batch.sizeInBytes <= smallBytes && !hasManyBlocks(batch.compression, rawBody(batch));
   // Its pieces are the batch's own bytes, which unpacking at once would copy twice.
-  const isStored = isSmall && batch.compression === 'lz4' && isStoredLz4(packedBody(batch));
+  const isStored = isSmall && batch.compression === 'lz4' && isStoredLz4(rawBody(batch));
   const small = isSmall && !isStored ? bodyWithin(batch, Math.min(limitBytes, smallBytes)) : undefined;
   if (small !== undefined) {
     const scanner = new RecordScanner(small, count);
@@ -41,10 +41,10 @@ export function* scanRecords(
     return count / RECORDS_PER_US + (batch.isCompressed ? small.length / BYTES_AT_ONCE_PER_US : 0);
   }
   const walk = new RecordWalk(count);
-  for (const piece of decompressInPieces(batch.compression, packedBody(batch), batch.magic, limitBytes)) {
-    walk.give(piece);
+  for (const chunk of decompressInChunks(batch.compression, rawBody(batch), batch.magic, limitBytes)) {
+    walk.give(chunk);
     while (walk.next()) visit(walk);
-    if (!isStored) yield PIECE_US + piece.length / BYTES_PER_US;
+    if (!isStored) yield CHUNK_US + chunk.length / BYTES_PER_US;
   }
   walk.finish();
   return isStored ? count / RECORDS_PER_US : 0;

@@ -26,11 +26,11 @@ export interface MemberView {
 export interface AdminContext extends Monitored {
   /** Undefined for a standalone server. */
   readonly ensemble: MemberView | undefined;
-  takeSnapshot(query: ReadonlyMap<string, string>): Promise<HttpResponse | AdminAnswer>;
+  takeSnapshot(query: ReadonlyMap<string, string>): Promise<HttpResponse | AdminResult>;
 }
 
 /** Fields of the answer, to which the command and its error are added. */
-export interface AdminAnswer {
+export interface AdminResult {
   readonly fields: AdminRecord;
   readonly error?: string;
   readonly status?: number;
@@ -46,10 +46,10 @@ export interface AdminCommand {
   run(
     context: AdminContext,
     query: ReadonlyMap<string, string>,
-  ): AdminAnswer | Promise<AdminAnswer | HttpResponse>;
+  ): AdminResult | Promise<AdminResult | HttpResponse>;
 }
 
-const nothing: AdminAnswer = { fields: {} };
+const nothing: AdminResult = { fields: {} };
 
 function command(
   names: readonly [string, ...string[]],
@@ -253,7 +253,7 @@ function monitor(context: AdminContext): AdminRecord {
   );
 }
 
-function leader({ ensemble }: AdminContext): AdminAnswer {
+function leader({ ensemble }: AdminContext): AdminResult {
   if (ensemble === undefined) return { fields: {}, error: 'server is not initialized' };
   const { leaderId, id, members } = ensemble;
   const [first] = (leaderId === undefined ? undefined : members.get(leaderId))?.addresses ?? [];
@@ -266,7 +266,7 @@ function leader({ ensemble }: AdminContext): AdminAnswer {
   };
 }
 
-function setTraceMask({ core }: AdminContext, query: ReadonlyMap<string, string>): AdminAnswer {
+function setTraceMask({ core }: AdminContext, query: ReadonlyMap<string, string>): AdminResult {
   const text = query.get('traceMask');
   if (text === undefined) return { fields: {}, error: 'setTraceMask requires long traceMask argument' };
   if (!/^[+-]?\d{1,19}$/.test(text)) {

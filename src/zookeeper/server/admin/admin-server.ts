@@ -5,9 +5,9 @@ import type { ACL, Id } from '../../../wire/zookeeper/data.ts';
 import { Perms } from '../../../wire/zookeeper/op-codes.ts';
 import {
   ADMIN_COMMANDS,
-  type AdminAnswer,
   type AdminCommand,
   type AdminContext,
+  type AdminResult,
   type MemberView,
 } from './admin-commands.ts';
 import { type AdminRecord, adminJson } from './admin-json.ts';
@@ -139,7 +139,7 @@ export class AdminServer {
     const info = headers.get('authorization');
     if (info === undefined) return refusal(name, 'Auth info is missing for the command', 401);
     const [scheme = '', auth, ...more] = info.split(' ');
-    const subject = scheme === 'x509' ? security.believedSubject(tls?.certificates ?? []) : undefined;
+    const subject = scheme === 'x509' ? security.trustedSubject(tls?.certificates ?? []) : undefined;
     const client = { remoteHost, subject };
     const isClaim = more.length === 0 && HTTP_SCHEMES.includes(scheme);
     const identities =
@@ -154,7 +154,7 @@ export class AdminServer {
     return isAllowed ? undefined : refusal(name, 'Not authorized', 403);
   }
 
-  private async takeSnapshot(query: ReadonlyMap<string, string>): Promise<HttpResponse | AdminAnswer> {
+  private async takeSnapshot(query: ReadonlyMap<string, string>): Promise<HttpResponse | AdminResult> {
     const { env, core } = this.options;
     const { adminSnapshotEnabled, adminSnapshotIntervalMs } = core.config;
     if (!adminSnapshotEnabled) return { fields: {}, status: 503 };
@@ -205,7 +205,7 @@ function refusal(name: string, error: string, status = 200): HttpResponse {
 }
 
 /** An error of the command's own comes first, as in Apache's answers. */
-function toResponse(name: string, { fields, error, status }: AdminAnswer): HttpResponse {
+function toResponse(name: string, { fields, error, status }: AdminResult): HttpResponse {
   const all =
     error === undefined ? { ...fields, command: name, error: null } : { error, ...fields, command: name };
   return toJson(all, status ?? 200);

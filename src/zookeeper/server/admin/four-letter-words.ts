@@ -3,8 +3,8 @@ import { hex } from '../../../base/hex.ts';
 import { javaDate } from '../../../base/java-date.ts';
 import type { Env } from '../../../env/env.ts';
 import { CONFIG_PATH } from '../../tree/path.ts';
-import type { ClientConnection, FourLetterAnswer } from '../core/client-connection.ts';
-import type { OperatorWords, ServerCore } from '../core/server-core.ts';
+import type { ClientConnection, FourLetterResponse } from '../core/client-connection.ts';
+import type { FourLetterHandler, ServerCore } from '../core/server-core.ts';
 import type { ServerRole, SessionOverview } from '../core/server-role.ts';
 import { dumpMetrics, javaDouble, metricsOf, monitorText } from './monitor.ts';
 import { SERVER_VERSION } from './version.ts';
@@ -14,7 +14,7 @@ function lines(...text: readonly string[]): string {
 }
 
 /** Line by line where it grows with the data. */
-type Answer = string | Generator<string>;
+type ResponseText = string | Generator<string>;
 
 /** What words about the server answer between two elections. */
 const NOT_SERVING = lines('This ZooKeeper instance is not currently serving requests');
@@ -27,7 +27,7 @@ function codeOf(word: string): number {
 const SET_TRACE_MASK = codeOf('stmk');
 const TRACE_MASK_BYTES = 8;
 
-function refusal(word: string): FourLetterAnswer {
+function refusal(word: string): FourLetterResponse {
   return {
     argumentBytes: 0,
     text: () => lines(`${word} is not executed because it is not in the whitelist.`),
@@ -38,17 +38,17 @@ function refusal(word: string): FourLetterAnswer {
  * The commands of four letters that come instead of a first frame, with the answers of Apache's server in its
  * own format. A word that is not on the whitelist gets Apache's refusal.
  */
-export class FourLetterWords implements OperatorWords {
+export class FourLetterWords implements FourLetterHandler {
   private readonly server: ServerCore;
   private readonly env: Env;
-  private readonly words: ReadonlyMap<number, { word: string; answer: (isSecure: boolean) => Answer }>;
-  private readonly setTraceMask: FourLetterAnswer;
+  private readonly words: ReadonlyMap<number, { word: string; answer: (isSecure: boolean) => ResponseText }>;
+  private readonly setTraceMask: FourLetterResponse;
   private readonly enabled: ReadonlySet<string>;
 
   constructor(server: ServerCore, env: Env) {
     this.server = server;
     this.env = env;
-    const served: Readonly<Record<string, (role: ServerRole, isSecure: boolean) => Answer>> = {
+    const served: Readonly<Record<string, (role: ServerRole, isSecure: boolean) => ResponseText>> = {
       conf: () => this.conf(),
       cons: (_, isSecure) => this.cons(isSecure),
       crst: (_, isSecure) => this.crst(isSecure),
@@ -63,18 +63,23 @@ export class FourLetterWords implements OperatorWords {
       wchp: () => this.wchp(),
       wchs: () => this.wchs(),
     };
-    const answers: Record<string, (isSecure: boolean) => Answer> = {
+    const responders: Record<string, (isSecure: boolean) => ResponseText> = {
       envi: () => this.envi(),
       gtmk: () => String(server.traceMask),
       isro: () => this.isReadOnly(),
       ruok: () => 'imok',
     };
     for (const [word, answer] of Object.entries(served)) {
-      answers[word] = (isSecure) => (server.role === undefined ? NOT_SERVING : answer(server.role, isSecure));
+      responders[word] = (isSecure) =>
+        server.role === undefined ? NOT_SERVING : answer(server.role, isSecure);
     }
-    this.words = new Map(Object.entries(answers).map(([word, answer]) => [codeOf(word), { word, answer }]));
+    this.words = new Map(
+      Object.entries(responders).map(([word, answer]) => [codeOf(word), { word, answer }]),
+    );
     const { fourLetterWhitelist } = server.config;
-    const all = fourLetterWhitelist.includes('*') ? [...Object.keys(answers), 'stmk'] : fourLetterWhitelist;
+    const all = fourLetterWhitelist.includes('*')
+      ? [...Object.keys(responders), 'stmk']
+      : fourLetterWhitelist;
     this.setTraceMask = {
       argumentBytes: TRACE_MASK_BYTES,
       text: (argument) => {
@@ -88,7 +93,7 @@ export class FourLetterWords implements OperatorWords {
   }
 
   /** Words about connections tell of those of the port that they came by. */
-  answer(code: number, isSecure: boolean): FourLetterAnswer | undefined {
+  respond(code: number, isSecure: boolean): FourLetterResponse | undefined {
     if (code === SET_TRACE_MASK) return this.enabled.has('stmk') ? this.setTraceMask : refusal('stmk');
     const found = this.words.get(code);
     if (found === undefined) return undefined;

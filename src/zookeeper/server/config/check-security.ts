@@ -14,7 +14,7 @@ export function withImpliedSchemes<T extends SecurityConfig>(config: T): T {
 }
 
 /** What contradicts itself in the settings, with the remedy. */
-export function faultOfSecurity(config: Config): string | undefined {
+export function securityProblem(config: Config): string | undefined {
   const { secureClientPort: port } = config;
   if (port !== undefined && !(Number.isInteger(port) && port >= 0 && port <= 65_535)) {
     return `secureClientPort is ${port}: give 0 to 65535`;
@@ -26,10 +26,10 @@ export function faultOfSecurity(config: Config): string | undefined {
   if (config.adminEnabled && config.adminNeedClientAuth === true && !isHttps) {
     return 'admin.needClientAuth=true keeps nobody out of an AdminServer without TLS: add admin.forceHttps=true';
   }
-  return faultOfEnforcement(config) ?? faultOfQuorumSasl(config);
+  return enforcementProblem(config) ?? quorumSaslProblem(config);
 }
 
-function faultOfEnforcement(config: Config): string | undefined {
+function enforcementProblem(config: Config): string | undefined {
   const enforced = enforcedSchemes(config);
   if (config.enforceAuthEnabled === true && enforced.length === 0) {
     return 'enforce.auth.enabled=true needs schemes: add a line such as enforce.auth.schemes=sasl';
@@ -45,7 +45,7 @@ function faultOfEnforcement(config: Config): string | undefined {
 }
 
 /** The steps of a rolling change, in their order. */
-function faultOfQuorumSasl(config: SecurityConfig): string | undefined {
+function quorumSaslProblem(config: SecurityConfig): string | undefined {
   if (config.quorumServerRequireSasl === true && config.quorumLearnerRequireSasl !== true) {
     return 'quorum.auth.serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true: add that line';
   }

@@ -13,11 +13,11 @@ import { QuorumConfigError, type QuorumVerifier } from '../../election/quorum-ve
 import { ZooKeeperConfigError, type ZooKeeperServerOptions } from './config.ts';
 import {
   ENSEMBLE_KEYS,
-  GUARDS_OF_THE_FILE,
-  LOCKS_OF_THE_FILE,
+  FILE_ONLY_OPENING_KEYS,
+  FILE_ONLY_RESTRICTING_KEYS,
   SETTINGS,
   type Setting,
-  UNSUPPORTED_GUARDS,
+  UNSUPPORTED_SECURITY_KEYS,
   WITHOUT_EFFECT,
   WITHOUT_EFFECT_PREFIXES,
 } from './config-keys.ts';
@@ -90,7 +90,7 @@ class ConfigReader {
   private readonly strays = new Set<string>();
   private readonly withoutEffect: string[] = [];
   /** What asks for a guard that there is not, by key: the last line counts. */
-  private readonly missingGuards = new Map<string, string>();
+  private readonly unsupportedSecurity = new Map<string, string>();
   private configVersion = 0;
   private nextQuorum: QuorumVerifier | undefined;
   private firstPeer: string | undefined;
@@ -116,14 +116,14 @@ class ConfigReader {
         this.readProperty(name, value, keys);
       } catch (error) {
         const isGuard =
-          BY_PROPERTY.get(name)?.isGuard || LOCKS_OF_THE_FILE.has(name.replace(/^zookeeper\./, ''));
+          BY_PROPERTY.get(name)?.isGuard || FILE_ONLY_RESTRICTING_KEYS.has(name.replace(/^zookeeper\./, ''));
         if (!(error instanceof ZooKeeperConfigError) || isGuard || !isOptional?.(name, value)) throw error;
         this.warnings.push(`${error.message}; the flag is ignored`);
       }
     }
     for (const line of lines) this.readLine(line, keys);
     if (dynamicPath !== undefined) this.readDynamicFile(dynamicPath);
-    this.refuseMissingGuards();
+    this.refuseUnsupportedSecurity();
     const dataDir = this.values.get('dataDir');
     if (typeof dataDir !== 'string') {
       throw new ZooKeeperConfigError(
@@ -213,10 +213,10 @@ class ConfigReader {
     if (setting !== undefined) {
       if (keysOfFile.has(setting.name)) return;
       this.set(setting, setting.isGuard ? value : value.trim(), `-D${name}`);
-    } else if (LOCKS_OF_THE_FILE.has(key)) {
-      if (keysOfFile.has(key) || value.trim().toLowerCase() === LOCKS_OF_THE_FILE.get(key)) return;
+    } else if (FILE_ONLY_RESTRICTING_KEYS.has(key)) {
+      if (keysOfFile.has(key) || value.trim().toLowerCase() === FILE_ONLY_RESTRICTING_KEYS.get(key)) return;
       throw new ZooKeeperConfigError(`-D${name} protects nothing: write ${key}=${value} into ${this.path}`);
-    } else if (GUARDS_OF_THE_FILE.has(key)) {
+    } else if (FILE_ONLY_OPENING_KEYS.has(key)) {
       this.warnings.push(`-D${name} changes nothing: write ${key}=${value} into ${this.path}`);
     } else if (OUR_PROPERTIES.test(name)) {
       this.readOther(key, value.trim(), `-D${name}`);
@@ -288,11 +288,11 @@ class ConfigReader {
   /** Keys that set no field: those of ensembles, guards that are missing, those without effect, typing errors. */
   private readOther(key: string, value: string, where: string): void {
     if (this.securityLines.add(key, value, (why) => this.warnings.push(`${where} ${why}`))) return;
-    const guard = UNSUPPORTED_GUARDS.get(key);
+    const guard = UNSUPPORTED_SECURITY_KEYS.get(key);
     const ensembleKey = ENSEMBLE_KEYS.get(key);
     if (guard !== undefined) {
-      if (value.toLowerCase() === guard.harmless) this.missingGuards.delete(key);
-      else this.missingGuards.set(key, `${where}=${shortened(value)} asks for ${guard.what}`);
+      if (value.toLowerCase() === guard.harmless) this.unsupportedSecurity.delete(key);
+      else this.unsupportedSecurity.set(key, `${where}=${shortened(value)} asks for ${guard.what}`);
       return;
     }
     if (ensembleKey !== undefined) {
@@ -309,8 +309,8 @@ class ConfigReader {
     }
   }
 
-  private refuseMissingGuards(): void {
-    for (const [key, request] of this.missingGuards) {
+  private refuseUnsupportedSecurity(): void {
+    for (const [key, request] of this.unsupportedSecurity) {
       if (key.startsWith('metricsProvider.') && this.values.get('metricsProvider') !== 'prometheus') continue;
       throw new ZooKeeperConfigError(`${request}, which is not supported yet: remove it`);
     }

@@ -61,7 +61,7 @@ function propertyKey<K extends keyof ZooKeeperServerConfig>(
 }
 
 /** One that can take a protection away. */
-function guardKey<K extends keyof ZooKeeperServerConfig>(
+function securityKey<K extends keyof ZooKeeperServerConfig>(
   name: string,
   field: K,
   parse: (value: string, warn: Warn) => ZooKeeperServerConfig[K] | undefined,
@@ -75,18 +75,18 @@ const unlessEmpty = (value: string): string | undefined => value || undefined;
 const SECURITY_SETTINGS: readonly Setting[] = [
   fileKey('secureClientPort', 'secureClientPort', (value) => (value === '-1' ? undefined : port(value))),
   fileKey('secureClientPortAddress', 'secureClientPortAddress', unlessEmpty),
-  guardKey('client.portUnification', 'clientPortUnification', trueOrFalse),
+  securityKey('client.portUnification', 'clientPortUnification', trueOrFalse),
   propertyKey('netty.server.outstandingHandshake.limit', 'handshakeLimit', limitOrNone(decodedInteger)),
-  guardKey('X509AuthenticationProvider.superUser', 'x509SuperUser', unlessEmpty),
-  guardKey('DigestAuthenticationProvider.enabled', 'digestAuthEnabled', trueOrFalse),
-  guardKey('SASLAuthenticationProvider.superPassword', 'saslSuperPassword', (value) => value),
-  guardKey('sasl.serverconfig', 'saslSection', unlessEmpty),
-  guardKey('letAnySaslUserDoX', 'anySaslUserId', unlessEmpty),
-  guardKey('allowSaslFailedClients', 'allowSaslFailedClients', trueOrFalse),
-  guardKey('sessionRequireClientSASLAuth', 'sessionRequireClientSaslAuth', trueOrFalse),
-  guardKey('enforce.auth.enabled', 'enforceAuthEnabled', trueOrFalse),
-  guardKey('enforce.auth.schemes', 'enforceAuthSchemes', words),
-  guardKey('ensembleAuthName', 'ensembleNames', words),
+  securityKey('X509AuthenticationProvider.superUser', 'x509SuperUser', unlessEmpty),
+  securityKey('DigestAuthenticationProvider.enabled', 'digestAuthEnabled', trueOrFalse),
+  securityKey('SASLAuthenticationProvider.superPassword', 'saslSuperPassword', (value) => value),
+  securityKey('sasl.serverconfig', 'saslSection', unlessEmpty),
+  securityKey('letAnySaslUserDoX', 'anySaslUserId', unlessEmpty),
+  securityKey('allowSaslFailedClients', 'allowSaslFailedClients', trueOrFalse),
+  securityKey('sessionRequireClientSASLAuth', 'sessionRequireClientSaslAuth', trueOrFalse),
+  securityKey('enforce.auth.enabled', 'enforceAuthEnabled', trueOrFalse),
+  securityKey('enforce.auth.schemes', 'enforceAuthSchemes', words),
+  securityKey('ensembleAuthName', 'ensembleNames', words),
   fileKey('sslQuorum', 'sslQuorum', trueOrFalse),
   fileKey('portUnification', 'quorumPortUnification', trueOrFalse),
   fileKey('sslQuorumReloadCertFiles', 'sslQuorumReloadCertFiles', trueOrFalse),
@@ -95,9 +95,9 @@ const SECURITY_SETTINGS: readonly Setting[] = [
   fileKey('quorum.auth.serverRequireSasl', 'quorumServerRequireSasl', trueOrFalse),
   fileKey('quorum.auth.learner.saslLoginContext', 'quorumLearnerSection', unlessEmpty),
   fileKey('quorum.auth.server.saslLoginContext', 'quorumServerSection', unlessEmpty),
-  guardKey('admin.forceHttps', 'adminForceHttps', trueOrFalse),
-  guardKey('admin.portUnification', 'adminPortUnification', trueOrFalse),
-  guardKey('admin.needClientAuth', 'adminNeedClientAuth', trueOrFalse),
+  securityKey('admin.forceHttps', 'adminForceHttps', trueOrFalse),
+  securityKey('admin.portUnification', 'adminPortUnification', trueOrFalse),
+  securityKey('admin.needClientAuth', 'adminNeedClientAuth', trueOrFalse),
 ];
 
 export const SETTINGS: readonly Setting[] = [
@@ -168,22 +168,22 @@ export const SETTINGS: readonly Setting[] = [
     'connectionThrottleRenewWeight',
     decodedInteger(1, MAX_INT),
   ),
-  guardKey('4lw.commands.whitelist', 'fourLetterWhitelist', words),
+  securityKey('4lw.commands.whitelist', 'fourLetterWhitelist', words),
   propertyKey('globalOutstandingLimit', 'globalOutstandingLimit', raisedTo(1, decodedInteger)),
   propertyKey('nio.sessionlessCnxnTimeout', 'sessionlessTimeoutMs', decodedInteger(1, MAX_INT)),
-  guardKey('skipACL', 'skipAcl', noUnlessYes),
-  guardKey('DigestAuthenticationProvider.superDigest', 'superDigest', userDigest),
+  securityKey('skipACL', 'skipAcl', noUnlessYes),
+  securityKey('DigestAuthenticationProvider.superDigest', 'superDigest', userDigest),
   propertyKey('DigestAuthenticationProvider.digestAlg', 'digestAlgorithm', hashName),
-  guardKey('enforceQuota', 'enforceQuota', trueOrFalse),
+  securityKey('enforceQuota', 'enforceQuota', trueOrFalse),
   propertyKey('extendedTypesEnabled', 'extendedTypesEnabled', trueOrFalse),
-  guardKey('digest.enabled', 'digestEnabled', trueOrFalse),
+  securityKey('digest.enabled', 'digestEnabled', trueOrFalse),
   propertyKey('snapCount', 'snapCount', raisedTo(2, decodedInteger)),
   propertyKey('snapSizeLimitInKb', 'snapSizeLimitBytes', kibibytes),
   propertyKey('txnLogSizeLimitInKb', 'txnLogSizeLimitBytes', (value) => kibibytes(value) || undefined),
   propertyKey('preAllocSize', 'preAllocSizeBytes', kibibytes),
-  guardKey('forceSync', 'forceSync', yesUnlessNo),
+  securityKey('forceSync', 'forceSync', yesUnlessNo),
   propertyKey('fsync.warningthresholdms', 'syncWarningThresholdMs', decodedInteger(-MAX_INT)),
-  guardKey('snapshot.trust.empty', 'trustEmptySnapshot', trueOrFalse),
+  securityKey('snapshot.trust.empty', 'trustEmptySnapshot', trueOrFalse),
   propertyKey('snapshot.compression.method', 'snapshotCompression', (value) =>
     value === '' ? 'none' : oneOf('gz', 'snappy')(value),
   ),
@@ -241,14 +241,14 @@ export const ENSEMBLE_KEYS: ReadonlyMap<string, (value: string, warn: Warn) => u
 ]);
 
 /** Those that open something, and which Apache's server reads from the file alone, not from system properties. */
-export const GUARDS_OF_THE_FILE: ReadonlySet<string> = new Set([
+export const FILE_ONLY_OPENING_KEYS: ReadonlySet<string> = new Set([
   'portUnification',
   'quorumListenOnAllIPs',
   'sslQuorumReloadCertFiles',
 ]);
 
 /** Those that shut something and are read from the file alone, with the value that asks for nothing. */
-export const LOCKS_OF_THE_FILE: ReadonlyMap<string, string> = new Map([
+export const FILE_ONLY_RESTRICTING_KEYS: ReadonlyMap<string, string> = new Map([
   ['secureClientPort', '-1'],
   ['secureClientPortAddress', ''],
   ['sslQuorum', 'false'],
@@ -261,7 +261,7 @@ export const LOCKS_OF_THE_FILE: ReadonlyMap<string, string> = new Map([
  * Keys that keep clients or servers out. To ignore them would leave a door open that the operator believes shut,
  * so anything but `harmless` is refused.
  */
-export const UNSUPPORTED_GUARDS: ReadonlyMap<string, { harmless: string; what: string }> = new Map([
+export const UNSUPPORTED_SECURITY_KEYS: ReadonlyMap<string, { harmless: string; what: string }> = new Map([
   ['metricsProvider.httpsPort', { harmless: '-1', what: 'HTTPS for metrics' }],
 ]);
 

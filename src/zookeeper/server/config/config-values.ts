@@ -49,18 +49,18 @@ export function orDefault(numbers: Numbers): (value: string) => number | undefin
 }
 
 /** A number that Java takes for the least one when it is smaller. */
-export function raisedTo(least: number, numbers: Numbers): (value: string, warn: Warn) => number {
+export function raisedTo(min: number, numbers: Numbers): (value: string, warn: Warn) => number {
   return (value, warn) => {
     const number = numbers(MIN_INT, MAX_INT)(value);
-    if (number < least) warn(`is too little: ${least} counts`);
-    return Math.max(least, number);
+    if (number < min) warn(`is too little: ${min} counts`);
+    return Math.max(min, number);
   };
 }
 
 /** A number of KiB, given on as bytes; 0 and less become 0. */
 export function kibibytes(value: string): number {
-  const most = Math.floor(Number.MAX_SAFE_INTEGER / 1024);
-  return Math.max(0, decodedInteger(-most, most)(value)) * 1024;
+  const max = Math.floor(Number.MAX_SAFE_INTEGER / 1024);
+  return Math.max(0, decodedInteger(-max, max)(value)) * 1024;
 }
 
 export function trueOrFalse(value: string): boolean {

@@ -1,7 +1,7 @@
 import { DEFAULT_MAX_BUFFER_BYTES } from '../../../wire/jute/limits.ts';
 import type { SnapshotCompression } from '../../persistence/file-names.ts';
 import { MAX_EXTENDED_SERVER_ID } from '../../tree/ephemeral-type.ts';
-import { faultOfSecurity, withImpliedSchemes } from './check-security.ts';
+import { securityProblem, withImpliedSchemes } from './check-security.ts';
 import type { ConnectionThrottleConfig } from './connection-throttle.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
 import type { SecurityConfig } from './security-config.ts';
@@ -222,8 +222,8 @@ function check(config: ZooKeeperServerConfig): void {
         'or remove extendedTypesEnabled',
     );
   }
-  const leastPort = config.secureClientPort === undefined ? 0 : -1;
-  if (!Number.isInteger(clientPort) || clientPort < leastPort || clientPort > 65_535) {
+  const minPort = config.secureClientPort === undefined ? 0 : -1;
+  if (!Number.isInteger(clientPort) || clientPort < minPort || clientPort > 65_535) {
     throw new ZooKeeperConfigError(`clientPort is ${clientPort}: give 0 to 65535`);
   }
   if (config.containerMaxPerMinute < 1) {
@@ -231,7 +231,7 @@ function check(config: ZooKeeperServerConfig): void {
       `znode.container.maxPerMinute is ${config.containerMaxPerMinute}: give 1 or more`,
     );
   }
-  const fault = faultOfSecurity(config);
+  const fault = securityProblem(config);
   if (fault !== undefined) throw new ZooKeeperConfigError(fault);
   if (config.snapCount < 2) {
     throw new ZooKeeperConfigError(`snapCount is ${config.snapCount}: give 2 or more`);

@@ -31,7 +31,7 @@ import { operationLabel } from './operation-label.ts';
 import { ConnectionStats, type ServerStats } from './server-stats.ts';
 
 /** How a four-letter word is answered. */
-export interface FourLetterAnswer {
+export interface FourLetterResponse {
   /** Bytes that have to follow the word. */
   readonly argumentBytes: number;
   /** In lines where it may be long: those are sent a part at a time. */
@@ -65,7 +65,7 @@ export interface ConnectionHost {
   isOverloaded(): boolean;
   mayRead(event: WatchEvent, identities: readonly Id[]): boolean;
   /** The answer to a four-letter word; undefined when these bytes are none. */
-  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterAnswer | undefined;
+  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterResponse | undefined;
   /** Resolves when this server cannot forget the configuration that was committed last. */
   configWritten(): Promise<void>;
   /** The connection is gone. */
@@ -86,7 +86,7 @@ const REFUSAL_LINGER_MS = 200;
 /** Length, xid and type. */
 const REQUEST_HEAD_BYTES = 12;
 /** Of the answer to a word, in one turn. */
-const ANSWER_PART_CHARS = 64 * 1024;
+const RESPONSE_CHUNK_CHARS = 64 * 1024;
 
 /**
  * One client's connection. Transitions:
@@ -180,8 +180,8 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.isProcessing = true;
     try {
       while ((this.state === 'new' || this.state === 'open') && !this.isPaused) {
-        if (this.state === 'new' && this.answerFourLetterWord()) break;
-        if (!this.login.isAdmitted && !this.mayReadOutside()) break;
+        if (this.state === 'new' && this.handleFourLetterWord()) break;
+        if (!this.login.isAdmitted && !this.mayReadUnauthenticated()) break;
         if (this.state === 'open') this.checkSize();
         const frame = this.assembler.next();
         if (frame === undefined) break;
@@ -201,7 +201,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   }
 
   /** Of who is not let in no more than a login is read, however long the frame. Throws MalformedError. */
-  private mayReadOutside(): boolean {
+  private mayReadUnauthenticated(): boolean {
     const head = this.assembler.peek(REQUEST_HEAD_BYTES);
     if (head === undefined) return true;
     const [bytes, xid, type] = [head.readInt32BE(0), head.readInt32BE(4), head.readInt32BE(8)];
@@ -228,39 +228,39 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.host.stats.packetsReceived++;
   }
 
-  private answerFourLetterWord(): boolean {
+  private handleFourLetterWord(): boolean {
     const word = this.assembler.peekInt32();
-    const answer = word === undefined ? undefined : this.host.fourLetterWord(word, this.isOfSecurePort);
-    if (answer === undefined) return false;
+    const response = word === undefined ? undefined : this.host.fourLetterWord(word, this.isOfSecurePort);
+    if (response === undefined) return false;
     // The rest is on its way.
-    const bytes = this.assembler.peek(WORD_BYTES + answer.argumentBytes);
+    const bytes = this.assembler.peek(WORD_BYTES + response.argumentBytes);
     if (bytes === undefined) return true;
     this.countReceived();
-    const text = answer.text(bytes.subarray(WORD_BYTES));
+    const text = response.text(bytes.subarray(WORD_BYTES));
     if (typeof text === 'string') {
       this.queue([Buffer.from(text)]);
       this.closeAfterReplies();
     } else {
       this.state = 'answering';
-      this.answerOn(text);
+      this.sendNextChunk(text);
     }
     return true;
   }
 
-  private answerOn(lines: Generator<string>): void {
+  private sendNextChunk(lines: Generator<string>): void {
     if (this.state !== 'answering') return;
     let part = '';
     let line = lines.next();
-    for (; line.done !== true && part.length < ANSWER_PART_CHARS; line = lines.next()) part += line.value;
+    for (; line.done !== true && part.length < RESPONSE_CHUNK_CHARS; line = lines.next()) part += line.value;
     this.queue([Buffer.from(line.done === true ? part : part + line.value)]);
     if (line.done === true) {
       this.closeAfterReplies();
       return;
     }
-    const goOn = (): void => this.host.turn(() => this.answerOn(lines));
+    const proceed = (): void => this.host.turn(() => this.sendNextChunk(lines));
     this.host.soon(() => {
-      if (this.isSocketFull) this.drained = goOn;
-      else goOn();
+      if (this.isSocketFull) this.drained = proceed;
+      else proceed();
     });
   }
 
@@ -277,9 +277,9 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     const { xid, type } = RequestHeader.read(reader);
     if (type === OpCode.auth) {
       const { scheme, auth } = AuthPacket.read(reader);
-      this.answerLogin(xid, this.login.auth(scheme ?? '', auth ?? Buffer.alloc(0)));
+      this.respondToLogin(xid, this.login.auth(scheme ?? '', auth ?? Buffer.alloc(0)));
     } else if (type === OpCode.sasl) {
-      this.answerLogin(xid, this.login.sasl(GetSASLRequest.read(reader).token));
+      this.respondToLogin(xid, this.login.sasl(GetSASLRequest.read(reader).token));
     } else if (!isClientOperation(type)) {
       this.host.refused(this, 'closing a connection: unknown or server-internal operation', { type });
       this.send(xid, -1, { error: ErrorCode.UNIMPLEMENTED });
@@ -289,7 +289,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     }
   }
 
-  private answerLogin(xid: number, { reply, failure, closes, ensemble }: LoginOutcome): void {
+  private respondToLogin(xid: number, { reply, failure, closes, ensemble }: LoginOutcome): void {
     if (ensemble !== undefined) this.host.stats.ensembleAuth[ensemble]++;
     if (reply !== undefined) this.send(xid, 0, reply);
     if (failure === undefined) return;
@@ -337,11 +337,11 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.outstanding--;
     if (this.isThrottled && this.outstanding < 1) {
       this.isThrottled = false;
-      this.goOn();
+      this.proceed();
     }
   }
 
-  private goOn(): void {
+  private proceed(): void {
     if (this.isPaused || this.state === 'closing' || this.state === 'closed') return;
     this.connection.resume();
     this.process();
@@ -384,7 +384,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.sessionTimeoutMs = timeoutMs;
     this.sendConnectResponse({ timeOut: timeoutMs, sessionId, passwd: this.host.passwordOf(sessionId) });
     this.state = 'open';
-    this.goOn();
+    this.proceed();
   }
 
   /** Tells the client that it has no session, and closes. */
@@ -460,7 +460,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     const { drained } = this;
     this.drained = undefined;
     drained?.();
-    this.host.turn(() => this.goOn());
+    this.host.turn(() => this.proceed());
   }
 
   // Ending

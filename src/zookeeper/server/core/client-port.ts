@@ -3,13 +3,13 @@ import type { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Connection, Listener } from '../../../env/net.ts';
 import type { ZooKeeperServerConfig } from '../config/config.ts';
-import { isMereClose } from '../security/guarded-listen.ts';
 import type { ClientTls } from '../security/load-security.ts';
-import { PortLobby } from '../security/port-lobby.ts';
+import { PortPreAuthLimiter } from '../security/port-pre-auth-limiter.ts';
+import { isPlainClose } from '../security/secured-listen.ts';
 import type { ServerStats } from './server-stats.ts';
 
 /** A client that is through with its handshake, if there was one. */
-export interface Arrival {
+export interface AcceptedClient {
   readonly socket: Connection;
   /** Of its certificate. */
   readonly subject: string | undefined;
@@ -26,7 +26,7 @@ export interface ClientPortOptions {
   /** Undefined for a port without TLS. */
   readonly tls: ClientTls | undefined;
   /** It counts towards the limits until {@link ClientPort.left}. */
-  arrived(arrival: Arrival): void;
+  arrived(arrival: AcceptedClient): void;
 }
 
 const MAX_HANDSHAKES = 1024;
@@ -37,7 +37,7 @@ const MAX_HANDSHAKES = 1024;
  */
 export class ClientPort {
   private readonly options: ClientPortOptions;
-  private readonly lobby: PortLobby;
+  private readonly preAuth: PortPreAuthLimiter;
   private readonly countsByAddress = new Map<string, number>();
   private count = 0;
   private listener: Listener | undefined;
@@ -47,7 +47,10 @@ export class ClientPort {
 
   constructor(options: ClientPortOptions) {
     this.options = options;
-    this.lobby = new PortLobby(options.env, Math.max(MAX_HANDSHAKES, options.config.handshakeLimit ?? 0));
+    this.preAuth = new PortPreAuthLimiter(
+      options.env,
+      Math.max(MAX_HANDSHAKES, options.config.handshakeLimit ?? 0),
+    );
   }
 
   /** -1 where it is not bound, as Apache tells it. */
@@ -56,7 +59,7 @@ export class ClientPort {
   }
 
   get handshakes(): number {
-    return this.lobby.size;
+    return this.preAuth.size;
   }
 
   /** Rejects when the port cannot be had. */
@@ -98,7 +101,7 @@ export class ClientPort {
 
   close(): Promise<void> | undefined {
     this.isClosed = true;
-    this.lobby.clear();
+    this.preAuth.clear();
     return this.listener?.close();
   }
 
@@ -112,7 +115,7 @@ export class ClientPort {
 
   private accept(socket: Connection): void {
     const address = socket.remoteHost;
-    if (this.isClosed || !this.hasRoomFor(address)) {
+    if (this.isClosed || !this.isWithinLimits(address)) {
       socket.destroy();
       return;
     }
@@ -123,11 +126,11 @@ export class ClientPort {
       this.options.stats.plainConnections[isLoopback(address) ? 'local' : 'remote']++;
       arrived({ socket, subject: undefined, isOfSecurePort: isSecure });
     } else {
-      void this.shakeHands(socket, tls).then(arrived, (error) => this.failed(socket, error));
+      void this.handshake(socket, tls).then(arrived, (error) => this.failed(socket, error));
     }
   }
 
-  private hasRoomFor(client: string): boolean {
+  private isWithinLimits(client: string): boolean {
     const { config, stats, refusals } = this.options;
     const { maxClientCnxns, maxCnxns, handshakeLimit = 0 } = config;
     if (maxCnxns > 0 && this.count >= maxCnxns) {
@@ -139,7 +142,7 @@ export class ClientPort {
         client,
         maxClientCnxns,
       });
-    } else if (handshakeLimit > 0 && this.lobby.size >= handshakeLimit) {
+    } else if (handshakeLimit > 0 && this.preAuth.size >= handshakeLimit) {
       stats.handshakesExceeded++;
       refusals.warn(
         'too many handshakes at a time: raise netty.server.outstandingHandshake.limit if they are meant',
@@ -154,9 +157,9 @@ export class ClientPort {
     return false;
   }
 
-  private async shakeHands(plain: Connection, tls: ClientTls): Promise<Arrival> {
+  private async handshake(plain: Connection, tls: ClientTls): Promise<AcceptedClient> {
     const { config, isSecure } = this.options;
-    const socket = await this.lobby.hold(plain, (held, turn) =>
+    const socket = await this.preAuth.hold(plain, (held, turn) =>
       tls.port.accept(held, { allowsPlain: !isSecure, timeoutMs: config.sessionlessTimeoutMs, turn }),
     );
     const certificate = socket.tls?.certificates[0];
@@ -173,7 +176,7 @@ export class ClientPort {
     this.left(remoteHost);
     stats.handshakesFailed++;
     stats.authFailures++;
-    if (this.isClosed || isMereClose(error)) return;
+    if (this.isClosed || isPlainClose(error)) return;
     refusals.warn('closing a connection: its handshake of TLS failed', {
       client: `${remoteHost}:${remotePort}`,
       reason: error instanceof Error ? error.message : String(error),

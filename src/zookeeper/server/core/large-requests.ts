@@ -7,32 +7,32 @@ export interface LargeRequestsConfig {
 /** Bounds the memory that large requests under way take (ZooKeeperServer.checkRequestSizeWhenReceivingMessage). */
 export class LargeRequests {
   private readonly config: LargeRequestsConfig;
-  private underWay = 0;
+  private inFlight = 0;
 
   constructor(config: LargeRequestsConfig) {
     this.config = config;
   }
 
-  get underWayBytes(): number {
-    return this.underWay;
+  get inFlightBytes(): number {
+    return this.inFlight;
   }
 
   /** Whether a request of so many bytes may come now. */
   admits(bytes: number): boolean {
-    return !this.isLarge(bytes) || this.underWay + bytes <= this.config.largeRequestMaxBytes;
+    return !this.isLarge(bytes) || this.inFlight + bytes <= this.config.largeRequestMaxBytes;
   }
 
   began(bytes: number): void {
-    if (this.isLarge(bytes)) this.underWay += bytes;
+    if (this.isLarge(bytes)) this.inFlight += bytes;
   }
 
   finished(bytes: number): void {
-    if (this.isLarge(bytes)) this.underWay -= bytes;
+    if (this.isLarge(bytes)) this.inFlight -= bytes;
   }
 
   /** Nothing is under way any more. */
   clear(): void {
-    this.underWay = 0;
+    this.inFlight = 0;
   }
 
   private isLarge(bytes: number): boolean {

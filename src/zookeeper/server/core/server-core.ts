@@ -22,8 +22,8 @@ import { ConnectionThrottle } from '../config/connection-throttle.ts';
 import { enforcedSchemes } from '../config/security-config.ts';
 import { ClientLogin, type LoginRules } from '../security/client-login.ts';
 import type { ServerSecurity } from '../security/load-security.ts';
-import { ClientConnection, type ConnectionHost, type FourLetterAnswer } from './client-connection.ts';
-import { type Arrival, ClientPort } from './client-port.ts';
+import { ClientConnection, type ConnectionHost, type FourLetterResponse } from './client-connection.ts';
+import { type AcceptedClient, ClientPort } from './client-port.ts';
 import { LargeRequests } from './large-requests.ts';
 import { QuotaLog } from './quota-log.ts';
 import type { ServerRole } from './server-role.ts';
@@ -31,9 +31,9 @@ import { ServerStats } from './server-stats.ts';
 import type { ServerStorage } from './server-storage.ts';
 
 /** Answers operators, who send a word over the client port instead of a first frame. */
-export interface OperatorWords {
+export interface FourLetterHandler {
   /** Undefined when `code` is no word. */
-  answer(code: number, isOfSecurePort: boolean): FourLetterAnswer | undefined;
+  respond(code: number, isOfSecurePort: boolean): FourLetterResponse | undefined;
 }
 
 /** A connection that collects what is sent in a turn. */
@@ -101,12 +101,12 @@ export class ServerCore implements ConnectionHost {
   traceMask = DEFAULT_TRACE_MASK;
   /** What the system tells of the process, where somebody asked it. */
   process: ProcessFacts | undefined;
-  private operatorWords: OperatorWords | undefined;
+  private fourLetterHandler: FourLetterHandler | undefined;
   private readonly quotaLog: QuotaLog;
   private readonly refusals: RefusalLog;
   private readonly connectionsBySession = new Map<bigint, ClientConnection>();
   private readonly withOutput = new Set<Flushable>();
-  private readonly behindTurn: (() => void)[] = [];
+  private readonly afterTurnActions: (() => void)[] = [];
   private sessionlessTimer: Timer | undefined;
   private isInTurn = false;
   private inProcess = 0;
@@ -165,9 +165,9 @@ export class ServerCore implements ConnectionHost {
   }
 
   /** Listens for clients and operators; gives `clientPort` where there is one. Rejects when a port cannot be had. */
-  async listen(operatorWords: OperatorWords): Promise<Listener> {
+  async listen(fourLetterHandler: FourLetterHandler): Promise<Listener> {
     const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = this.config;
-    this.operatorWords = operatorWords;
+    this.fourLetterHandler = fourLetterHandler;
     try {
       const secure =
         secureClientPort === undefined
@@ -233,13 +233,14 @@ export class ServerCore implements ConnectionHost {
       // Flushing can end connections, which can queue nothing new.
       for (const connection of this.withOutput) connection.flush();
       this.withOutput.clear();
-      for (let next = this.behindTurn.shift(); next !== undefined; next = this.behindTurn.shift()) next();
+      for (let next = this.afterTurnActions.shift(); next !== undefined; next = this.afterTurnActions.shift())
+        next();
     }
   }
 
   /** Calls `action` when the turn has sent what it has queued: followers begin to log a proposal before their leader does. */
   afterTurn(action: () => void): void {
-    if (this.isInTurn) this.behindTurn.push(action);
+    if (this.isInTurn) this.afterTurnActions.push(action);
     else this.soon(action);
   }
 
@@ -276,7 +277,7 @@ export class ServerCore implements ConnectionHost {
     return this.config.maxBufferBytes;
   }
 
-  private accept({ socket, subject, isOfSecurePort }: Arrival): void {
+  private accept({ socket, subject, isOfSecurePort }: AcceptedClient): void {
     if (this.isStopped) {
       socket.destroy();
       return;
@@ -312,8 +313,8 @@ export class ServerCore implements ConnectionHost {
     return this.currentRole?.mode === 'read-only';
   }
 
-  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterAnswer | undefined {
-    return this.operatorWords?.answer(word, isOfSecurePort);
+  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterResponse | undefined {
+    return this.fourLetterHandler?.respond(word, isOfSecurePort);
   }
 
   mayRead(event: WatchEvent, identities: readonly Id[]): boolean {
@@ -480,12 +481,12 @@ export class ServerCore implements ConnectionHost {
   commit(entry: TxnEntry): void {
     this.committer.commit(entry);
     this.stats.commits++;
-    if (this.currentRole !== undefined) this.seePropagation(entry.header.time);
+    if (this.currentRole !== undefined) this.recordPropagation(entry.header.time);
     this.logDigest(entry.header.zxid);
   }
 
-  private seePropagation(madeAtMs: number): void {
-    const ageMs = this.wallMs() - madeAtMs;
+  private recordPropagation(createdAtMs: number): void {
+    const ageMs = this.wallMs() - createdAtMs;
     if (ageMs >= 0) this.stats.pipeline.propagationMs.add(ageMs);
   }
 
@@ -496,7 +497,7 @@ export class ServerCore implements ConnectionHost {
   }
 
   quotaExceeded(excess: QuotaExcess): void {
-    this.quotaLog.tell(excess);
+    this.quotaLog.report(excess);
     if (!excess.isHard) return;
     const namespace = topNamespace(excess.path) ?? '';
     this.stats.quotaExceeded.set(namespace, (this.stats.quotaExceeded.get(namespace) ?? 0) + 1);

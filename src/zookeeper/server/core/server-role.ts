@@ -26,7 +26,7 @@ export interface ServerRole {
   /** An id for the session of a client that has none. Its creation comes as a request, if it needs one. */
   newSession(timeoutMs: number): bigint;
   /** Whether a session, whose password was right, goes on at this server; answers now or in a later turn. */
-  reattach(sessionId: bigint, timeoutMs: number, answer: (lives: boolean) => void): void;
+  reattach(sessionId: bigint, timeoutMs: number, respond: (lives: boolean) => void): void;
   /** A request of one of this server's clients, which is a sign of life of its session. */
   submit(request: Request, sessionTimeoutMs: number): void;
   /** A transaction has been applied to the tree. */

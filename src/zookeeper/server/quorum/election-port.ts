@@ -51,7 +51,7 @@ interface Message {
 const CONNECT_TIMEOUT_MS = 5000;
 const BIND_ATTEMPTS = 3;
 const FIRST_RETRY_MS = 200;
-const LONGEST_RETRY_MS = 5000;
+const MAX_RETRY_MS = 5000;
 
 /**
  * Carries votes between servers, one connection for each pair of them (QuorumCnxManager). The server with the
@@ -198,7 +198,7 @@ export class ElectionPort {
       if (security?.logIn === undefined) connection.write([this.hello()]);
     };
     if (id < serverId) {
-      const link = this.makeLink(id, connection);
+      const link = this.createLink(id, connection);
       connection.start(link);
       sayHello();
       this.adopt(id, link);
@@ -230,7 +230,7 @@ export class ElectionPort {
     }
     this.noteCaller(id, remoteHost);
     if (message.serverId === undefined || id > serverId) {
-      const link = this.makeLink(id, connection);
+      const link = this.createLink(id, connection);
       this.adopt(id, link);
       incoming.passTo(link);
     } else {
@@ -258,7 +258,7 @@ export class ElectionPort {
     );
   }
 
-  private makeLink(id: number, connection: Connection): ElectionLink {
+  private createLink(id: number, connection: Connection): ElectionLink {
     const { remoteHost, remotePort } = connection;
     const link: ElectionLink = new ElectionLink(connection, {
       frame: (frame) => this.receive(id, frame),
@@ -308,7 +308,7 @@ export class ElectionPort {
     if (this.isClosed || this.links.has(id) || !this.waiting.has(id)) return;
     const earlier = this.retries.get(id);
     earlier?.timer.cancel();
-    const delayMs = Math.min((earlier?.delayMs ?? FIRST_RETRY_MS / 2) * 2, LONGEST_RETRY_MS);
+    const delayMs = Math.min((earlier?.delayMs ?? FIRST_RETRY_MS / 2) * 2, MAX_RETRY_MS);
     const timer = this.options.env.timers.after(delayMs, () => this.connectTo(id));
     this.retries.set(id, { delayMs, timer });
   }

@@ -14,7 +14,7 @@ import type { LeaderPeer } from '../../zab/leader-ports.ts';
 import type { LearnerHandler, LearnerLink } from '../../zab/learner-handler.ts';
 import { type ForwardedRequest, plainPacket } from '../../zab/packets.ts';
 import type { LocalSessionServer } from '../roles/local-session-server.ts';
-import { OrderingServer } from '../roles/primary-server.ts';
+import { PrimaryServer } from '../roles/primary-server.ts';
 import {
   localSessionsOf,
   maxPacketBytes,
@@ -28,7 +28,7 @@ import { QuorumConnection } from './quorum-connection.ts';
 /** The id of a learner that has not said who it is. */
 const UNIDENTIFIED = -1;
 /** More connections than this of that kind are no learners. They have initLimit ticks to say it. */
-const MOST_STRANGERS = 64;
+const MAX_UNIDENTIFIED = 64;
 
 /**
  * One time of leading: listens on the quorum port, and once a quorum follows, orders the writes of the ensemble.
@@ -44,7 +44,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
   /** With the learners at their other ends. */
   private readonly connections = new Map<QuorumConnection, LearnerHandler>();
   private readonly views = new Map<LearnerHandler, ObserverView>();
-  private server: OrderingServer | undefined;
+  private server: PrimaryServer | undefined;
   private local: LocalSessionServer | undefined;
   private timer: Timer | undefined;
   private isStopped = false;
@@ -174,9 +174,12 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
 
   private accept(socket: Connection): void {
     const { env, core, database } = this.host;
-    const strangers = this.leader.learners.filter((learner) => learner.id === UNIDENTIFIED).length;
-    if (this.isStopped || strangers >= MOST_STRANGERS) {
-      env.log.warn('refusing a connection to the quorum port', { remote: socket.remoteHost, strangers });
+    const unidentified = this.leader.learners.filter((learner) => learner.id === UNIDENTIFIED).length;
+    if (this.isStopped || unidentified >= MAX_UNIDENTIFIED) {
+      env.log.warn('refusing a connection to the quorum port', {
+        remote: socket.remoteHost,
+        strangers: unidentified,
+      });
       socket.destroy();
       return;
     }
@@ -205,10 +208,10 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
         packetsSent++;
         connection.send(bytes);
       },
-      sendRow: (pieces, taken) => connection.sendRow(pieces, taken),
+      sendStream: (chunks, taken) => connection.sendStream(chunks, taken),
       sendTree: (taken) => {
         connection.send(plainPacket(PacketType.SNAP, database.lastProcessedZxid));
-        connection.sendRow(database.treeStream(), taken, database.store.pace);
+        connection.sendStream(database.treeStream(), taken, database.store.pace);
       },
       close: () => {
         this.connections.delete(connection);
@@ -258,7 +261,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
   private serve(epoch: number): void {
     const { core, database, ensemble } = this.host;
     database.tree.lastProcessedZxid = makeZxid(epoch, 0);
-    const server = new OrderingServer({
+    const server = new PrimaryServer({
       core,
       mode: 'leader',
       zxids: new ZxidSource(makeZxid(epoch, 0)),

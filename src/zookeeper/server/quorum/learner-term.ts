@@ -23,7 +23,7 @@ const CONNECT_ATTEMPTS = 8;
 /** Who is elected hears of it at about the same time, and listens a moment later. */
 const FIRST_RETRY_MS = 10;
 /** zookeeper.leaderConnectDelayDuringRetryMs */
-const LONGEST_RETRY_MS = 100;
+const MAX_RETRY_MS = 100;
 
 /**
  * One time of following or observing a leader:
@@ -133,7 +133,7 @@ export class LearnerTerm implements PeerTerm {
           error: String(error),
         });
       }
-      const delayMs = Math.min(FIRST_RETRY_MS * 2 ** (attempt - 1), LONGEST_RETRY_MS);
+      const delayMs = Math.min(FIRST_RETRY_MS * 2 ** (attempt - 1), MAX_RETRY_MS);
       await new Promise<void>((resolve) => env.timers.after(delayMs, resolve));
     }
     return undefined;
@@ -162,7 +162,7 @@ export class LearnerTerm implements PeerTerm {
       () => {
         if (this.isStopped) return;
         done();
-        this.connection?.goOn();
+        this.connection?.proceed();
       },
       (error: unknown) => {
         if (this.isStopped) return;
@@ -188,7 +188,7 @@ export class LearnerTerm implements PeerTerm {
         if (!this.isStopped) this.host.core.turn(done);
       })
       .then(
-        () => this.connection?.goOn(),
+        () => this.connection?.proceed(),
         (error: unknown) => this.host.failed(error),
       );
   }

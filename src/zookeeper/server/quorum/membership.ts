@@ -48,7 +48,7 @@ export class Membership {
     if (configFile?.hasServers === true) this.keep((files) => files.backUp());
     const remembered = this.memory.read();
     if (remembered !== undefined) {
-      if (isSuperseded(quorum, remembered)) this.goOnWith(remembered, quorum);
+      if (isSuperseded(quorum, remembered)) this.continueWith(remembered, quorum);
       else if (hasSameVotes(quorum, remembered.committed)) this.beforeMove = remembered;
     }
     // One that was decided long ago comes back when its removal has not reached the disk.
@@ -57,7 +57,7 @@ export class Membership {
     }
   }
 
-  private goOnWith(remembered: KnownConfigs, quorum: QuorumVerifier): void {
+  private continueWith(remembered: KnownConfigs, quorum: QuorumVerifier): void {
     const { committed, proposed } = remembered;
     if (committed.version === quorum.version) {
       // What the file says of addresses counts still.

@@ -21,7 +21,7 @@ export interface QuorumConnectionOptions {
   maxDataBytes: number;
   /** A packet has come. Throws MalformedError or ProtocolError to have the connection closed. */
   packet(packet: QuorumPacket): void;
-  /** Whether the next packet may be handed over; {@link QuorumConnection.goOn} tells when it may again. */
+  /** Whether the next packet may be handed over; {@link QuorumConnection.proceed} tells when it may again. */
   isReady(): boolean;
   /** How long the other side may be silent; undefined for ever. Asked anew each time. */
   readTimeoutMs(): number | undefined;
@@ -48,21 +48,21 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
   /** So many things have to end before anything more is sent. */
   private awaited = 0;
   /** While a long row is being sent: what is to follow it. */
-  private behindRow: Buffer[] | undefined;
+  private afterStream: Buffer[] | undefined;
   private tree: ChunkQueue | undefined;
   private waitingBytes = 0;
   private isPaused = false;
   private isHandling = false;
   private isClosed = false;
-  private heardMs: number;
-  private silenceTimer: Timer | undefined;
+  private lastReceivedMs: number;
+  private readTimer: Timer | undefined;
   private drained: (() => void) | undefined;
 
   constructor(connection: Connection, options: QuorumConnectionOptions) {
     this.connection = connection;
     this.options = options;
     this.parser = new PacketParser(options.maxDataBytes);
-    this.heardMs = options.env.clock.monotonicMs();
+    this.lastReceivedMs = options.env.clock.monotonicMs();
   }
 
   get remote(): string {
@@ -72,14 +72,14 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
   /** Lets data flow. */
   start(): void {
     this.connection.start(this);
-    this.watchSilence();
+    this.checkReadTimeout();
   }
 
   // Reading
 
   data(bytes: Buffer): void {
     if (this.isClosed) return;
-    this.heardMs = this.options.env.clock.monotonicMs();
+    this.lastReceivedMs = this.options.env.clock.monotonicMs();
     if (this.tree !== undefined) {
       this.tree.push(bytes);
       this.pauseIf(this.tree.bytes > PAUSE_ABOVE_BYTES);
@@ -87,11 +87,11 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     }
     this.parser.push(bytes);
     this.waitingBytes += bytes.length;
-    this.goOn();
+    this.proceed();
   }
 
   /** Handles the packets that are there, until one makes the rest wait. Never nested. */
-  goOn(): void {
+  proceed(): void {
     if (this.isHandling || this.isClosed) return;
     this.isHandling = true;
     try {
@@ -146,33 +146,33 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     this.pauseIf(false);
   }
 
-  private watchSilence(): void {
+  private checkReadTimeout(): void {
     const { timers, clock } = this.options.env;
     const limitMs = this.options.readTimeoutMs();
-    const leftMs = limitMs === undefined ? undefined : limitMs - (clock.monotonicMs() - this.heardMs);
+    const leftMs = limitMs === undefined ? undefined : limitMs - (clock.monotonicMs() - this.lastReceivedMs);
     // What has been received and not been looked at yet is no silence.
     const isWaiting = this.waitingBytes > 0 || this.isPaused;
     if (leftMs !== undefined && leftMs <= 0 && !isWaiting) {
       this.end(`nothing heard for ${limitMs} ms`);
       return;
     }
-    const delayMs = Math.max(1, Math.ceil(Math.min(leftMs ?? SILENCE_CHECK_MS, SILENCE_CHECK_MS)));
-    this.silenceTimer = timers.after(delayMs, () => this.watchSilence());
+    const delayMs = Math.max(1, Math.ceil(Math.min(leftMs ?? READ_TIMEOUT_CHECK_MS, READ_TIMEOUT_CHECK_MS)));
+    this.readTimer = timers.after(delayMs, () => this.checkReadTimeout());
   }
 
   // Writing
 
   /** What waits to be sent: packets behind others of this side, and bytes, also those in the socket. */
   get queued(): { readonly packets: number; readonly bytes: number } {
-    const waiting = [...this.output, ...(this.behindRow ?? [])];
+    const waiting = [...this.output, ...(this.afterStream ?? [])];
     const bytes = waiting.reduce((sum, packet) => sum + packet.length, this.connection.pendingBytes);
     return { packets: waiting.length, bytes };
   }
 
   send(bytes: Buffer): void {
     if (this.isClosed) return;
-    if (this.behindRow !== undefined) {
-      this.behindRow.push(bytes);
+    if (this.afterStream !== undefined) {
+      this.afterStream.push(bytes);
       return;
     }
     this.output.push(bytes);
@@ -192,9 +192,9 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
    * Sends a long row of bytes, piece by piece as the network takes them: `taken` hears of each. What is sent meanwhile
    * follows it.
    */
-  sendRow(chunks: Iterator<Buffer>, taken: () => void, pace = TREE_PACE): void {
+  sendStream(chunks: Iterator<Buffer>, taken: () => void, pace = TREE_PACE): void {
     this.flush();
-    this.behindRow = [];
+    this.afterStream = [];
     this.sendNextChunk(chunks, taken, pace);
   }
 
@@ -203,13 +203,13 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     taken();
     const { value, done } = chunks.next();
     if (done !== true) {
-      const goOn = (): void => this.sendNextChunk(chunks, taken, pace);
-      if (this.connection.write([value])) nextChunk(this.options.env.timers, pace, goOn);
-      else this.drained = goOn;
+      const proceed = (): void => this.sendNextChunk(chunks, taken, pace);
+      if (this.connection.write([value])) nextChunk(this.options.env.timers, pace, proceed);
+      else this.drained = proceed;
       return;
     }
-    const behind = this.behindRow ?? [];
-    this.behindRow = undefined;
+    const behind = this.afterStream ?? [];
+    this.afterStream = undefined;
     if (behind.length > 0) this.connection.write(behind);
   }
 
@@ -245,8 +245,8 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
   private leave(reason: string): void {
     this.isClosed = true;
     this.output = [];
-    this.behindRow = undefined;
-    this.silenceTimer?.cancel();
+    this.afterStream = undefined;
+    this.readTimer?.cancel();
     this.tree?.fail(new MalformedError(`the connection ended within the tree: ${reason}`));
   }
 
@@ -260,7 +260,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
   }
 }
 
-const SILENCE_CHECK_MS = 500;
+const READ_TIMEOUT_CHECK_MS = 500;
 
 interface ChunkQueueOptions {
   emptied(): void;

@@ -55,7 +55,7 @@ const READ_ONLY_AFTER_MS = 2000;
 
 /** Pauses between attempts to follow that come to nothing, from the second on. */
 const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 1000;
+const MAX_PAUSE_MS = 1000;
 
 /**
  * One server of an ensemble (QuorumPeer of 3.9): looks for a leader, leads, follows or observes, and looks again.
@@ -89,7 +89,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   /** The end of a term under way. */
   private ending: Promise<void> = Promise.resolve();
   /** Attempts to follow that have ended since this server last served. */
-  private fruitlessTerms = 0;
+  private failedTerms = 0;
   private pause: Timer | undefined;
 
   private constructor(options: QuorumPeerOptions, database: PeerDatabase, membership: Membership) {
@@ -380,7 +380,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   }
 
   serving(epoch: number): void {
-    this.fruitlessTerms = 0;
+    this.failedTerms = 0;
     this.countUnavailable();
     this.election.confirmEpoch(epoch);
     this.env.log.info('serving', { state: this.peerState, epoch });
@@ -436,9 +436,9 @@ export class QuorumPeer implements ElectionPeer, TermHost {
    */
   private pauseAfterTerm(): number {
     if (this.successor !== undefined || this.peerState === 'LEADING') return 0;
-    this.fruitlessTerms++;
-    if (this.fruitlessTerms === 1) return 0;
-    return Math.min(FIRST_PAUSE_MS * 2 ** (this.fruitlessTerms - 2), LONGEST_PAUSE_MS);
+    this.failedTerms++;
+    if (this.failedTerms === 1) return 0;
+    return Math.min(FIRST_PAUSE_MS * 2 ** (this.failedTerms - 2), MAX_PAUSE_MS);
   }
 
   private lookAgain(): void {

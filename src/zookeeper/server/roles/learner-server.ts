@@ -48,19 +48,19 @@ export class LearnerServer implements ServerRole, SessionOverview {
     return this.nextSessionId++;
   }
 
-  reattach(sessionId: bigint, timeoutMs: number, answer: (lives: boolean) => void): void {
+  reattach(sessionId: bigint, timeoutMs: number, respond: (lives: boolean) => void): void {
     const waiting = this.revalidations.get(sessionId);
-    if (waiting === undefined) this.revalidations.set(sessionId, [answer]);
-    else waiting.push(answer);
+    if (waiting === undefined) this.revalidations.set(sessionId, [respond]);
+    else waiting.push(respond);
     this.options.revalidate(sessionId, timeoutMs);
   }
 
   /** The leader's answer, in the order of the questions. */
   revalidated(sessionId: bigint, lives: boolean): void {
     const waiting = this.revalidations.get(sessionId);
-    const answer = waiting?.shift();
+    const respond = waiting?.shift();
     if (waiting?.length === 0) this.revalidations.delete(sessionId);
-    answer?.(lives);
+    respond?.(lives);
   }
 
   submit(request: Request, sessionTimeoutMs: number): void {

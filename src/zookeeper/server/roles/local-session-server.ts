@@ -88,9 +88,9 @@ export class LocalSessionServer implements ServerRole {
     return this.local.create(timeoutMs, this.core.monotonicMs());
   }
 
-  reattach(sessionId: bigint, timeoutMs: number, answer: (lives: boolean) => void): void {
-    if (this.has(sessionId)) answer(this.local.touch(sessionId, timeoutMs, this.core.monotonicMs()));
-    else this.inner.reattach(sessionId, timeoutMs, answer);
+  reattach(sessionId: bigint, timeoutMs: number, respond: (lives: boolean) => void): void {
+    if (this.has(sessionId)) respond(this.local.touch(sessionId, timeoutMs, this.core.monotonicMs()));
+    else this.inner.reattach(sessionId, timeoutMs, respond);
   }
 
   submit(request: Request, sessionTimeoutMs: number): void {

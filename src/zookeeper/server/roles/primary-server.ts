@@ -8,7 +8,7 @@ import type { ServerCore } from '../core/server-core.ts';
 import type { ServerMode, ServerRole } from '../core/server-role.ts';
 import { WriteOrderer } from './write-orderer.ts';
 
-export interface OrderingServerOptions {
+export interface PrimaryServerOptions {
   core: ServerCore;
   mode: ServerMode;
   zxids: ZxidSource;
@@ -27,16 +27,16 @@ export interface OrderingServerOptions {
 }
 
 /** The server that orders the writes of all: a standalone one, or the leader of an ensemble. */
-export class OrderingServer implements ServerRole {
+export class PrimaryServer implements ServerRole {
   readonly mode: ServerMode;
   readonly opensSessionsAlone = false;
   readonly localSessionCount = 0;
   readonly sessions: WriteOrderer;
   private readonly core: ServerCore;
-  private readonly options: OrderingServerOptions;
+  private readonly options: PrimaryServerOptions;
   private isStopped = false;
 
-  constructor(options: OrderingServerOptions) {
+  constructor(options: PrimaryServerOptions) {
     const { core, zxids, sessionServerId, ensemble, unknownSession } = options;
     this.options = options;
     this.core = core;
@@ -66,8 +66,8 @@ export class OrderingServer implements ServerRole {
     return this.sessions.tracker.create(timeoutMs, this.core.monotonicMs());
   }
 
-  reattach(sessionId: bigint, timeoutMs: number, answer: (lives: boolean) => void): void {
-    answer(this.revalidate(this.core.owner, sessionId, timeoutMs));
+  reattach(sessionId: bigint, timeoutMs: number, respond: (lives: boolean) => void): void {
+    respond(this.revalidate(this.core.owner, sessionId, timeoutMs));
   }
 
   /** Whether a session lives, which from now on is that owner's. */

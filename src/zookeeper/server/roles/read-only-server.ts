@@ -29,8 +29,8 @@ export class ReadOnlyServer implements ServerRole, SessionOverview {
     return this.nextSessionId++;
   }
 
-  reattach(sessionId: bigint, _timeoutMs: number, answer: (lives: boolean) => void): void {
-    answer(this.opened.has(sessionId) || this.core.sessionTimeouts.has(sessionId));
+  reattach(sessionId: bigint, _timeoutMs: number, respond: (lives: boolean) => void): void {
+    respond(this.opened.has(sessionId) || this.core.sessionTimeouts.has(sessionId));
   }
 
   submit(request: Request): void {

@@ -2,7 +2,7 @@ import type { EncodedTxn } from '../../../wire/zookeeper/txn-entry.ts';
 import { GroupCommit } from '../../pipeline/group-commit.ts';
 import { ZxidSource } from '../../pipeline/zxid.ts';
 import type { ServerCore } from '../core/server-core.ts';
-import { OrderingServer } from './primary-server.ts';
+import { PrimaryServer } from './primary-server.ts';
 
 /** What a server without an id puts into the top byte of session ids (createSessionTrackerServerId). */
 const STANDALONE_SESSION_SERVER_ID = 1;
@@ -15,13 +15,13 @@ const STANDALONE_SESSION_SERVER_ID = 1;
  */
 export class StandaloneServer {
   private readonly core: ServerCore;
-  private readonly role: OrderingServer;
+  private readonly role: PrimaryServer;
   private readonly groupCommit: GroupCommit;
 
   constructor(core: ServerCore, failed: (error: unknown) => void) {
     this.core = core;
     const { config, tree, storage, env } = core;
-    this.role = new OrderingServer({
+    this.role = new PrimaryServer({
       core,
       mode: 'standalone',
       zxids: new ZxidSource(tree.lastProcessedZxid),

@@ -4,7 +4,7 @@ import type { Id } from '../../../wire/zookeeper/data.ts';
 import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
 import { SetSASLResponse } from '../../../wire/zookeeper/protocol.ts';
 import type { AccessControl } from '../../pipeline/access-control.ts';
-import type { Claimant } from '../../pipeline/auth-schemes.ts';
+import type { AuthClient } from '../../pipeline/auth-schemes.ts';
 import type { Reply } from '../../pipeline/request.ts';
 import type { SecurityConfig } from '../config/security-config.ts';
 
@@ -29,7 +29,7 @@ export interface LoginOutcome {
 }
 
 /** Each may add an identity, and who is not let in is to take little memory. */
-const MAX_ATTEMPTS_OUTSIDE = 32;
+const MAX_UNAUTHENTICATED_ATTEMPTS = 32;
 const NOTHING = Buffer.alloc(0);
 
 /** Who the client of one connection has shown to be (ZooKeeperServer.processSasl, AuthenticationHelper). */
@@ -38,11 +38,11 @@ export class ClientLogin {
   /** Whether it may ask for more than to log in. */
   isAdmitted: boolean;
   private readonly rules: LoginRules;
-  private readonly client: Claimant;
+  private readonly client: AuthClient;
   private exchange: SaslServer | undefined;
   private attempts = 0;
 
-  constructor(rules: LoginRules, client: Claimant) {
+  constructor(rules: LoginRules, client: AuthClient) {
     this.rules = rules;
     this.client = client;
     this.isAdmitted = rules.enforced.length === 0;
@@ -52,7 +52,7 @@ export class ClientLogin {
 
   auth(scheme: string, auth: Buffer): LoginOutcome {
     const { access, config } = this.rules;
-    const isTooMany = !this.isAdmitted && ++this.attempts > MAX_ATTEMPTS_OUTSIDE;
+    const isTooMany = !this.isAdmitted && ++this.attempts > MAX_UNAUTHENTICATED_ATTEMPTS;
     const proven = isTooMany ? undefined : access.authenticate(scheme, auth, this.client);
     const isOfEnsemble = scheme === 'ensemble' && access.serves(scheme);
     if (proven !== undefined) {

@@ -16,9 +16,9 @@ import { userAndPasswordOf, usersOf } from '../../../security/sasl/jaas/login-mo
 import type { JaasEntry, JaasSections } from '../../../security/sasl/jaas/parse.ts';
 import { ZooKeeperConfigError, type ZooKeeperServerConfig } from '../config/config.ts';
 import { enforcedSchemes, hasClientTls } from '../config/security-config.ts';
-import { guardedListen } from './guarded-listen.ts';
 import { type PeerSecurity, type PeerSecurityOptions, peerSecurity } from './peer-security.ts';
 import { PortTls } from './port-tls.ts';
+import { securedListen } from './secured-listen.ts';
 
 /** TLS of the ports for clients. */
 export interface ClientTls {
@@ -35,12 +35,12 @@ export interface ServerSecurity {
   readonly peers: PeerSecurity;
   readonly adminListen: Net['listen'];
   /** The subject of a certificate shown to the AdminServer, where the trust store for clients believes it too. */
-  believedSubject(certificates: readonly Buffer[]): string | undefined;
+  trustedSubject(certificates: readonly Buffer[]): string | undefined;
   close(): void;
 }
 
 /** Apache's limit for telling TLS from the rest. */
-const LEAST_PEER_TIMEOUT_MS = 5000;
+const MIN_PEER_TIMEOUT_MS = 5000;
 
 /** Rejects with ZooKeeperConfigError. */
 export async function loadSecurity(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecurity> {
@@ -81,9 +81,9 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
   if ((asksPeers || asksAdmins) && quorumTls?.stores.trusted === undefined) {
     env.log.warn('a certificate of any public authority is believed: add ssl.quorum.trustStore.location');
   }
-  const judgesAdmins = forAdmin && config.authSchemes?.includes('x509') === true;
+  const verifiesAdmins = forAdmin && config.authSchemes?.includes('x509') === true;
   const clientTls =
-    hasClientTls(config) || judgesAdmins ? await loadClientTls(env, config, properties) : undefined;
+    hasClientTls(config) || verifiesAdmins ? await loadClientTls(env, config, properties) : undefined;
   if (forAdmin && config.adminNeedClientAuth === true && !adminForceHttps) {
     env.log.warn('admin.needClientAuth does not keep out who speaks plain HTTP: add admin.forceHttps=true');
   }
@@ -98,11 +98,11 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
       tls: forPeers ? quorumTls : undefined,
       allowsPlain: quorumPortUnification,
       connectsByTls: sslQuorum,
-      timeoutMs: Math.max(LEAST_PEER_TIMEOUT_MS, config.tickTimeMs * (ensemble?.syncLimit ?? 0)),
+      timeoutMs: Math.max(MIN_PEER_TIMEOUT_MS, config.tickTimeMs * (ensemble?.syncLimit ?? 0)),
       ...logins,
     }),
     adminListen: adminListen(env, config, forAdmin ? quorumTls : undefined),
-    believedSubject(certificates) {
+    trustedSubject(certificates) {
       const [own, ...signers] = certificates.map((certificate) => new X509Certificate(certificate));
       if (own === undefined || clientTls === undefined) return undefined;
       const trusted = (clientTls.port.stores.trusted ?? []).map((pem) => new X509Certificate(pem));
@@ -140,7 +140,7 @@ async function loadClientTls(
 
 function adminListen(env: Env, config: ZooKeeperServerConfig, tls: PortTls | undefined): Net['listen'] {
   if (tls === undefined) return (where, accept) => env.net.listen(where, accept);
-  return guardedListen(env, 'the AdminServer', (socket, turn) =>
+  return securedListen(env, 'the AdminServer', (socket, turn) =>
     tls.stores.context.accept(socket, {
       clientAuth: config.adminNeedClientAuth === true ? 'need' : 'none',
       allowsPlain: config.adminForceHttps !== true,

@@ -17,7 +17,7 @@ export interface PeerLogin {
 type Output = Pick<Connection, 'write'>;
 
 /** The side that is connected to (SaslQuorumAuthServer). */
-export class AnsweringLogin implements PeerLogin {
+export class AcceptorLogin implements PeerLogin {
   private readonly output: Output;
   private readonly exchange: SaslServer;
   private readonly isRequired: boolean;
@@ -58,7 +58,7 @@ export class AnsweringLogin implements PeerLogin {
 }
 
 /** The side that connects (SaslQuorumAuthLearner). It begins at once. */
-export class CallingLogin implements PeerLogin {
+export class InitiatorLogin implements PeerLogin {
   private readonly output: Output;
   private readonly exchange: SaslClient;
   private received: Buffer = NO_BYTES;

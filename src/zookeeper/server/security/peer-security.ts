@@ -5,10 +5,10 @@ import { Relay } from '../../../env/handshake/relay.ts';
 import type { Connection, ConnectOptions, Net } from '../../../env/net.ts';
 import { TlsError } from '../../../env/tls.ts';
 import type { SaslClient, ServerMechanism } from '../../../security/sasl/common/exchange.ts';
-import { guardedListen } from './guarded-listen.ts';
-import { AnsweringLogin, CallingLogin, type PeerLogin } from './peer-login.ts';
-import type { Opening } from './port-lobby.ts';
+import { AcceptorLogin, InitiatorLogin, type PeerLogin } from './peer-login.ts';
+import type { Opening } from './port-pre-auth-limiter.ts';
 import type { PortTls } from './port-tls.ts';
+import { securedListen } from './secured-listen.ts';
 
 export type PeerNet = Pick<Net, 'listen' | 'connect'>;
 
@@ -19,7 +19,7 @@ export interface PeerSecurity {
   /** Its connections are through with the handshake. The login follows the first message. */
   readonly electionNet: PeerNet;
   /** Undefined where no logins are answered. */
-  readonly answerLogin?: ((connection: Connection) => AnsweringLogin) | undefined;
+  readonly answerLogin?: ((connection: Connection) => AcceptorLogin) | undefined;
   /** Sends the first message of an election connection and logs in; undefined where this server does not. */
   readonly logIn?: ((connection: Connection, hello: Buffer) => Promise<Connection>) | undefined;
 }
@@ -39,7 +39,7 @@ export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecuri
   const { tls, allowsPlain, connectsByTls, answers, login, timeoutMs } = options;
   if (tls === undefined && answers === undefined) return { quorumNet: env.net, electionNet: env.net };
   const refusals = new RefusalLog(env);
-  const told = (socket: Connection, opening: Promise<Connection>): Promise<Connection> =>
+  const logFailure = (socket: Connection, opening: Promise<Connection>): Promise<Connection> =>
     opening.catch((error: unknown) => {
       refusals.warn('a connection to another server cannot be secured', {
         remote: `${socket.remoteHost}:${socket.remotePort}`,
@@ -50,30 +50,30 @@ export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecuri
   const answerLogin =
     answers &&
     ((connection: Connection) =>
-      new AnsweringLogin(connection, answers.mechanism.start(), answers.isRequired));
+      new AcceptorLogin(connection, answers.mechanism.start(), answers.isRequired));
   const logIn =
     login &&
     ((connection: Connection, hello?: Buffer) => {
       const call = (relay: Connection): PeerLogin => {
         if (hello !== undefined) relay.write([hello]);
-        return new CallingLogin(relay, login.start());
+        return new InitiatorLogin(relay, login.start());
       };
-      return told(connection, afterLogin(env, connection, call, timeoutMs));
+      return logFailure(connection, afterLogin(env, connection, call, timeoutMs));
     });
   const accept: Opening = async (socket, turn) =>
     (await tls?.accept(socket, { allowsPlain, timeoutMs, turn })) ?? socket;
   const connect = async (to: ConnectOptions): Promise<Connection> => {
     const socket = await env.net.connect(to);
     return tls !== undefined && connectsByTls
-      ? told(socket, tls.connect(socket, to.host, timeoutMs))
+      ? logFailure(socket, tls.connect(socket, to.host, timeoutMs))
       : socket;
   };
   return {
     answerLogin,
     logIn,
-    electionNet: { listen: guardedListen(env, 'the election port', accept), connect },
+    electionNet: { listen: securedListen(env, 'the election port', accept), connect },
     quorumNet: {
-      listen: guardedListen(env, 'the quorum port', async (socket, turn) => {
+      listen: securedListen(env, 'the quorum port', async (socket, turn) => {
         const connection = await accept(socket, turn);
         return answerLogin === undefined ? connection : afterLogin(env, connection, answerLogin, timeoutMs);
       }),

@@ -23,7 +23,7 @@ interface Loaded {
   readonly trusted: readonly string[] | undefined;
 }
 
-const LOOK_INTERVAL_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 const FILES = [
   'keyStore.location',
   'keyStore.passwordPath',
@@ -78,11 +78,11 @@ export class TlsStores {
   watch(): void {
     const { prefix, properties } = this.options;
     if (!FILES.some((word) => properties.has(prefix + word))) return;
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       await this.reload();
       if (this.timer !== undefined) this.watch();
     };
-    this.timer = this.env.timers.after(LOOK_INTERVAL_MS, () => void look(), { inBackground: true });
+    this.timer = this.env.timers.after(POLL_INTERVAL_MS, () => void poll(), { inBackground: true });
   }
 
   close(): void {

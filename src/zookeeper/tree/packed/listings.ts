@@ -1,6 +1,6 @@
 import type { Span } from './span.ts';
 
-const MOST_BYTES = 8 * 1024 * 1024;
+const MAX_BYTES = 8 * 1024 * 1024;
 /** About what a set takes, and a name in it beside its characters. */
 const SET_BYTES = 256;
 const NAME_BYTES = 64;
@@ -20,22 +20,22 @@ export class Listings {
 
   remember(family: number, names: readonly string[]): void {
     const bytes = names.reduce((sum, name) => sum + NAME_BYTES + name.length, SET_BYTES);
-    if (bytes > MOST_BYTES) return;
-    this.makeRoom(bytes);
+    if (bytes > MAX_BYTES) return;
+    this.reserve(bytes);
     this.byFamily.set(family, new Set(names));
   }
 
   added(family: number, name: Span): void {
-    if (this.byFamily.get(family)?.add(name.decode())) this.makeRoom(NAME_BYTES + name.length);
+    if (this.byFamily.get(family)?.add(name.decode())) this.reserve(NAME_BYTES + name.length);
   }
 
   deleted(family: number, name: string): void {
     this.byFamily.get(family)?.delete(name);
   }
 
-  private makeRoom(bytes: number): void {
+  private reserve(bytes: number): void {
     this.bytes += bytes;
-    if (this.bytes <= MOST_BYTES) return;
+    if (this.bytes <= MAX_BYTES) return;
     this.byFamily.clear();
     this.bytes = bytes;
   }

@@ -2,7 +2,7 @@ import { Span } from './span.ts';
 
 const SLAB_BYTES = 256 * 1024;
 /** Empty slabs kept for the next records: the collector is in no hurry to free them. */
-const MOST_SPARE = 4;
+const MAX_SPARE = 4;
 /** Before each record: its number, NONE once it is freed, and its length. */
 const HEAD_BYTES = 8;
 const PAGE_BITS = 11;
@@ -149,6 +149,6 @@ export class Slabs {
     }
     this.slabs[number] = undefined;
     this.vacantSlabs.push(number);
-    if (memory.length === this.slabBytes && this.spare.length < MOST_SPARE) this.spare.push(memory);
+    if (memory.length === this.slabBytes && this.spare.length < MAX_SPARE) this.spare.push(memory);
   }
 }

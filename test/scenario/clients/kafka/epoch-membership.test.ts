@@ -4,8 +4,8 @@ import { Cluster } from '../../../../src/clients/kafka/cluster/cluster.ts';
 import type { TopicPartition } from '../../../../src/clients/kafka/cluster/cluster-metadata.ts';
 import { isKafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
-import { EpochMembership } from '../../../../src/clients/kafka/consumer/group/epoch-membership.ts';
 import type { MembershipHost } from '../../../../src/clients/kafka/consumer/group/group-membership.ts';
+import { ModernMembership } from '../../../../src/clients/kafka/consumer/group/modern-membership.ts';
 import { Subscription } from '../../../../src/clients/kafka/consumer/state/subscription.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { closeConnection } from '../../../../src/kafka/api/common/handler.ts';
@@ -31,7 +31,7 @@ class Member implements MembershipHost {
   /** The story has put it out of the group, which it may not have heard. */
   isOut = false;
   readonly events: string[] = [];
-  readonly membership: EpochMembership;
+  readonly membership: ModernMembership;
   readonly cluster: Cluster;
   private readonly world: World;
   private isStopped = false;
@@ -47,7 +47,7 @@ class Member implements MembershipHost {
     this.subscription.kind = 'topics';
     this.subscription.topics = new Set([TOPIC]);
     const { groupInstanceId = null, maxPollIntervalMs = 60_000 } = options;
-    this.membership = new EpochMembership(
+    this.membership = new ModernMembership(
       this.cluster,
       { groupId: 'g', groupInstanceId, groupRemoteAssignor: null, maxPollIntervalMs, clientRack: '' },
       this,

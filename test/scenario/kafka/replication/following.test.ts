@@ -263,9 +263,9 @@ describe('a follower whose log was cut below its recovery point', () => {
     node.partition.truncateTo(1);
     node.disks.isOutOfDescriptors = true;
     await cluster.run(300);
-    assert.notEqual(node.partition.recoveryKnowsCut, undefined);
+    assert.notEqual(node.partition.pendingTruncationCheckpoint, undefined);
     node.disks.isOutOfDescriptors = false;
-    await cluster.until('recovery knows', () => node.partition.recoveryKnowsCut === undefined);
+    await cluster.until('recovery knows', () => node.partition.pendingTruncationCheckpoint === undefined);
     assert.equal(node.disk.readFile('/data/recovery-point-offset-checkpoint').toString(), '0\n1\nt 0 1\n');
     await cluster.close();
   });

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isLoopback } from '../../../../src/base/loopback.ts';
 import { checkController, compareVersions } from '../../../../src/cli/doctor/brokers.ts';
-import { judgeGroups } from '../../../../src/cli/doctor/groups.ts';
+import { groupFindings } from '../../../../src/cli/doctor/groups.ts';
 import { fragileTopics, missingBrokers } from '../../../../src/cli/doctor/partitions.ts';
-import { judgeQuorum, type ServerAnswer } from '../../../../src/cli/doctor/quorum.ts';
-import { establishedAtMs, judgeClock } from '../../../../src/cli/doctor/zookeeper-view.ts';
+import { checkQuorum, type ServerStatus } from '../../../../src/cli/doctor/quorum.ts';
+import { checkClockSkew, establishedAtMs } from '../../../../src/cli/doctor/zookeeper-view.ts';
 import { troubleOf } from '../../../../src/clients/kafka/admin/partition-trouble.ts';
 import { ClusterMetadata } from '../../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import { parseMonitor, parseServer } from '../../../../src/clients/zookeeper/four-letter-answers.ts';
+import { parseMonitor, parseServer } from '../../../../src/clients/zookeeper/four-letter-responses.ts';
 
 const SRVR = `Zookeeper version: 3.9.5-abc, built on 2024-03-01
 Latency min/avg/max: 0/0.5/3
@@ -21,7 +21,7 @@ Mode: leader
 Node count: 40
 `;
 
-function server(name: string, mode: string | undefined, more: Partial<ServerAnswer> = {}): ServerAnswer {
+function server(name: string, mode: string | undefined, more: Partial<ServerStatus> = {}): ServerStatus {
   const facts = parseServer(SRVR.replace('leader', mode ?? ''));
   return {
     name,
@@ -33,8 +33,8 @@ function server(name: string, mode: string | undefined, more: Partial<ServerAnsw
   };
 }
 
-const verdicts = (answers: readonly ServerAnswer[]) =>
-  judgeQuorum(answers).map(({ verdict, message }) => `${verdict}: ${message}`);
+const verdicts = (answers: readonly ServerStatus[]) =>
+  checkQuorum(answers).map(({ verdict, message }) => `${verdict}: ${message}`);
 
 describe('quorum', () => {
   it('srvr and mntr are understood', () => {
@@ -90,7 +90,7 @@ describe('clocks', () => {
     [2500, 'warning'],
     [-70_000, 'problem'],
   ] as const) {
-    it(`${aheadMs} ms: ${verdict}`, () => assert.equal(judgeClock('a', 'b', aheadMs).verdict, verdict));
+    it(`${aheadMs} ms: ${verdict}`, () => assert.equal(checkClockSkew('a', 'b', aheadMs).verdict, verdict));
   }
 
   it('the youngest session of cons', () => {
@@ -174,8 +174,8 @@ it('groups of KIP-848 are listed with the step that a move to Apache 3.9 needs',
     protocolType: 'consumer',
     state: 'Stable',
   });
-  assert.deepEqual(judgeGroups([group('old', 'Classic'), group('older')]), []);
-  const [finding] = judgeGroups([group('old', 'Classic'), group('new', 'Consumer')]);
+  assert.deepEqual(groupFindings([group('old', 'Classic'), group('older')]), []);
+  const [finding] = groupFindings([group('old', 'Classic'), group('new', 'Consumer')]);
   assert.equal(finding?.message, 'groups with group.protocol=consumer: new');
   assert.match(finding?.remedy ?? '', /rebalance\.protocols=classic/);
 });

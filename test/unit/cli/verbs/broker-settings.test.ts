@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { settingsForSeveral, settingsOfFurther } from '../../../../src/cli/verbs/broker-settings.ts';
+import { additionalBrokerSettings, multiBrokerSettings } from '../../../../src/cli/verbs/broker-settings.ts';
 
 describe('the settings of several brokers on one machine', () => {
   it('count on where two brokers have to differ', () => {
@@ -12,7 +12,7 @@ describe('the settings of several brokers on one machine', () => {
       'broker.rack': 'host 1',
       'num.partitions': '3',
     };
-    assert.deepEqual(settingsOfFurther(2, first), {
+    assert.deepEqual(additionalBrokerSettings(2, first), {
       'broker.id': '12',
       listeners: 'PLAINTEXT://0.0.0.0:9094, INTERNAL://[::1]:19094',
       'advertised.listeners': 'PLAINTEXT://kafka.example.org:9094',
@@ -33,7 +33,7 @@ describe('the settings of several brokers on one machine', () => {
       listeners: `PLAINTEXT://:909${reference}`,
       'ssl.key.password': reference,
     };
-    assert.deepEqual(settingsOfFurther(1, first), {
+    assert.deepEqual(additionalBrokerSettings(1, first), {
       ...first,
       'broker.id': '8',
       listeners: 'PLAINTEXT://:9098',
@@ -42,13 +42,13 @@ describe('the settings of several brokers on one machine', () => {
 
   it('leave the choice of ports and ids to the broker where the first one has it', () => {
     const first = { 'broker.id': '-1', listeners: 'PLAINTEXT://127.0.0.1:0' };
-    assert.deepEqual(settingsOfFurther(1, first), first);
+    assert.deepEqual(additionalBrokerSettings(1, first), first);
   });
 
   it("keep the brokers' own topics on up to three of them", () => {
-    assert.deepEqual(settingsForSeveral(1), {});
-    assert.equal(settingsForSeveral(2)['offsets.topic.replication.factor'], '2');
-    assert.equal(settingsForSeveral(5)['offsets.topic.replication.factor'], '3');
-    assert.equal(settingsForSeveral(5)['transaction.state.log.min.isr'], '2');
+    assert.deepEqual(multiBrokerSettings(1), {});
+    assert.equal(multiBrokerSettings(2)['offsets.topic.replication.factor'], '2');
+    assert.equal(multiBrokerSettings(5)['offsets.topic.replication.factor'], '3');
+    assert.equal(multiBrokerSettings(5)['transaction.state.log.min.isr'], '2');
   });
 });

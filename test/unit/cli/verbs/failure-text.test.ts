@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { tellingTrouble } from '../../../../src/cli/verbs/connection.ts';
+import { connectionWarnings } from '../../../../src/cli/verbs/connection.ts';
 import { failureText } from '../../../../src/cli/verbs/verb.ts';
 import { BrokerError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import { NetworkError } from '../../../../src/clients/kafka/network/network-error.ts';
@@ -23,7 +23,7 @@ it('at a secured port --command-config is named to who has left it out', () => {
   const told: string[] = [];
   const trouble = new NetworkError('disconnected', 'this port speaks TLS');
   for (const flags of [{}, { commandConfig: 'client.properties' }])
-    tellingTrouble({ warn: (text) => told.push(text) }, flags).onConnectionTrouble?.(trouble);
+    connectionWarnings({ warn: (text) => told.push(text) }, flags).onConnectionTrouble?.(trouble);
   assert.deepEqual(told, [
     'this port speaks TLS: name a file with these settings by --command-config. Trying on',
     'this port speaks TLS. Trying on',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/time-slicer.ts';
+import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
 import { addPartitionsToTxnHandler } from '../../../../src/kafka/api/24-add-partitions-to-txn.ts';
 import { TransactionCoordinator } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts';
 import { ClusterImage } from '../../../../src/kafka/metadata/cluster-image.ts';
@@ -19,7 +19,7 @@ describe('AddPartitionsToTxn', () => {
     const partitionLog = new MemoryPartitionLog();
     const coordinator = new TransactionCoordinator({
       env: { clock: time, timers: time, log: quietLog },
-      pace: new Pace(time, Number.POSITIVE_INFINITY),
+      pace: new TimeSlicer(time, Number.POSITIVE_INFINITY),
       config: {
         maxTimeoutMs: () => 900_000,
         expirationMs: 900_000,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/time-slicer.ts';
+import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
 import {
   LAST_EPOCH,
   newTransaction,
@@ -31,7 +31,7 @@ function coordinatorOn(
   let producerId = 0n;
   const coordinator = new TransactionCoordinator({
     env: { clock: time, timers: time, log: quietLog },
-    pace: new Pace(time, parts.shareUs),
+    pace: new TimeSlicer(time, parts.shareUs),
     config: {
       maxTimeoutMs: () => 900_000,
       expirationMs: EXPIRATION_MS,

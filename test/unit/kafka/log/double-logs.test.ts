@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DoubleLogs, type PartitionToday } from '../../../../src/kafka/log/duplicate-log-resolver.ts';
+import {
+  type CurrentPartitionState,
+  DuplicateLogResolver,
+} from '../../../../src/kafka/log/duplicate-log-resolver.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 
 function logOf(logDir: string, topicId: string | undefined, logEndOffset = 10): UnifiedLog {
@@ -9,13 +12,17 @@ function logOf(logDir: string, topicId: string | undefined, logEndOffset = 10): 
 }
 
 /** Which log directory has the log that is served, and which ones those that are set aside. */
-async function settled(found: readonly UnifiedLog[], today: PartitionToday | null, failed: string[] = []) {
+async function settled(
+  found: readonly UnifiedLog[],
+  today: CurrentPartitionState | null,
+  failed: string[] = [],
+) {
   const logs = new Map<string, UnifiedLog>();
-  const doubles = new DoubleLogs();
+  const doubles = new DuplicateLogResolver();
   for (const log of found) {
     const other = logs.get('t-0');
     if (other === undefined) logs.set('t-0', log);
-    else doubles.meet(log, other, logs);
+    else doubles.addDuplicate(log, other, logs);
   }
   for (const [key, { logDir }] of logs) if (failed.includes(logDir)) logs.delete(key);
   const left = await doubles.settle(

@@ -126,13 +126,13 @@ describe('a file of records', () => {
     withFile(async (file, host) => {
       file.append(Buffer.from('abcdef'));
       file.append(Buffer.from('ghi'));
-      file.cut(8);
+      file.truncateTo(8);
       assert.equal(content(file), 'abcdefgh');
-      file.cut(4);
+      file.truncateTo(4);
       file.append(Buffer.from('XY'));
       assert.equal(content(file), 'abcdXY');
       file.append(Buffer.from('Z'));
-      file.cut(6);
+      file.truncateTo(6);
       file.append(Buffer.from('W'));
       assert.equal(content(file), 'abcdXYW');
       await file.sync();
@@ -183,7 +183,7 @@ describe('a file of records', () => {
       file.preallocate(20);
       file.append(Buffer.from('abc'));
       assert.equal(content(file), 'abc');
-      file.cut(3);
+      file.truncateTo(3);
       file.append(Buffer.from('de'));
       await file.settled();
       assert.equal(text(host), 'abcde');

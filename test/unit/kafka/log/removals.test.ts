@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Disk } from '../../../../src/env/disk.ts';
-import { Removals } from '../../../../src/kafka/log/common/delayed-file-deleter.ts';
-import { Patience } from '../../../../src/kafka/log/common/descriptor-retry.ts';
+import { DelayedFileDeleter } from '../../../../src/kafka/log/common/delayed-file-deleter.ts';
+import { DescriptorRetry } from '../../../../src/kafka/log/common/descriptor-retry.ts';
 import { LogDirFailures } from '../../../../src/kafka/log/common/log-dir-failures.ts';
 import { type LogEnv, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
@@ -38,10 +38,10 @@ const inDirectory = (logDir: string) => ({ logDir, directory: () => logDir });
 describe('files that wait for their removal', () => {
   it('go one after the other, and in each log directory for itself', async () => {
     const { env, underWay } = slowRemovals();
-    const removals = new Removals(
+    const removals = new DelayedFileDeleter(
       env,
       new LogDirFailures(() => assert.fail('no disk has failed')),
-      new Patience(env),
+      new DescriptorRetry(env),
     );
     for (const name of ['1', '2']) removals.schedule({ ...inDirectory('/a'), names: [name], delayMs: 100 });
     removals.schedule({ ...inDirectory('/b'), names: ['t-0.x-delete'], delayMs: 100 });
@@ -62,7 +62,7 @@ describe('files that wait for their removal', () => {
   it('are left alone once their log directory has failed, for it may be in other hands', async () => {
     const { env, underWay } = slowRemovals();
     const failures = new LogDirFailures(() => undefined);
-    const removals = new Removals(env, failures, new Patience(env));
+    const removals = new DelayedFileDeleter(env, failures, new DescriptorRetry(env));
     removals.schedule({ ...inDirectory('/a'), names: ['1', '2'], delayMs: 0 });
     env.time.advance(0);
     await settle();

@@ -4,8 +4,8 @@ import {
   type FetchContext,
   FetchSessions,
   NO_SESSION,
-  type SessionAnswer,
   type SessionPartition,
+  type SessionPartitionResponse,
 } from '../../../../src/kafka/replica/fetch-session.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
@@ -26,7 +26,7 @@ function partition(number: number, fetchOffset = 0): SessionPartition {
   };
 }
 
-function answer(changes: Partial<SessionAnswer> = {}): SessionAnswer {
+function answer(changes: Partial<SessionPartitionResponse> = {}): SessionPartitionResponse {
   return {
     error: ErrorCode.NONE,
     highWatermark: 5,
@@ -152,12 +152,12 @@ describe('a fetch session', () => {
   it('tells only what has changed, and an error every time until it is well again', () => {
     const sessions = new Sessions(1);
     const id = sessions.open(1);
-    const told = (epoch: number, changes: Partial<SessionAnswer>) =>
+    const told = (epoch: number, changes: Partial<SessionPartitionResponse>) =>
       sent(sessions.begin(id, epoch))
         .finish([answer(changes)])
         .included(0);
     const error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    const story: readonly (readonly [Partial<SessionAnswer>, boolean])[] = [
+    const story: readonly (readonly [Partial<SessionPartitionResponse>, boolean])[] = [
       [{}, false],
       [{ highWatermark: 6 }, true],
       [{ highWatermark: 6 }, false],

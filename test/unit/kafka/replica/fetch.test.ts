@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/time-slicer.ts';
+import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
 import {
   Fetch,
   type FetchParams,
@@ -18,7 +18,7 @@ function fetching(readSoon: Read, readAsync: Read) {
   const turns: (() => void)[] = [];
   const source = {
     clock: logEnv().clock,
-    readPace: new Pace({ soon: (action) => turns.push(action) }),
+    readPace: new TimeSlicer({ soon: (action) => turns.push(action) }),
     lookup: () => ({ logFor: () => ({ isHot: () => false, readSoon, readAsync }), followerFetched: () => 0 }),
     isCounted: () => true,
     countSent: () => undefined,

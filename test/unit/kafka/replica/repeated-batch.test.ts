@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/time-slicer.ts';
+import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
 import { findRepeated } from '../../../../src/kafka/replica/repeated-batch.ts';
 import { batchAt } from '../../../../src/wire/kafka/records/batch.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
@@ -23,7 +23,7 @@ async function search(batches: number, valueBytes: number, wanted: number, later
     turns += 1;
     setImmediate(action);
   };
-  const found = await findRepeated(log, sent, new Pace({ soon }));
+  const found = await findRepeated(log, sent, new TimeSlicer({ soon }));
   return { offset: found?.baseOffset, turns };
 }
 

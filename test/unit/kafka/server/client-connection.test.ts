@@ -5,7 +5,7 @@ import { closeConnection, noResponse } from '../../../../src/kafka/api/common/ha
 import { ClientConnection } from '../../../../src/kafka/network/client-connection.ts';
 import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
 import type { DispatchResult } from '../../../../src/kafka/network/request-dispatcher.ts';
-import { AnswerBudget } from '../../../../src/kafka/network/response-memory-pool.ts';
+import { ResponseMemoryPool } from '../../../../src/kafka/network/response-memory-pool.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { frame } from '../../../../src/wire/kafka/frame.ts';
 import { RequestHeader } from '../../../../src/wire/kafka/headers.ts';
@@ -51,7 +51,7 @@ function serve(requests = new RequestBudget(-1)) {
     },
     maxRequestBytes: 1000,
     requests,
-    answers: new AnswerBudget(1_000_000),
+    answers: new ResponseMemoryPool(1_000_000),
     refusals: new RefusalLog(env),
     onClose: () => undefined,
   });

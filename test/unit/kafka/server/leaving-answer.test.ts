@@ -6,7 +6,7 @@ import type { FileSlice, FileSlices } from '../../../../src/kafka/log/common/fil
 import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import { ClientConnection } from '../../../../src/kafka/network/client-connection.ts';
 import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
-import { AnswerBudget } from '../../../../src/kafka/network/response-memory-pool.ts';
+import { ResponseMemoryPool } from '../../../../src/kafka/network/response-memory-pool.ts';
 import { FakeConnection } from '../../../support/kafka/fake-connection.ts';
 import { type LogEnv, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
@@ -20,7 +20,7 @@ const RECORDS = Buffer.from(Array.from({ length: 100 }, (_, i) => `record ${i}; 
 /** A broker with one file of records, which it answers to `late`; to `ready` it answers from memory. */
 class Stage {
   readonly env: LogEnv = logEnv();
-  readonly budget = new AnswerBudget(BUDGET_BYTES);
+  readonly budget = new ResponseMemoryPool(BUDGET_BYTES);
   readonly slices: FileSlices;
 
   constructor() {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { TopicStore } from '../../../../src/kafka/zk/topic-store.ts';
-import { mostUnderWay, type ZkConnection } from '../../../../src/kafka/zk/zk-connection.ts';
+import { MAX_IN_FLIGHT_REQUESTS, type ZkConnection } from '../../../../src/kafka/zk/zk-connection.ts';
 
 describe('the nodes of a topic with many partitions', () => {
   it('are not all prepared in one turn, but as ZooKeeper answers', async () => {
@@ -21,6 +21,6 @@ describe('the nodes of a topic with many partitions', () => {
     }));
     const results = await new TopicStore({ run } as unknown as ZkConnection).createPartitionStates(writes, 0);
     assert.equal(results.filter(({ kind }) => kind === 'written').length, 500);
-    assert.equal(most, mostUnderWay);
+    assert.equal(most, MAX_IN_FLIGHT_REQUESTS);
   });
 });

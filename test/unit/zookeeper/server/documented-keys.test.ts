@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import {
   ENSEMBLE_KEYS,
   SETTINGS,
-  UNSUPPORTED_GUARDS,
+  UNSUPPORTED_SECURITY_KEYS,
   WITHOUT_EFFECT,
   WITHOUT_EFFECT_PREFIXES,
 } from '../../../../src/zookeeper/server/config/config-keys.ts';
@@ -22,7 +22,7 @@ describe('docs/reference/zookeeper-settings.md', () => {
   for (const [heading, keys] of [
     ['Keys with effect', SETTINGS.map(({ name }) => name)],
     ['Keys of ensembles', [...ENSEMBLE_KEYS.keys()]],
-    ['Keys that are refused', [...UNSUPPORTED_GUARDS.keys()]],
+    ['Keys that are refused', [...UNSUPPORTED_SECURITY_KEYS.keys()]],
     ['Keys without effect', [...WITHOUT_EFFECT, ...WITHOUT_EFFECT_PREFIXES.map((prefix) => `${prefix}*`)]],
   ] as const) {
     it(`lists under "${heading}" what the server knows, in the order of names`, () => {

@@ -44,7 +44,7 @@ class Wire {
       remote: 'test',
       remoteHost,
       send: (bytes) => this.write(bytes),
-      sendRow: (pieces) => {
+      sendStream: (pieces) => {
         for (let next = pieces.next(); next.done !== true; next = pieces.next()) this.write(next.value);
       },
       sendTree: () => this.sent.push('SNAP and the tree'),

@@ -1,8 +1,8 @@
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import type { ConsumerRecord } from '../state/consumer-record.ts';
-import { type RecordRules, recordOf } from './make-record.ts';
 import { Parsing } from './parsing.ts';
 import { type FetchedRecords, type RawRecord, RecordDecoder } from './record-decoder.ts';
+import { type RecordRules, recordOf } from './record-factory.ts';
 
 /**
  * A {@link RecordDecoder} for deserializers that take their time. Up to `maxPollRecords` records are deserialized
@@ -42,7 +42,7 @@ export class AsyncDecoder<K, V> {
         this.isWaiting = !parsing.isLate;
         if (parse === undefined || this.isWaiting) return undefined;
         this.keep(this.ahead.slice(this.at));
-        throw parsing.lateError(parse);
+        throw parsing.timeoutError(parse);
       }
       const record = recordOf(entry.raw, parse.key, parse.value, parse.unparsed, this.rules.onUnparsable);
       this.at++;

@@ -71,7 +71,7 @@ export class FetchSession {
   }
 
   /** Takes in the session id of an answer without error. */
-  answered(sessionId: number): void {
+  handleResponse(sessionId: number): void {
     if (sessionId === NO_SESSION) {
       this.reset();
       return;

@@ -18,11 +18,11 @@ const FIRST_WITH_LEADERS = 16;
 /** 4 brought transactions and the current format. */
 const FIRST_VERSION = 4;
 
-type FetchAnswer = Infer<typeof FetchResponse>;
-type PartitionAnswer = FetchAnswer['responses'][number]['partitions'][number];
+type FetchResponseData = Infer<typeof FetchResponse>;
+type PartitionResponse = FetchResponseData['responses'][number]['partitions'][number];
 
 /** A partition that was asked for, and where it stood then. */
-interface Asked {
+interface RequestedPartition {
   readonly partition: AssignedPartition;
   readonly jumps: number;
   readonly fetchOffset: number;
@@ -30,7 +30,7 @@ interface Asked {
 }
 
 /** What brokers say of a partition when they are not, or not now, the ones to ask. */
-const ASK_ANOTHER: ReadonlySet<number> = new Set([
+const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.REPLICA_NOT_AVAILABLE,
   ErrorCode.KAFKA_STORAGE_ERROR,
@@ -41,7 +41,7 @@ const ASK_ANOTHER: ReadonlySet<number> = new Set([
   ErrorCode.INCONSISTENT_TOPIC_ID,
 ]);
 /** What passes by itself. */
-const ASK_AGAIN: ReadonlySet<number> = new Set([
+const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_LEADER_EPOCH,
   ErrorCode.UNKNOWN_SERVER_ERROR,
 ]);
@@ -79,7 +79,7 @@ export class Fetcher {
   /** Asks those brokers that have something to be asked for. */
   pump(): void {
     if (this.context.cluster.isClosed) return;
-    for (const [nodeId, partitions] of this.askable()) {
+    for (const [nodeId, partitions] of this.fetchablePartitions()) {
       if (this.hooks?.mayFetch(partitions) !== false) void this.fetch(nodeId, partitions);
     }
   }
@@ -89,15 +89,15 @@ export class Fetcher {
     for (;;) {
       const partition = this.line[0];
       if (partition === undefined) return undefined;
-      if (hasToGive(partition)) return partition;
+      if (hasDeliverableRecords(partition)) return partition;
       this.line.shift();
       partition.inLine = false;
     }
   }
 
   /** Puts a partition at the end of the row if it has something to hand out. */
-  lineUp(partition: AssignedPartition): void {
-    if (partition.inLine || !hasToGive(partition)) return;
+  enqueueIfReady(partition: AssignedPartition): void {
+    if (partition.inLine || !hasDeliverableRecords(partition)) return;
     partition.inLine = true;
     this.line.push(partition);
   }
@@ -108,7 +108,7 @@ export class Fetcher {
     if (this.line[0] === partition) {
       this.line.shift();
       partition.inLine = false;
-      this.lineUp(partition);
+      this.enqueueIfReady(partition);
     }
     return chunk;
   }
@@ -131,7 +131,7 @@ export class Fetcher {
   }
 
   /** By broker. */
-  private askable(): Map<number, AssignedPartition[]> {
+  private fetchablePartitions(): Map<number, AssignedPartition[]> {
     const { subscription, settings, cluster } = this.context;
     const nowMs = cluster.env.clock.monotonicMs();
     const byNode = new Map<number, AssignedPartition[]>();
@@ -195,7 +195,7 @@ export class Fetcher {
     const { cluster, metrics } = this.context;
     const { clock } = cluster.env;
     const session = getOrPut(this.sessions, nodeId, () => new FetchSession());
-    const asked = new Map<string, Asked>();
+    const asked = new Map<string, RequestedPartition>();
     for (const partition of partitions) {
       const { jumps, fetchOffset, leaderEpoch } = partition;
       asked.set(String(partition), { partition, jumps, fetchOffset, leaderEpoch });
@@ -214,8 +214,8 @@ export class Fetcher {
         this.sessionFailed(session, response.errorCode);
         this.backOffFrom(nodeId, cluster.settings.retryBackoffMs);
       } else {
-        session.answered(response.sessionId);
-        this.takeIn(response, version, asked);
+        session.handleResponse(response.sessionId);
+        this.handleResponse(response, version, asked);
       }
     } catch (error) {
       session.failed(true);
@@ -271,7 +271,7 @@ export class Fetcher {
 
   private sessionFailed(session: FetchSession, errorCode: number): void {
     session.failed(errorCode !== ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
-    if (ASK_ANOTHER.has(errorCode)) this.context.refreshMetadata();
+    if (STALE_METADATA_ERRORS.has(errorCode)) this.context.refreshMetadata();
   }
 
   private requestFailed(nodeId: number, error: unknown): void {
@@ -293,24 +293,28 @@ export class Fetcher {
     this.notBeforeMs.set(nodeId, clock.monotonicMs() + delayMs);
   }
 
-  private takeIn(response: FetchAnswer, version: number, asked: ReadonlyMap<string, Asked>): void {
+  private handleResponse(
+    response: FetchResponseData,
+    version: number,
+    asked: ReadonlyMap<string, RequestedPartition>,
+  ): void {
     const { metadata } = this.context.cluster;
     this.learnLeaders(response, version);
     // Within a session, those of which there is nothing new are left out.
-    const heard = new Set(asked.values());
+    const succeeded = new Set(asked.values());
     for (const { topic, topicId, partitions } of response.responses) {
       const name = version > LAST_BY_NAME ? metadata.topicName(topicId) : topic;
-      for (const answer of partitions) {
-        const one = asked.get(`${name}-${answer.partitionIndex}`);
+      for (const result of partitions) {
+        const one = asked.get(`${name}-${result.partitionIndex}`);
         if (one === undefined || isStale(one)) continue;
-        if (answer.errorCode === ErrorCode.NONE) this.takeRecords(one, answer);
+        if (result.errorCode === ErrorCode.NONE) this.takeRecords(one, result);
         else {
-          heard.delete(one);
-          this.partitionFailed(one, answer);
+          succeeded.delete(one);
+          this.partitionFailed(one, result);
         }
       }
     }
-    for (const one of heard) {
+    for (const one of succeeded) {
       const { partition, fetchOffset } = one;
       partition.wantedSinceMs = undefined;
       // It has come back in a rebalance, and the session, which had it all the while, does not say its end again.
@@ -322,7 +326,7 @@ export class Fetcher {
   }
 
   /** Of partitions that have moved, newer brokers say where to (KIP-951). */
-  private learnLeaders(response: FetchAnswer, version: number): void {
+  private learnLeaders(response: FetchResponseData, version: number): void {
     if (version < FIRST_WITH_LEADERS || response.nodeEndpoints.length === 0) return;
     const { cluster } = this.context;
     const leaders = response.responses.flatMap(({ topicId, partitions }) => {
@@ -347,24 +351,24 @@ export class Fetcher {
     );
   }
 
-  private takeRecords({ partition, fetchOffset }: Asked, answer: PartitionAnswer): void {
+  private takeRecords({ partition, fetchOffset }: RequestedPartition, result: PartitionResponse): void {
     const { cluster, metrics } = this.context;
-    partition.highWatermark = answer.highWatermark;
-    partition.lastStableOffset = answer.lastStableOffset;
-    partition.logStartOffset = answer.logStartOffset;
-    if (answer.preferredReadReplica >= 0) {
+    partition.highWatermark = result.highWatermark;
+    partition.lastStableOffset = result.lastStableOffset;
+    partition.logStartOffset = result.logStartOffset;
+    if (result.preferredReadReplica >= 0) {
       const untilMs = cluster.env.clock.monotonicMs() + cluster.settings.metadataMaxAgeMs;
-      partition.preferredReplica = { nodeId: answer.preferredReadReplica, untilMs };
+      partition.preferredReplica = { nodeId: result.preferredReadReplica, untilMs };
       // The broker responds at once, and may name a replica that is unknown here or that redirects to the leader again.
       backOff(cluster, partition, 1);
-      if (!cluster.metadata.brokers.has(answer.preferredReadReplica)) this.context.refreshMetadata();
+      if (!cluster.metadata.brokers.has(result.preferredReadReplica)) this.context.refreshMetadata();
     }
-    const bytes = answer.records;
+    const bytes = result.records;
     if (bytes === null || bytes.length === 0) {
-      if (answer.preferredReadReplica < 0) partition.failures = 0;
+      if (result.preferredReadReplica < 0) partition.failures = 0;
       return;
     }
-    const chunk = chunkOf(partition, fetchOffset, bytes, answer.abortedTransactions);
+    const chunk = chunkOf(partition, fetchOffset, bytes, result.abortedTransactions);
     if (chunk instanceof KafkaError) {
       this.context.fail(chunk);
       backOff(cluster, partition);
@@ -377,13 +381,13 @@ export class Fetcher {
     partition.fetchOffset = chunk.endOffset;
     partition.fetchEpoch = chunk.leaderEpoch;
     partition.chunks.push(chunk);
-    this.lineUp(partition);
+    this.enqueueIfReady(partition);
     this.context.wake();
   }
 
   private partitionFailed(
-    { partition, leaderEpoch }: Asked,
-    { errorCode, currentLeader }: PartitionAnswer,
+    { partition, leaderEpoch }: RequestedPartition,
+    { errorCode, currentLeader }: PartitionResponse,
   ): void {
     const { cluster } = this.context;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
@@ -395,16 +399,16 @@ export class Fetcher {
     }
     const known = cluster.metadata.partition(partition.topic, partition.partition);
     const hasMoved = known?.leader === currentLeader.leaderId && known.leaderEpoch > leaderEpoch;
-    if (ASK_ANOTHER.has(errorCode) && hasMoved) {
+    if (STALE_METADATA_ERRORS.has(errorCode) && hasMoved) {
       // The answer has named the new leader: it is asked at once.
       partition.preferredReplica = undefined;
       return;
     }
     backOff(cluster, partition);
-    if (ASK_ANOTHER.has(errorCode)) {
+    if (STALE_METADATA_ERRORS.has(errorCode)) {
       partition.preferredReplica = undefined;
       this.context.refreshMetadata();
-    } else if (!ASK_AGAIN.has(errorCode)) {
+    } else if (!TRANSIENT_ERRORS.has(errorCode)) {
       this.context.fail(
         new BrokerError(errorCode, `fetch of ${partition} at offset ${partition.fetchOffset}`),
         partition.topic,
@@ -417,11 +421,11 @@ export class Fetcher {
  * Whether a response no longer applies: the partition was revoked, its position was changed, or another broker has returned
  * its records meanwhile. The last happens when the leader changes while a fetch is in flight.
  */
-function isStale({ partition, jumps, fetchOffset }: Asked): boolean {
+function isStale({ partition, jumps, fetchOffset }: RequestedPartition): boolean {
   return partition.gone || partition.jumps !== jumps || partition.fetchOffset !== fetchOffset;
 }
 
-function hasToGive({ gone, isWithheld, chunks }: AssignedPartition): boolean {
+function hasDeliverableRecords({ gone, isWithheld, chunks }: AssignedPartition): boolean {
   return !gone && !isWithheld && chunks.length > 0;
 }
 

@@ -6,12 +6,12 @@ import {
   type AsyncDeserializer,
   type Deserializer,
   isAsyncDeserializer,
+  isRetriableSerdeError,
   isThenable,
-  mayPass,
 } from '../../common/serde.ts';
 import type { UnparsedRecord } from '../state/consumer-record.ts';
-import { type RecordRules, refused } from './make-record.ts';
 import type { RawRecord } from './record-decoder.ts';
+import { type RecordRules, refused } from './record-factory.ts';
 
 /** A record on its way through the deserializers. */
 export interface Parse<K, V> {
@@ -44,7 +44,7 @@ export class Parsing<K, V> {
   private retry: Timer | undefined;
   private deadline: Timer | undefined;
   private isStopped = false;
-  private isTelling = false;
+  private isNotifying = false;
 
   /** `onChange` is called in a turn of its own, once for all that have been done together, and when the time is over. */
   constructor(cluster: Cluster, rules: RecordRules<K, V>, raws: readonly RawRecord[], onChange: () => void) {
@@ -83,7 +83,7 @@ export class Parsing<K, V> {
   }
 
   /** For a record that was not done in time. */
-  lateError({ raw, part, trouble }: Parse<K, V>): KafkaError {
+  timeoutError({ raw, part, trouble }: Parse<K, V>): KafkaError {
     const what = `the ${part} of ${raw.topic}-${raw.partition} at offset ${raw.offset}`;
     const why = trouble instanceof Error ? trouble.message : 'the deserializer has given no answer';
     return new KafkaError(
@@ -127,7 +127,7 @@ export class Parsing<K, V> {
       if (this.isStopped || !this.failed(parse, part, error)) return;
     }
     this.advance(parse);
-    this.tell();
+    this.notify();
   }
 
   private took(parse: Parse<K, V>, part: 'key' | 'value', result: unknown): void {
@@ -138,7 +138,7 @@ export class Parsing<K, V> {
 
   /** Returns whether that is the last word on the part. */
   private failed(parse: Parse<K, V>, part: 'key' | 'value', error: unknown): boolean {
-    if (!mayPass(error)) {
+    if (!isRetriableSerdeError(error)) {
       parse.unparsed ??= refused(parse.raw, part, error);
       this.took(parse, part, null);
       return true;
@@ -160,15 +160,15 @@ export class Parsing<K, V> {
       this.retry = undefined;
       if (this.cluster.isClosed) return;
       for (const parse of this.troubled.splice(0)) this.advance(parse);
-      this.tell();
+      this.notify();
     });
   }
 
-  private tell(): void {
-    if (this.isTelling) return;
-    this.isTelling = true;
+  private notify(): void {
+    if (this.isNotifying) return;
+    this.isNotifying = true;
     this.timers.soon(() => {
-      this.isTelling = false;
+      this.isNotifying = false;
       this.onChange();
     });
   }

@@ -15,7 +15,7 @@ import type { ConsumerRecord, ConsumerRecordHeader } from '../state/consumer-rec
 import { type AbortedTransaction, AbortedTransactions } from './aborted-transactions.ts';
 
 /** What becomes of the bytes of a record. Gives undefined for one that is to be passed over. */
-export type MakeRecord<R> = (record: RawRecord) => R | undefined;
+export type RecordFactory<R> = (record: RawRecord) => R | undefined;
 
 /** One record as it stands in the log. One object is used for all records of a decoder. */
 export interface RawRecord {
@@ -57,7 +57,7 @@ export class RecordDecoder<R> {
   /** @internal The batch of the last record. */
   batch: RecordBatch | undefined;
   private readonly source: FetchedRecords;
-  private readonly make: MakeRecord<R>;
+  private readonly make: RecordFactory<R>;
   private readonly aborted: AbortedTransactions | undefined;
   /** Where the next batch begins. */
   private at = 0;
@@ -74,7 +74,7 @@ export class RecordDecoder<R> {
   private appendTime: Int64 | undefined;
   private batchEnd = 0;
 
-  constructor(source: FetchedRecords, make: MakeRecord<R>) {
+  constructor(source: FetchedRecords, make: RecordFactory<R>) {
     this.source = source;
     this.make = make;
     this.nextOffset = source.fromOffset;
@@ -146,8 +146,8 @@ export class RecordDecoder<R> {
       if (batch === undefined) return undefined;
       if (batch.lastOffset >= this.nextOffset) {
         if (checkCrcs) batch.ensureValid();
-        const dull = this.aborted === undefined ? batch.isControl : this.aborted.covers(batch);
-        if (!dull) return batch;
+        const isSkipped = this.aborted === undefined ? batch.isControl : this.aborted.covers(batch);
+        if (!isSkipped) return batch;
         this.nextOffset = batch.nextOffset;
       } else {
         // A skipped batch may be the marker that ends an aborted transaction.

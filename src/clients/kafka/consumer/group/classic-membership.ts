@@ -6,14 +6,14 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import { BrokerError, isRetriable, KafkaError } from '../../common/kafka-error.ts';
 import { isRefusal } from '../../network/authentication-error.ts';
 import type { GroupMetadata } from '../state/consumer-offsets.ts';
+import { AssignmentLease } from './assignment-lease.ts';
 import { type Assignor, type MemberAssignment, protocolOf } from './assignors/assignor.ts';
 import { hasUnreadPartitions } from './classic-coverage.ts';
 import type { ClassicHooks } from './classic-hooks.ts';
 import { ClassicRequests, type Joined, type JoinOptions } from './classic-requests.ts';
 import { decodeAssignment, decodeSubscription, encodeSubscription } from './consumer-protocol.ts';
 import { GroupLeader } from './group-leader.ts';
-import type { Goodbye, GroupMembership, MembershipHost } from './group-membership.ts';
-import { Tenure } from './tenure.ts';
+import type { GroupMembership, LeavePolicy, MembershipHost } from './group-membership.ts';
 
 export interface ClassicOptions {
   readonly groupId: string;
@@ -55,7 +55,7 @@ const IMMEDIATE_JOINS = 4;
  * and join once more then.
  */
 export class ClassicMembership implements GroupMembership {
-  readonly tenure: Tenure;
+  readonly tenure: AssignmentLease;
   private readonly cluster: Cluster;
   private readonly options: ClassicOptions;
   private readonly host: MembershipHost;
@@ -96,7 +96,7 @@ export class ClassicMembership implements GroupMembership {
     this.host = host;
     this.hooks = hooks;
     this.rebalanceTimeoutMs = hooks?.rebalanceTimeoutMs ?? options.maxPollIntervalMs;
-    this.tenure = new Tenure(this.rebalanceTimeoutMs);
+    this.tenure = new AssignmentLease(this.rebalanceTimeoutMs);
     this.requests = new ClassicRequests(cluster, options.groupId);
     this.leader = new GroupLeader(cluster, options, host.subscription);
     this.cooperative = hooks?.assignment.isCooperative ?? protocolOf(options.assignors) === 'cooperative';
@@ -147,7 +147,7 @@ export class ClassicMembership implements GroupMembership {
 
   async turn(): Promise<void> {
     while (this.needsTurn) {
-      if (this.state === 'failed') throw this.tellFailure();
+      if (this.state === 'failed') throw this.takeFailure();
       if (this.lost) {
         this.lost = false;
         await this.host.lose([...this.host.subscription.partitions]);
@@ -181,7 +181,7 @@ export class ClassicMembership implements GroupMembership {
     this.refused(errorCode, 'a commit');
   }
 
-  async leave(reason: string, goodbye: Goodbye): Promise<void> {
+  async leave(reason: string, goodbye: LeavePolicy): Promise<void> {
     const { identity, state } = this;
     this.attempt++;
     this.state = 'left';
@@ -189,8 +189,8 @@ export class ClassicMembership implements GroupMembership {
     if (identity.memberId === '' || state === 'left') return;
     // After an error of the member's own, such as one of its assignor, the group is still waiting for it.
     if (state === 'failed' && (this.failure instanceof BrokerError || isRefusal(this.failure))) return;
-    const isTold = goodbye === 'if-dynamic' ? identity.groupInstanceId === null : goodbye === 'always';
-    if (isTold) await this.tellLeaving(identity, reason);
+    const sendsLeave = goodbye === 'if-dynamic' ? identity.groupInstanceId === null : goodbye === 'always';
+    if (sendsLeave) await this.sendLeave(identity, reason);
     this.forgetMember();
   }
 
@@ -272,33 +272,33 @@ export class ClassicMembership implements GroupMembership {
     // A static member stays in the group when it misses a rebalance, and so does one whose JoinGroup response is lost.
     const mayMissGeneration = this.options.groupInstanceId !== null || this.isJoinOpen;
     this.isJoinOpen = true;
-    const answer = await this.requests.join(this.identity, {
+    const response = await this.requests.join(this.identity, {
       sessionTimeoutMs: this.options.sessionTimeoutMs,
       rebalanceTimeoutMs: this.rebalanceTimeoutMs,
       reason,
       protocols: this.protocols(),
     });
     if (attempt !== this.attempt) {
-      await this.leaveAsVoid(answer);
+      await this.leaveAfterClose(response);
       return undefined;
     }
     this.isJoinOpen = false;
-    this.memberId = answer.memberId;
-    if (answer.errorCode === ErrorCode.MEMBER_ID_REQUIRED) return undefined;
+    this.memberId = response.memberId;
+    if (response.errorCode === ErrorCode.MEMBER_ID_REQUIRED) return undefined;
     // Others may have owned its partitions in between. A gap alone proves nothing: the epochs of KIP-848 have gaps.
-    const hasGap = answer.generationId > this.generationId + 1;
+    const hasGap = response.generationId > this.generationId + 1;
     if (mayMissGeneration && hasGap && this.host.subscription.size > 0) this.lost = true;
-    this.generationId = answer.generationId;
-    this.protocolName = answer.protocolName;
+    this.generationId = response.generationId;
+    this.protocolName = response.protocolName;
     this.startHeartbeats();
-    const isLeader = answer.leader === answer.memberId;
+    const isLeader = response.leader === response.memberId;
     const custom = this.hooks?.assignment;
-    const assignments = isLeader ? await this.leader.assign(answer, custom) : this.leader.follow();
-    const askedMs = this.cluster.env.clock.monotonicMs();
-    const bytes = await this.requests.sync(this.identity, answer.protocolName, assignments);
+    const assignments = isLeader ? await this.leader.assign(response, custom) : this.leader.follow();
+    const sentMs = this.cluster.env.clock.monotonicMs();
+    const bytes = await this.requests.sync(this.identity, response.protocolName, assignments);
     const { sessionTimeoutMs, heartbeatIntervalMs } = this.options;
-    if (attempt === this.attempt) this.tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
-    return custom?.readAssignment(bytes, answer) ?? readAssignment(bytes, this.options.groupId);
+    if (attempt === this.attempt) this.tenure.confirm(sentMs, sessionTimeoutMs, heartbeatIntervalMs);
+    return custom?.readAssignment(bytes, response) ?? readAssignment(bytes, this.options.groupId);
   }
 
   private protocols(): JoinOptions['protocols'] {
@@ -336,10 +336,10 @@ export class ClassicMembership implements GroupMembership {
   }
 
   /** The consumer was closed while it was joining: nobody is to wait for this member. */
-  private async leaveAsVoid(answer: Joined): Promise<void> {
+  private async leaveAfterClose(response: Joined): Promise<void> {
     const { groupInstanceId } = this.options;
-    if (this.state !== 'left' || groupInstanceId !== null || answer.memberId === '') return;
-    await this.tellLeaving({ ...this.identity, memberId: answer.memberId }, 'the consumer is closed');
+    if (this.state !== 'left' || groupInstanceId !== null || response.memberId === '') return;
+    await this.sendLeave({ ...this.identity, memberId: response.memberId }, 'the consumer is closed');
   }
 
   private async takeOver(): Promise<void> {
@@ -396,7 +396,7 @@ export class ClassicMembership implements GroupMembership {
     if (this.wasPolled || this.host.isWaiting) this.polledAtMs = nowMs;
     this.wasPolled = false;
     if (nowMs - this.polledAtMs > this.options.maxPollIntervalMs) {
-      void this.leaveForNow();
+      void this.leaveOnPollTimeout();
       return;
     }
     this.heartbeatInFlight ??= this.heartbeat().finally(() => {
@@ -407,18 +407,18 @@ export class ClassicMembership implements GroupMembership {
   private async heartbeat(): Promise<void> {
     const { identity, tenure } = this;
     const { sessionTimeoutMs, heartbeatIntervalMs } = this.options;
-    const askedMs = this.cluster.env.clock.monotonicMs();
+    const sentMs = this.cluster.env.clock.monotonicMs();
     const isStale = (): boolean =>
       identity.memberId !== this.memberId || identity.generationId !== this.generationId;
-    this.heartbeatSentMs = askedMs;
+    this.heartbeatSentMs = sentMs;
     try {
       await this.requests.heartbeat(identity, sessionTimeoutMs);
       if (isStale()) return;
-      tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
+      tenure.confirm(sentMs, sessionTimeoutMs, heartbeatIntervalMs);
       this.hooks?.onHeartbeat();
     } catch (error) {
       if (isStale()) return;
-      if (isRebalance(error)) tenure.prolong(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
+      if (isRebalance(error)) tenure.prolong(sentMs, sessionTimeoutMs, heartbeatIntervalMs);
       if (this.state === 'joining') return;
       if (error instanceof BrokerError) this.refused(error.errorCode, 'a heartbeat');
       else if (!isRetriable(error)) this.fail(error);
@@ -427,7 +427,7 @@ export class ClassicMembership implements GroupMembership {
   }
 
   /** Nobody has asked for records for too long: others shall have the partitions. */
-  private async leaveForNow(): Promise<void> {
+  private async leaveOnPollTimeout(): Promise<void> {
     const { identity } = this;
     const { maxPollIntervalMs } = this.options;
     const reason = `no record was asked for within maxPollIntervalMs (${maxPollIntervalMs} ms)`;
@@ -435,11 +435,11 @@ export class ClassicMembership implements GroupMembership {
     else this.hooks.onPollTimeout();
     this.attempt++;
     this.lose(reason);
-    if (identity.groupInstanceId === null) await this.tellLeaving(identity, reason);
+    if (identity.groupInstanceId === null) await this.sendLeave(identity, reason);
   }
 
   /** The coordinator notices by itself when it cannot be told. */
-  private async tellLeaving(identity: GroupMetadata, reason: string): Promise<void> {
+  private async sendLeave(identity: GroupMetadata, reason: string): Promise<void> {
     try {
       await this.requests.leave(identity, reason, this.options.sessionTimeoutMs);
     } catch (error) {
@@ -470,7 +470,7 @@ export class ClassicMembership implements GroupMembership {
   }
 
   /** After a refusal the next poll tries again, as with Apache's consumer. Without heartbeats its partitions may be gone. */
-  private tellFailure(): unknown {
+  private takeFailure(): unknown {
     const { failure } = this;
     if (isRefusal(failure) || (failure instanceof BrokerError && JOIN_REFUSED.has(failure.errorCode))) {
       this.state = 'unjoined';

@@ -37,7 +37,7 @@ export class ClassicRequests {
   async join(identity: GroupMetadata, options: JoinOptions): Promise<Joined> {
     const { memberId, groupInstanceId } = identity;
     const { rebalanceTimeoutMs } = options;
-    const answer = await this.cluster.request(
+    const response = await this.cluster.request(
       this.target,
       { request: JoinGroupRequest, response: JoinGroupResponse },
       {
@@ -58,8 +58,8 @@ export class ClassicRequests {
         },
       },
     );
-    if (answer.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) this.check(answer.errorCode, 'join of');
-    return answer;
+    if (response.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) this.check(response.errorCode, 'join of');
+    return response;
   }
 
   /** Gives this member's assignment, encoded. */
@@ -68,7 +68,7 @@ export class ClassicRequests {
     protocolName: string | null,
     assignments: readonly { readonly memberId: string; readonly assignment: Buffer }[],
   ): Promise<Buffer> {
-    const answer = await this.cluster.request(
+    const response = await this.cluster.request(
       this.target,
       { request: SyncGroupRequest, response: SyncGroupResponse },
       {
@@ -87,13 +87,13 @@ export class ClassicRequests {
         },
       },
     );
-    this.check(answer.errorCode, 'sync of');
-    return answer.assignment;
+    this.check(response.errorCode, 'sync of');
+    return response.assignment;
   }
 
   async heartbeat(identity: GroupMetadata, timeoutMs: number): Promise<void> {
     const { memberId, generationId, groupInstanceId } = identity;
-    const answer = await this.cluster.request(
+    const response = await this.cluster.request(
       this.target,
       { request: HeartbeatRequest, response: HeartbeatResponse },
       { groupId: this.target.key, generationId, memberId, groupInstanceId },
@@ -105,7 +105,7 @@ export class ClassicRequests {
         },
       },
     );
-    this.check(answer.errorCode, 'heartbeat to');
+    this.check(response.errorCode, 'heartbeat to');
   }
 
   async leave(
@@ -113,7 +113,7 @@ export class ClassicRequests {
     reason: string,
     timeoutMs: number,
   ): Promise<void> {
-    const answer = await this.cluster.request(
+    const response = await this.cluster.request(
       this.target,
       { request: LeaveGroupRequest, response: LeaveGroupResponse },
       (version) =>
@@ -122,8 +122,8 @@ export class ClassicRequests {
           : { groupId: this.target.key, members: [{ memberId, groupInstanceId, reason }] },
       { timeoutMs },
     );
-    this.check(answer.errorCode, 'leave of');
-    this.check(answer.members[0]?.errorCode ?? ErrorCode.NONE, 'leave of');
+    this.check(response.errorCode, 'leave of');
+    this.check(response.members[0]?.errorCode ?? ErrorCode.NONE, 'leave of');
   }
 
   private check(errorCode: number, what: string): void {

@@ -138,13 +138,13 @@ export class CommittedOffsets {
       },
       { versions: FETCH_VERSIONS },
     );
-    const answer = response.groups[0] ?? response;
-    cluster.coordinatorMoved('group', groupId, answer.errorCode);
-    this.throwIfOutdated(answer.errorCode, `offsets of group ${groupId}`);
-    throwIfError(answer.errorCode, `offsets of group ${groupId}`);
+    const result = response.groups[0] ?? response;
+    cluster.coordinatorMoved('group', groupId, result.errorCode);
+    this.throwIfOutdated(result.errorCode, `offsets of group ${groupId}`);
+    throwIfError(result.errorCode, `offsets of group ${groupId}`);
     const offsets = new Map<string, CommittedPosition>();
     const errors = new Map<string, BrokerError>();
-    for (const { name, partitions: answers } of answer.topics) {
+    for (const { name, partitions: answers } of result.topics) {
       for (const one of answers) {
         cluster.coordinatorMoved('group', groupId, one.errorCode);
         const key = `${name}-${one.partitionIndex}`;
@@ -204,7 +204,7 @@ export class CommittedOffsets {
       if (unknown !== undefined && ++attempts < UNKNOWN_TOPIC_ATTEMPTS) throw unknown;
       return errors;
     };
-    return this.ports.cluster.retry(attempt, { isTransient: passes });
+    return this.ports.cluster.retry(attempt, { isTransient: isRetriableCommitError });
   }
 
   private async commitOnce(offsets: OffsetsToCommit): Promise<PartitionErrors> {
@@ -256,7 +256,7 @@ export class CommittedOffsets {
 }
 
 /** A rebalance passes as well, but not before this member has had its turn. */
-function passes(error: unknown): boolean {
+function isRetriableCommitError(error: unknown): boolean {
   return isRetriable(error) && !(error instanceof BrokerError && REFUSED.has(error.errorCode));
 }
 

@@ -1,7 +1,7 @@
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import type { GroupMetadata } from '../state/consumer-offsets.ts';
 import type { Subscription } from '../state/subscription.ts';
-import type { Tenure } from './tenure.ts';
+import type { AssignmentLease } from './assignment-lease.ts';
 
 /**
  * Being a member of a group, whatever its protocol: the seam at which the consumer meets `ClassicMembership` and those of
@@ -26,7 +26,7 @@ export interface GroupMembership {
   subscriptionChanged(): void;
   /** Joins anew with the next turn, so that partitions are divided again. */
   enforceRebalance(reason: string): void;
-  readonly tenure: Tenure;
+  readonly tenure: AssignmentLease;
   /** Who commits offsets. */
   readonly identity: GroupMetadata;
   /**
@@ -37,11 +37,11 @@ export interface GroupMembership {
   /** A commit was refused with this error code, for the identity that it had. */
   commitRefused(errorCode: number, identity: GroupMetadata): void;
   /** Is no member from now on, and says so as it is wanted. Never rejects for what the network does. */
-  leave(reason: string, goodbye: Goodbye): Promise<void>;
+  leave(reason: string, policy: LeavePolicy): Promise<void>;
 }
 
 /** Whether the coordinator is told of a leave: `if-dynamic` lets a static member come back to its place (KIP-1092). */
-export type Goodbye = 'if-dynamic' | 'always' | 'never';
+export type LeavePolicy = 'if-dynamic' | 'always' | 'never';
 
 /** What a membership tells the consumer, changes of the assignment within {@link GroupMembership.turn} only. */
 export interface MembershipHost {

@@ -4,7 +4,7 @@ import type { HeartbeatListener } from '../state/heartbeat-listener.ts';
 
 /** Two in a row are missing then, and the third is late. */
 const HEARTBEATS_TO_A_STALL = 3;
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /** Tells a listener when the heartbeats of one membership stall and resume, from the first answer on. */
 export class HeartbeatWatch {
@@ -12,7 +12,7 @@ export class HeartbeatWatch {
   private readonly groupId: string;
   private readonly listener: HeartbeatListener;
   private timer: Timer | undefined;
-  private answeredMs = 0;
+  private acceptedMs = 0;
   private isStalled = false;
   private isStopped = false;
 
@@ -22,15 +22,15 @@ export class HeartbeatWatch {
     this.listener = listener;
   }
 
-  answered(heartbeatMs: number): void {
+  heartbeatAccepted(heartbeatMs: number): void {
     if (this.isStopped) return;
     const { clock, timers } = this.context.cluster.env;
     const { stalledAfterMs = HEARTBEATS_TO_A_STALL * heartbeatMs } = this.listener;
     this.timer?.cancel();
-    const afterMs = Math.min(Math.ceil(stalledAfterMs), LONGEST_TIMER_MS);
-    this.timer = timers.after(afterMs, () => void this.tell('onStalled'), { inBackground: true });
-    if (this.isStalled) void this.tell('onResumed');
-    this.answeredMs = clock.monotonicMs();
+    const afterMs = Math.min(Math.ceil(stalledAfterMs), MAX_TIMER_MS);
+    this.timer = timers.after(afterMs, () => void this.notify('onStalled'), { inBackground: true });
+    if (this.isStalled) void this.notify('onResumed');
+    this.acceptedMs = clock.monotonicMs();
   }
 
   stop(): void {
@@ -38,11 +38,11 @@ export class HeartbeatWatch {
     this.timer?.cancel();
   }
 
-  private async tell(event: 'onStalled' | 'onResumed'): Promise<void> {
+  private async notify(event: 'onStalled' | 'onResumed'): Promise<void> {
     const { cluster } = this.context;
     if (cluster.isClosed) return;
     this.isStalled = event === 'onStalled';
-    const silentMs = Math.round(cluster.env.clock.monotonicMs() - this.answeredMs);
+    const silentMs = Math.round(cluster.env.clock.monotonicMs() - this.acceptedMs);
     try {
       await this.listener[event]?.({ groupId: this.groupId, silentMs });
     } catch (error) {

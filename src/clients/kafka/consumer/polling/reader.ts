@@ -1,13 +1,13 @@
 import { KafkaError } from '../../common/kafka-error.ts';
-import type { GroupSide } from '../group/group-side.ts';
+import type { ConsumerGroup } from '../group/consumer-group.ts';
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import type { RecordSource } from './record-source.ts';
 import type { Sleepers } from './rhythm.ts';
 
-interface ReaderParts {
+interface ReaderDependencies {
   readonly context: ConsumerContext;
   readonly source: Pick<RecordSource<unknown, unknown>, 'consume' | 'goBack'>;
-  readonly group: GroupSide | undefined;
+  readonly group: ConsumerGroup | undefined;
   readonly sleepers: Sleepers;
 }
 
@@ -35,7 +35,7 @@ const RECORDS_FIRST_MS = 30_000;
 export class Reader {
   /** While the membership changes the assignment, nothing is handed out. */
   turning: Promise<void> | undefined;
-  private readonly parts: ReaderParts;
+  private readonly parts: ReaderDependencies;
   private failure: { readonly error: unknown } | undefined;
   /** Thrown only by a read that finds no records. */
   private repeated: KafkaError | undefined;
@@ -45,7 +45,7 @@ export class Reader {
   private recordsInTurn = 0;
   private isClosed = false;
 
-  constructor(parts: ReaderParts) {
+  constructor(parts: ReaderDependencies) {
     this.parts = parts;
   }
 
@@ -55,7 +55,7 @@ export class Reader {
   }
 
   /** Whether records may be handed out without looking at anything else first. Called for every record. */
-  mayGoOn(signal: AbortSignal | undefined): boolean {
+  canReadImmediately(signal: AbortSignal | undefined): boolean {
     const member = this.parts.group?.member;
     member?.polled();
     return (
@@ -97,7 +97,7 @@ export class Reader {
       group.isStreamed = options.keep === true;
     }
     try {
-      if (this.recordsInTurn >= RECORDS_PER_TURN) await this.breathe();
+      if (this.recordsInTurn >= RECORDS_PER_TURN) await this.yieldToEventLoop();
       if (options.keep === true) source.goBack();
       else source.consume();
       for (;;) {
@@ -162,7 +162,7 @@ export class Reader {
     return this.turning !== undefined;
   }
 
-  private breathe(): Promise<void> {
+  private yieldToEventLoop(): Promise<void> {
     this.recordsInTurn = 0;
     return new Promise((resolve) => this.parts.context.cluster.env.timers.soon(resolve));
   }

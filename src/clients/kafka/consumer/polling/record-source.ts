@@ -1,9 +1,9 @@
 import { bytesSerde } from '../../common/serde.ts';
 import { AsyncDecoder } from '../fetch/async-decoder.ts';
 import type { Fetcher } from '../fetch/fetcher.ts';
-import { isPrompt, type PromptRules, type RecordRules, recordMaker } from '../fetch/make-record.ts';
 import { keepBytes } from '../fetch/original-bytes.ts';
-import { type MakeRecord, RecordDecoder } from '../fetch/record-decoder.ts';
+import { RecordDecoder, type RecordFactory } from '../fetch/record-decoder.ts';
+import { areSyncRules, type RecordRules, recordFactory, type SyncRules } from '../fetch/record-factory.ts';
 import type { AssignedPartition, FetchedChunk } from '../state/assigned-partition.ts';
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import type { ConsumerBatch, ConsumerRecord } from '../state/consumer-record.ts';
@@ -21,13 +21,13 @@ export class RecordSource<K, V> {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
   private readonly rules: RecordRules<K, V>;
-  private readonly makers = new Map<string, MakeRecord<ConsumerRecord<K, V>>>();
+  private readonly factories = new Map<string, RecordFactory<ConsumerRecord<K, V>>>();
   private current: OpenChunk<K, V> | undefined;
   /** Partitions of which records were handed out that are not dealt with yet. */
   private readonly touched = new Set<AssignedPartition>();
   private lastTouched: AssignedPartition | undefined;
   private isUnfinished = false;
-  private hasTold = false;
+  private hasLoggedRedelivery = false;
   private keepsBytes = false;
   /** By what is left of their chunks: a partition is held often, and in the middle of batches. */
   private readonly parked = new WeakMap<FetchedChunk, OpenChunk<K, V>>();
@@ -66,7 +66,7 @@ export class RecordSource<K, V> {
       const { gone, hasPosition, consumed, consumedEpoch, position } = partition;
       if (gone || !hasPosition || consumed < 0 || consumed >= position) continue;
       partition.jump(consumed, consumedEpoch);
-      this.tellOnce(partition);
+      this.logRedeliveryOnce(partition);
     }
     this.forgetTouched();
   }
@@ -134,9 +134,9 @@ export class RecordSource<K, V> {
   }
 
   /** Who leaves loops to take a few records may wonder. */
-  private tellOnce({ topic, partition, consumed }: AssignedPartition): void {
-    if (this.hasTold) return;
-    this.hasTold = true;
+  private logRedeliveryOnce({ topic, partition, consumed }: AssignedPartition): void {
+    if (this.hasLoggedRedelivery) return;
+    this.hasLoggedRedelivery = true;
     const { log } = this.context.cluster.env;
     log.info(
       'the last loop was left at a record that comes again now: commit() before leaving says it is done',
@@ -165,19 +165,19 @@ export class RecordSource<K, V> {
       const source = { ...chunk, topic, partition: partition.partition, checkCrcs };
       this.context.traces.received(partition, chunk.fromOffset);
       const { rules } = this;
-      const decoder = isPrompt(rules)
-        ? new RecordDecoder(source, this.makerOf(topic, rules))
+      const decoder = areSyncRules(rules)
+        ? new RecordDecoder(source, this.factoryOf(topic, rules))
         : new AsyncDecoder(source, this.context, rules);
       this.current = { partition, chunk, decoder, jumps };
       return this.current;
     }
   }
 
-  private makerOf(topic: string, rules: PromptRules<K, V>): MakeRecord<ConsumerRecord<K, V>> {
-    const known = this.makers.get(topic);
+  private factoryOf(topic: string, rules: SyncRules<K, V>): RecordFactory<ConsumerRecord<K, V>> {
+    const known = this.factories.get(topic);
     if (known !== undefined) return known;
-    const maker = recordMaker(topic, rules);
-    this.makers.set(topic, maker);
+    const maker = recordFactory(topic, rules);
+    this.factories.set(topic, maker);
     return maker;
   }
 

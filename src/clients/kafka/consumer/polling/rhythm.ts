@@ -1,7 +1,7 @@
 import type { Env } from '../../../../env/env.ts';
 import type { Timer } from '../../../../env/timers.ts';
 
-const LONGEST_SLEEP_MS = 0x7fff_ffff;
+const MAX_SLEEP_MS = 0x7fff_ffff;
 
 /** Those who wait for something to change, on the way of every record: cheaper than a `Bell`. */
 export class Sleepers {
@@ -34,7 +34,7 @@ export class Sleepers {
         done();
       };
       // The process stays for who sleeps, however long: for the timer, not for what it sleeps for.
-      const timer = timers.after(Math.min(LONGEST_SLEEP_MS, Math.max(0, Math.ceil(leftMs))), done);
+      const timer = timers.after(Math.min(MAX_SLEEP_MS, Math.max(0, Math.ceil(leftMs))), done);
       signal?.addEventListener('abort', onAbort, { once: true });
       this.all.add(done);
     });

@@ -24,7 +24,7 @@ export interface OffsetQuery extends TopicPartition {
   readonly timestamp: number | bigint;
 }
 
-type Asking = Pick<RequestOptions, 'signal' | 'timeoutMs'>;
+type LookupOptions = Pick<RequestOptions, 'signal' | 'timeoutMs'>;
 
 /**
  * Asks the leaders of partitions for offsets, once. Partitions that have no leader now, or whose leader fails, get the
@@ -34,7 +34,7 @@ export async function listOffsets(
   cluster: Cluster,
   queries: readonly OffsetQuery[],
   isolationLevel: IsolationLevel,
-  options: Asking = {},
+  options: LookupOptions = {},
 ): Promise<{ found: FoundOffset[]; failed: { query: OffsetQuery; error: unknown }[] }> {
   const found: FoundOffset[] = [];
   const failed: { query: OffsetQuery; error: unknown }[] = [];
@@ -50,16 +50,16 @@ export async function listOffsets(
   await Promise.all(
     [...byLeader].map(async ([nodeId, group]) => {
       try {
-        const answers = await askLeader(cluster, nodeId, group, isolationLevel, options);
+        const responses = await requestFromLeader(cluster, nodeId, group, isolationLevel, options);
         for (const query of group) {
-          const answer = answers.get(`${query.topic}-${query.partition}`);
-          if (answer !== undefined && answer.errorCode === ErrorCode.NONE) {
+          const response = responses.get(`${query.topic}-${query.partition}`);
+          if (response !== undefined && response.errorCode === ErrorCode.NONE) {
             const { topic, partition } = query;
-            const { offset, timestamp, leaderEpoch } = answer;
+            const { offset, timestamp, leaderEpoch } = response;
             found.push({ topic, partition, offset, ...timestampFields(timestamp), leaderEpoch });
             continue;
           }
-          const errorCode = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+          const errorCode = response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
           const error = new BrokerError(errorCode, `offset of ${query.topic}-${query.partition}`);
           failed.push({ query, error });
         }
@@ -102,12 +102,12 @@ function noLeaderError({ metadata }: Cluster, topic: string): number {
   return errorCode === undefined || errorOf(errorCode).retriable ? ErrorCode.LEADER_NOT_AVAILABLE : errorCode;
 }
 
-async function askLeader(
+async function requestFromLeader(
   cluster: Cluster,
   nodeId: number,
   queries: readonly OffsetQuery[],
   isolationLevel: IsolationLevel,
-  options: Asking,
+  options: LookupOptions,
 ) {
   const topics = new Map<string, OffsetQuery[]>();
   for (const query of queries) getOrPut(topics, query.topic, () => []).push(query);
@@ -137,7 +137,7 @@ async function askLeader(
   );
   return new Map(
     answers.flatMap(({ name, partitions }) =>
-      partitions.map((answer) => [`${name}-${answer.partitionIndex}`, answer] as const),
+      partitions.map((response) => [`${name}-${response.partitionIndex}`, response] as const),
     ),
   );
 }

@@ -7,7 +7,7 @@ import { NO_PRODUCER, type ProducerBatch, type ProducerIdAndEpoch } from './prod
 const MAX_EPOCH = 0x7fff;
 
 /** What a broker said of one batch. */
-export interface BatchAnswer {
+export interface BatchResponse {
   readonly errorCode: number;
   readonly baseOffset: number;
   readonly logAppendTimeMs: Int64;
@@ -103,9 +103,15 @@ export class ProducerState {
   }
 
   /** Whether a batch is to be sent again after this answer; may give it a new sequence. */
-  mayRetry(queue: PartitionQueue, batch: ProducerBatch, answer: BatchAnswer, isRetriable: boolean): boolean {
-    if (answer.errorCode === ErrorCode.UNKNOWN_PRODUCER_ID) return this.mayRetryUnknown(queue, batch, answer);
-    if (answer.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return this.mayRetryGap(queue, batch);
+  mayRetry(
+    queue: PartitionQueue,
+    batch: ProducerBatch,
+    response: BatchResponse,
+    isRetriable: boolean,
+  ): boolean {
+    if (response.errorCode === ErrorCode.UNKNOWN_PRODUCER_ID)
+      return this.mayRetryUnknown(queue, batch, response);
+    if (response.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return this.mayRetryGap(queue, batch);
     return isRetriable;
   }
 
@@ -169,15 +175,15 @@ export class ProducerState {
   }
 
   /** The broker has forgotten the producer: its records are gone by retention, or records were lost. */
-  private mayRetryUnknown(queue: PartitionQueue, batch: ProducerBatch, answer: BatchAnswer): boolean {
+  private mayRetryUnknown(queue: PartitionQueue, batch: ProducerBatch, response: BatchResponse): boolean {
     // No log start: the broker does not know what was there; or the sequence was set right meanwhile.
-    if (answer.logStartOffset < 0 || batch.sequenceWasReset) return true;
+    if (response.logStartOffset < 0 || batch.sequenceWasReset) return true;
     const { sequences } = queue;
     if (this.watcher === undefined) {
       this.wantBump(queue);
       return true;
     }
-    if (sequences.lastAckedOffset >= answer.logStartOffset) return false;
+    if (sequences.lastAckedOffset >= response.logStartOffset) return false;
     sequences.startAtBeginning(this.current);
     return true;
   }

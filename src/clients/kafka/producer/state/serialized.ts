@@ -2,8 +2,8 @@ import { KafkaError } from '../../common/kafka-error.ts';
 import {
   type AsyncSerializer,
   isAsyncSerializer,
+  isRetriableSerdeError,
   isThenable,
-  mayPass,
   type SerdeContext,
   type SerializeContext,
   type Serializer,
@@ -34,17 +34,17 @@ export interface Serializers<K, V> {
 }
 
 /** Those that never make a record wait. */
-export interface PromptSerializers<K, V> {
+export interface SyncSerializers<K, V> {
   readonly key: Serializer<K> | undefined;
   readonly value: Serializer<V> | undefined;
 }
 
-export function arePrompt<K, V>(serializers: Serializers<K, V>): serializers is PromptSerializers<K, V> {
+export function areSync<K, V>(serializers: Serializers<K, V>): serializers is SyncSerializers<K, V> {
   return !isAsyncSerializer(serializers.key) && !isAsyncSerializer(serializers.value);
 }
 
 /** Throws a {@link KafkaError} of code SERIALIZATION. */
-export function contentOf<K, V>(record: ProducerRecord<K, V>, by: PromptSerializers<K, V>): RecordContent {
+export function contentOf<K, V>(record: ProducerRecord<K, V>, by: SyncSerializers<K, V>): RecordContent {
   const { topic, headers } = record;
   const key = serialized(record.key, by.key, { topic, part: 'key' });
   const value = serialized(record.value, by.value, { topic, part: 'value' });
@@ -99,7 +99,7 @@ function serializedLater<T>(
   if (value === undefined || value === null) return null;
   if (value instanceof Verbatim) return value;
   const fail = (cause: unknown): never => {
-    throw refusal(context, cause, mayPass(cause));
+    throw refusal(context, cause, isRetriableSerdeError(cause));
   };
   try {
     const given = serializer.serializeAsync(value, context);

@@ -101,11 +101,11 @@ function Preview({ shown }: { shown: ShownBytes }) {
   );
 }
 
-const MOST_NAMED = 50;
+const MAX_NAMED = 50;
 
 function named(partitions: readonly number[]): string {
-  const more = partitions.length > MOST_NAMED ? ` … (${count(partitions.length)})` : '';
-  return partitions.slice(0, MOST_NAMED).join(', ') + more;
+  const more = partitions.length > MAX_NAMED ? ` … (${count(partitions.length)})` : '';
+  return partitions.slice(0, MAX_NAMED).join(', ') + more;
 }
 
 /** What a scan has left out. */

@@ -9,7 +9,7 @@ import { useFollowing } from './following.ts';
 import { RecordList, Remarks } from './list.tsx';
 import { t } from './texts.ts';
 
-const MOST_ROWS = 100;
+const MAX_ROWS = 100;
 
 interface TailProps {
   readonly selection: Selection;
@@ -36,7 +36,7 @@ export function Tail({ selection, buttons, onBrowse, onWritten }: TailProps) {
     (signal) => follow('records.tail', { ...selection, ...(last && { after: last.cursor }) }, signal),
     (step) =>
       setSeen((seen) => ({
-        records: [...step.records.toReversed(), ...seen.records].slice(0, MOST_ROWS),
+        records: [...step.records.toReversed(), ...seen.records].slice(0, MAX_ROWS),
         received: seen.received + step.records.length + step.skipped,
         skipped: seen.skipped + step.skipped,
         last: step,
@@ -45,7 +45,7 @@ export function Tail({ selection, buttons, onBrowse, onWritten }: TailProps) {
   const told = [
     t.received(count(received)),
     skipped > 0 && t.skipped(count(skipped)),
-    received > MOST_ROWS && t.keeps(MOST_ROWS),
+    received > MAX_ROWS && t.keeps(MAX_ROWS),
     last !== undefined && last.left > 0 && t.left(count(last.left)),
   ];
   return (

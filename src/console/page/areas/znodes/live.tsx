@@ -1,7 +1,7 @@
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Failure } from '../../../api/call.ts';
-import { MOST_WATCHED, type WatchState, type ZnodeMark } from '../../../api/znodes.ts';
+import { MAX_WATCHED, type WatchState, type ZnodeMark } from '../../../api/znodes.ts';
 import { failureOf, follow, type Input, type Output } from '../../common/calls.ts';
 import { type Reading, useRead } from '../../common/hooks.ts';
 
@@ -12,7 +12,7 @@ const CATCH_UP_MS = 1000;
 /** For what no watch of the page tells: the children of a branch that is shut. */
 const REFRESH_MS = 15_000;
 
-interface Heard {
+interface WatchStatus {
   readonly state: WatchState | 'connecting';
   readonly failure?: Failure;
   readonly marks: ReadonlyMap<string, ZnodeMark>;
@@ -20,8 +20,8 @@ interface Heard {
   readonly outages: number;
 }
 
-const NOTHING: Heard = { state: 'connecting', marks: new Map(), outages: 0 };
-const HeardContext = createContext(NOTHING);
+const NOTHING: WatchStatus = { state: 'connecting', marks: new Map(), outages: 0 };
+const WatchStatusContext = createContext(NOTHING);
 const WatchContext = createContext<(path: string) => () => void>(() => () => undefined);
 
 /** One stream for all that its children watch, and none while the tab is hidden: a browser's tabs share six connections. */
@@ -42,7 +42,7 @@ export function Watching({ children }: { children: ComponentChildren }) {
     document.addEventListener('visibilitychange', changed);
     return () => document.removeEventListener('visibilitychange', changed);
   }, []);
-  const paths = [...new Set(wanted.map(({ path }) => path).reverse())].slice(0, MOST_WATCHED).sort();
+  const paths = [...new Set(wanted.map(({ path }) => path).reverse())].slice(0, MAX_WATCHED).sort();
   useEffect(() => {
     if (isHidden || paths.length === 0) return;
     const left = new AbortController();
@@ -73,17 +73,17 @@ export function Watching({ children }: { children: ComponentChildren }) {
   }, [JSON.stringify(paths), isHidden]);
   return (
     <WatchContext.Provider value={watch}>
-      <HeardContext.Provider value={heard}>{children}</HeardContext.Provider>
+      <WatchStatusContext.Provider value={heard}>{children}</WatchStatusContext.Provider>
     </WatchContext.Provider>
   );
 }
 
-export function isInterrupted(state: Heard['state']): boolean {
+export function isInterrupted(state: WatchStatus['state']): boolean {
   return state === 'disconnected' || state === 'expired';
 }
 
-export function useHeard(): Heard {
-  return useContext(HeardContext);
+export function useWatchStatus(): WatchStatus {
+  return useContext(WatchStatusContext);
 }
 
 /** As `useRead`, and again when the node has changed: one read at a time, however fast it changes. */
@@ -99,7 +99,7 @@ export function useLive<Name extends 'znode' | 'znodeChildren' | 'znodeContest'>
   // A path that the server has refused would end the stream of all.
   const isPath = failure?.code !== 'BADARGUMENTS' && failure?.code !== 'BAD_INPUT';
   useEffect(() => (isPath ? watch(path) : undefined), [path, isPath]);
-  const { marks, outages } = useHeard();
+  const { marks, outages } = useWatchStatus();
   const stamp = marks.get(path)?.stamp;
   const news = `${outages} ${stamp} ${path}`;
   const asked = useRef<{ news?: string; whileShown?: unknown }>({});

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { MOST_DATA_BYTES, type Znode, type ZnodeStat } from '../../../api/znodes.ts';
+import { MAX_DATA_BYTES, type Znode, type ZnodeStat } from '../../../api/znodes.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useAction } from '../../common/hooks.ts';
 import { BytesView } from '../../ui/bytes.tsx';
@@ -57,7 +57,7 @@ function Data({ path, node: plain, reload }: NodeProps) {
         <BytesView label={t.data} base64={data} size={stat.dataLength} />
       )}
       <Trouble failure={action.failure} />
-      {!isReadOnly && stat.dataLength <= MOST_DATA_BYTES && (
+      {!isReadOnly && stat.dataLength <= MAX_DATA_BYTES && (
         <button type="button" onClick={() => setEditing(true)}>
           {t.editData}
         </button>

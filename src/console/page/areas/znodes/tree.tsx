@@ -3,7 +3,7 @@ import type { ZnodeStat } from '../../../api/znodes.ts';
 import { go } from '../../common/address.ts';
 import { count } from '../../ui/format.ts';
 import { Text } from '../../ui/text.tsx';
-import { useHeard, useLive } from './live.tsx';
+import { useLive, useWatchStatus } from './live.tsx';
 import { ancestorsOf, childPath, nameOf, nodeHref } from './paths.ts';
 import { t } from './texts.ts';
 
@@ -76,7 +76,7 @@ interface ItemProps {
 
 function Item({ path, level, shape, stat }: ItemProps) {
   const { chosen, open, setOpen } = shape;
-  const mark = useHeard().marks.get(path);
+  const mark = useWatchStatus().marks.get(path);
   const numChildren = mark?.numChildren ?? stat?.numChildren;
   const isBranch = numChildren === undefined ? stat !== null : numChildren > 0;
   const isOpen = isBranch && open.has(path);

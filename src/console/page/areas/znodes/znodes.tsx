@@ -10,7 +10,7 @@ import { Loaded } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';
 import { CreateButton, DeleteButton, ExportButton } from './actions.tsx';
 import { Children } from './children.tsx';
-import { isInterrupted, useHeard, useLive, Watching } from './live.tsx';
+import { isInterrupted, useLive, useWatchStatus, Watching } from './live.tsx';
 import { NodeDetails } from './node.tsx';
 import { Explanation } from './owners.tsx';
 import { ancestorsOf, nameOf, nodeHref, tidyPath } from './paths.ts';
@@ -32,7 +32,7 @@ export const znodesView: View = {
 function Znodes({ query }: Pick<Address, 'query'>) {
   const path = tidyPath(query.path ?? '/');
   const reading = useLive('znode', { path });
-  const { state, failure } = useHeard();
+  const { state, failure } = useWatchStatus();
   const isDown = isInterrupted(state);
   return (
     <>

@@ -1,7 +1,15 @@
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import type { Origin, RecordPage, ShownRecord } from '../../../api/records.ts';
 import { type Reading, reportOf } from './reading.ts';
-import { cursorOf, givenCursor, goesBackwards, type Lane, lanesAt, type Slice, scan } from './scan.ts';
+import {
+  cursorOf,
+  givenCursor,
+  goesBackwards,
+  type PartitionScan,
+  partitionScansAt,
+  type Slice,
+  scan,
+} from './scan.ts';
 import { IN_LIST, shownRecord } from './shown-record.ts';
 
 const PROGRESS_EVERY_MS = 250;
@@ -11,7 +19,7 @@ export async function* browse(reading: Reading, from: Origin, limit: number): As
   const { log } = reading;
   const isBackwards = goesBackwards(from);
   const watermarks = await log.ends(true);
-  const lanes = await lanesAt(log, from);
+  const lanes = await partitionScansAt(log, from);
   const given = givenCursor(log, from);
   const near = cursorOf(lanes, given);
   const hasBehind = lanes.some(({ position, start, end }) =>
@@ -40,12 +48,12 @@ export async function* browse(reading: Reading, from: Origin, limit: number): As
       : { records, low: near, high: far, hasOlder: hasBehind, hasNewer: hasAhead, ...common };
   };
 
-  let toldAtMs = log.env.clock.monotonicMs();
+  let reportedAtMs = log.env.clock.monotonicMs();
   for await (const slice of scan(log, lanes, isBackwards, (lane) => nearest.mayGainBy(lane))) {
     await nearest.take(slice);
-    if (log.env.clock.monotonicMs() - toldAtMs < PROGRESS_EVERY_MS) continue;
+    if (log.env.clock.monotonicMs() - reportedAtMs < PROGRESS_EVERY_MS) continue;
     yield page(false);
-    toldAtMs = log.env.clock.monotonicMs();
+    reportedAtMs = log.env.clock.monotonicMs();
   }
   yield page(true);
 }
@@ -81,13 +89,13 @@ class Nearest {
   }
 
   /** Up to where all matches are kept. */
-  edgeOf({ partition, position }: Lane): number {
+  edgeOf({ partition, position }: PartitionScan): number {
     const dropped = this.dropped.get(partition);
     if (dropped === undefined) return position;
     return this.sign > 0 ? dropped : dropped + 1;
   }
 
-  mayGainBy({ partition }: Lane): boolean {
+  mayGainBy({ partition }: PartitionScan): boolean {
     const [last, rank] = [this.kept[this.limit - 1], this.ranks.get(partition)];
     return last === undefined || rank === undefined || this.compare({ partition, rank }, last) < 0;
   }

@@ -3,7 +3,7 @@ import { recordJson, type StoredRecord } from '../../../../clients/kafka/consume
 import type { Cursor, Decoded, Origin } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 import type { Reading } from './reading.ts';
-import { givenCursor, goesBackwards, type Lane, lanesAt, scan } from './scan.ts';
+import { givenCursor, goesBackwards, type PartitionScan, partitionScansAt, scan } from './scan.ts';
 
 interface Format {
   readonly contentType: string;
@@ -70,18 +70,18 @@ function dateOf({ timestamp, exactTimestamp }: StoredRecord): string {
 }
 
 /** What there is now, from the origin on or, for one that looks back, up to it. */
-export async function lanesToExport(
+export async function partitionScansToExport(
   { log }: Reading,
   from: Origin,
   until: Cursor | undefined,
-): Promise<Lane[]> {
+): Promise<PartitionScan[]> {
   const [starts, ends] = [new Map(givenCursor(log, from)), until && new Map(until)];
   const missing = log.leaderless.filter((one) => !ends || (ends.get(one) ?? 0) > (starts.get(one) ?? 0));
   if (missing.length > 0) {
     const text = `${missing.length} partitions have no leader that answers and would be missing: wait, or export the others one by one`;
     throw new ConsoleError('LEADER_NOT_AVAILABLE', text, 409);
   }
-  return (await lanesAt(log, from)).map((lane) => {
+  return (await partitionScansAt(log, from)).map((lane) => {
     const { partition, start, end, position } = goesBackwards(from)
       ? { ...lane, position: lane.start, end: lane.position }
       : lane;
@@ -91,7 +91,7 @@ export async function lanesToExport(
 
 export async function* exported(
   reading: Reading,
-  lanes: readonly Lane[],
+  lanes: readonly PartitionScan[],
   format: Format,
 ): AsyncGenerator<Buffer> {
   const decoded = async (bytes: Buffer | null) => {

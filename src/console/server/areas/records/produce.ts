@@ -4,13 +4,13 @@ import type { ProducerRecord } from '../../../../clients/kafka/producer/state/pr
 import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
 import type { Content, Written } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
-import type { AreaParts } from '../../common/handlers.ts';
+import type { AreaDependencies } from '../../common/handlers.ts';
 import { parseInput } from '../../common/json-input.ts';
 import { refusedByRegistry } from './schemas.ts';
 
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 /** How large a record may be is for the topic to say. */
-const MOST_BYTES = 32 * 1024 * 1024;
+const MAX_BYTES = 32 * 1024 * 1024;
 
 /** `name` is what errors call it. */
 export async function bytesOf(
@@ -34,7 +34,7 @@ export async function bytesOf(
 }
 
 export async function produce(
-  { env, clusters }: AreaParts,
+  { env, clusters }: AreaDependencies,
   record: ProducerRecord<Buffer, Buffer>,
   signal: AbortSignal,
 ): Promise<Written> {
@@ -48,10 +48,10 @@ export async function produce(
     ...clusters.kafkaOptions(),
     allowAutoTopicCreation: false,
     lingerMs: 0,
-    maxRequestBytes: MOST_BYTES,
-    maxBlockMs: PATIENCE_MS,
-    requestTimeoutMs: PATIENCE_MS,
-    deliveryTimeoutMs: 2 * PATIENCE_MS,
+    maxRequestBytes: MAX_BYTES,
+    maxBlockMs: TIMEOUT_MS,
+    requestTimeoutMs: TIMEOUT_MS,
+    deliveryTimeoutMs: 2 * TIMEOUT_MS,
   });
   try {
     const { partition, offset } = await producer.send(record, { signal });

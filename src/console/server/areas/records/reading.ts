@@ -2,14 +2,14 @@ import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-
 import { Sandbox } from '../../../../env/node/sandbox.ts';
 import type { ScanReport, Selection } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
-import type { AreaParts } from '../../common/handlers.ts';
+import type { AreaDependencies } from '../../common/handlers.ts';
 import { RecordFilter } from './record-filter.ts';
-import { type Lane, offsetsLeft } from './scan.ts';
+import { offsetsLeft, type PartitionScan } from './scan.ts';
 import { Schemas } from './schemas.ts';
 import { TopicLog } from './topic-log.ts';
 
 /** Each is a thread with its memory. */
-const MOST_SANDBOXES = 8;
+const MAX_SANDBOXES = 8;
 
 /** What a call reads a selection with. */
 export interface Reading {
@@ -18,18 +18,22 @@ export interface Reading {
   readonly schemas: Schemas;
 }
 
-export function reportOf({ log, filter }: Reading, lanes: readonly Lane[], isBackwards = false): ScanReport {
+export function reportOf(
+  { log, filter }: Reading,
+  lanes: readonly PartitionScan[],
+  isBackwards = false,
+): ScanReport {
   const left = lanes.reduce((sum, lane) => sum + offsetsLeft(lane, isBackwards), 0);
   const { scanned, thrown, undecoded } = filter;
   return { scanned, thrown, undecoded, leaderless: log.leaderless, left };
 }
 
 export class Readings {
-  private readonly parts: AreaParts;
+  private readonly parts: AreaDependencies;
   private readonly registry: SchemaRegistry | undefined;
   private sandboxes = 0;
 
-  constructor(parts: AreaParts, registry: SchemaRegistry | undefined) {
+  constructor(parts: AreaDependencies, registry: SchemaRegistry | undefined) {
     this.parts = parts;
     this.registry = registry;
   }
@@ -47,8 +51,8 @@ export class Readings {
   }
 
   private startSandbox(signal: AbortSignal): Sandbox {
-    if (this.sandboxes >= MOST_SANDBOXES)
-      throw new ConsoleError('BUSY', `${MOST_SANDBOXES} expressions are at work: stop one`, 429);
+    if (this.sandboxes >= MAX_SANDBOXES)
+      throw new ConsoleError('BUSY', `${MAX_SANDBOXES} expressions are at work: stop one`, 429);
     this.sandboxes++;
     signal.addEventListener('abort', () => this.sandboxes--, { once: true });
     return new Sandbox(signal);

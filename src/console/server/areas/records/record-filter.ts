@@ -102,15 +102,15 @@ export class RecordFilter {
         record.timestamp,
       ]),
     );
-    const answer = await this.sandbox
+    const result = await this.sandbox
       .call(input, TIME_LIMIT_MS * (1 + input.length / 2 ** 20))
       .catch(explained);
-    const count = all.filter((_, at) => answer[at] === '!').length;
+    const count = all.filter((_, at) => result[at] === '!').length;
     if (count > 0) {
-      const message = this.thrown?.message ?? answer.slice(all.length, all.length + 300);
+      const message = this.thrown?.message ?? result.slice(all.length, all.length + 300);
       this.thrown = { count: count + (this.thrown?.count ?? 0), message };
     }
-    return all.filter((_, at) => answer[at] === '+');
+    return all.filter((_, at) => result[at] === '+');
   }
 }
 

@@ -11,15 +11,15 @@ import type { Fetched, TopicLog } from './topic-log.ts';
 const PARTITIONS_AT_ONCE = 256;
 const FIRST_FETCH_BYTES = 64 * 1024;
 const USUAL_FETCH_BYTES = 1024 * 1024;
-const MOST_FETCH_BYTES = 8 * 1024 * 1024;
+const MAX_FETCH_BYTES = 8 * 1024 * 1024;
 const FIRST_SPAN = 64;
 const SLICE_RECORDS = 1000;
 const SLICE_BYTES = 1024 * 1024;
 /** A compressed batch can hold millions. */
-const MOST_REVERSED = 20_000;
+const MAX_REVERSED = 20_000;
 
 /** The way of a scan through one partition. */
-export interface Lane {
+export interface PartitionScan {
   readonly partition: number;
   start: number;
   end: number;
@@ -28,13 +28,13 @@ export interface Lane {
 }
 
 export interface Slice {
-  readonly lane: Lane;
+  readonly lane: PartitionScan;
   /** In the direction of the scan; none where it has passed markers, aborted records or a gap. */
   readonly records: readonly StoredRecord[];
 }
 
 interface Reader {
-  readonly lane: Lane;
+  readonly lane: PartitionScan;
   maxBytes: number;
   /** Brokers read forwards: so many offsets before the position a step backwards begins. */
   span: number;
@@ -46,7 +46,7 @@ export function goesBackwards(from: Origin): boolean {
 }
 
 /** A partition that a cursor does not name is younger than it. */
-export async function lanesAt(log: TopicLog, from: Origin): Promise<Lane[]> {
+export async function partitionScansAt(log: TopicLog, from: Origin): Promise<PartitionScan[]> {
   const [starts, ends] = await Promise.all([log.starts(), log.ends()]);
   let wanted: (partition: number) => number;
   if (typeof from === 'string') wanted = () => (from === 'newest' ? Number.POSITIVE_INFINITY : 0);
@@ -76,11 +76,11 @@ export function givenCursor({ leaderless }: TopicLog, from: Origin): Cursor {
 }
 
 /** Partitions that are without a leader for now stay where they were in `before`. */
-export function cursorOf(lanes: readonly Lane[], before: Cursor = []): Cursor {
+export function cursorOf(lanes: readonly PartitionScan[], before: Cursor = []): Cursor {
   return [...new Map([...before, ...lanes.map(({ partition, position }) => [partition, position] as const)])];
 }
 
-export function offsetsLeft({ start, end, position }: Lane, isBackwards: boolean): number {
+export function offsetsLeft({ start, end, position }: PartitionScan, isBackwards: boolean): number {
   return Math.max(0, isBackwards ? position - start : end - position);
 }
 
@@ -90,20 +90,24 @@ export function offsetsLeft({ start, end, position }: Lane, isBackwards: boolean
  */
 export async function* scan(
   log: TopicLog,
-  lanes: readonly Lane[],
+  lanes: readonly PartitionScan[],
   isBackwards = false,
-  isWanted: (lane: Lane) => boolean = () => true,
+  isWanted: (lane: PartitionScan) => boolean = () => true,
 ): AsyncGenerator<Slice> {
-  const goesOn = ({ lane }: Reader) => offsetsLeft(lane, isBackwards) > 0 && isWanted(lane);
+  const shouldContinue = ({ lane }: Reader) => offsetsLeft(lane, isBackwards) > 0 && isWanted(lane);
   let waiting = lanes.map((lane) => ({
     lane,
     maxBytes: FIRST_FETCH_BYTES,
     span: FIRST_SPAN,
     hasStepped: false,
   }));
-  for (waiting = waiting.filter(goesOn); waiting.length > 0; waiting = waiting.filter(goesOn)) {
+  for (
+    waiting = waiting.filter(shouldContinue);
+    waiting.length > 0;
+    waiting = waiting.filter(shouldContinue)
+  ) {
     const turn = waiting.splice(0, PARTITIONS_AT_ONCE);
-    const answers = await log.fetch(
+    const responses = await log.fetch(
       turn.map((reader) => ({
         partition: reader.lane.partition,
         offset: fetchOffset(reader, isBackwards),
@@ -114,13 +118,13 @@ export async function* scan(
     for (const reader of turn) {
       const { lane } = reader;
       const { position } = lane;
-      const answer = answers.get(lane.partition);
-      if (!goesOn(reader)) continue;
-      for (const records of answer === undefined ? [] : step(log.topic, reader, answer, isBackwards)) {
+      const response = responses.get(lane.partition);
+      if (!shouldContinue(reader)) continue;
+      for (const records of response === undefined ? [] : step(log.topic, reader, response, isBackwards)) {
         yield { lane, records };
         await new Promise<void>((resolve) => log.env.timers.soon(resolve));
         log.signal.throwIfAborted();
-        if (!goesOn(reader)) break;
+        if (!shouldContinue(reader)) break;
       }
       (lane.position === position ? unserved : served).push(reader);
     }
@@ -136,12 +140,12 @@ function fetchOffset({ lane, span }: Reader, isBackwards: boolean): number {
 function* step(
   topic: string,
   reader: Reader,
-  answer: Fetched,
+  response: Fetched,
   isBackwards: boolean,
 ): Generator<StoredRecord[]> {
   const { lane } = reader;
   try {
-    const range = rangeOf(reader, answer, isBackwards);
+    const range = rangeOf(reader, response, isBackwards);
     if (range === undefined) return;
     let slice: StoredRecord[] = [];
     let bytes = 0;
@@ -174,8 +178,8 @@ function lastOf(all: Iterable<StoredRecord>): { records: StoredRecord[]; cutAt: 
   const records: StoredRecord[] = [];
   let isCut = false;
   for (const record of all) {
-    if (records.push(record) < 2 * MOST_REVERSED) continue;
-    records.splice(0, MOST_REVERSED);
+    if (records.push(record) < 2 * MAX_REVERSED) continue;
+    records.splice(0, MAX_REVERSED);
     isCut = true;
   }
   return { records, cutAt: isCut ? records[0]?.offset : undefined };
@@ -189,13 +193,13 @@ interface Range {
 }
 
 /** What an answer tells in full, next to the position; undefined where it has to be asked otherwise. Sizes the next fetch. */
-function rangeOf(reader: Reader, answer: Fetched, isBackwards: boolean): Range | undefined {
+function rangeOf(reader: Reader, response: Fetched, isBackwards: boolean): Range | undefined {
   const { lane, maxBytes } = reader;
   const from = fetchOffset(reader, isBackwards);
   const bound = isBackwards ? lane.position : lane.end;
-  const all = 'bytes' in answer ? [...batchesIn(answer.bytes)] : [];
-  const reached = 'bytes' in answer ? (all.at(-1)?.nextOffset ?? from) : answer.emptyUntil;
-  const most = reached > from ? Math.max(maxBytes, USUAL_FETCH_BYTES) : MOST_FETCH_BYTES;
+  const all = 'bytes' in response ? [...batchesIn(response.bytes)] : [];
+  const reached = 'bytes' in response ? (all.at(-1)?.nextOffset ?? from) : response.emptyUntil;
+  const most = reached > from ? Math.max(maxBytes, USUAL_FETCH_BYTES) : MAX_FETCH_BYTES;
   reader.maxBytes = Math.min(most, 4 * maxBytes);
   if (reached <= from) return undefined;
   if (isBackwards && reached < bound) {
@@ -203,7 +207,7 @@ function rangeOf(reader: Reader, answer: Fetched, isBackwards: boolean): Range |
     return undefined;
   }
   const inside = all.filter((_, at) => (all[at - 1]?.nextOffset ?? from) < bound);
-  const aborted = new AbortedTransactions('bytes' in answer ? answer.aborted : []);
+  const aborted = new AbortedTransactions('bytes' in response ? response.aborted : []);
   const batches = inside.filter((batch) => !aborted.covers(batch));
   if (!isBackwards) return { low: from, high: Math.min(bound, reached), batches };
   // The first step may be the only one; those of a longer scan take whole batches, lest each be unpacked many times.

@@ -1,4 +1,4 @@
-import { Pace } from '../../../../base/time-slicer.ts';
+import { TimeSlicer } from '../../../../base/time-slicer.ts';
 import { SchemaRegistryError } from '../../../../clients/schema-registry/common/registry-error.ts';
 import type { Schema } from '../../../../clients/schema-registry/schema.ts';
 import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
@@ -9,18 +9,18 @@ import type { Decoded } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 
 /** Any binary value may begin with a zero: a topic of those must not become a request for each. */
-const MOST_FAILED_IDS = 50;
+const MAX_FAILED_IDS = 50;
 /** Registries count from below, so ids that come of chance have an allowance of their own. */
 const isLikely = (id: number) => id < 2 ** 20;
-const ASK_AGAIN_MS = 30_000;
+const RETRY_AFTER_MS = 30_000;
 /** A scan holds a thousand records at a time, and a few bytes can stand for a million values that take none. */
-const mostCharactersOf = (bytes: Buffer) => 32 * 1024 + 100 * bytes.length;
+const maxCharactersOf = (bytes: Buffer) => 32 * 1024 + 100 * bytes.length;
 
 /** Decodes the keys and values of one call. */
 export class Schemas {
   private readonly registry: SchemaRegistry | undefined;
   private readonly clock: Clock;
-  private readonly pace: Pace;
+  private readonly slicer: TimeSlicer;
   private readonly known = new Set<number>();
   private readonly failed = new Map<number, string>();
   /** Why no other id is asked for, for now, by whether it {@link isLikely}. */
@@ -30,7 +30,7 @@ export class Schemas {
   constructor(registry: SchemaRegistry | undefined, { clock, timers }: Pick<Env, 'clock' | 'timers'>) {
     this.registry = registry;
     this.clock = clock;
-    this.pace = new Pace(timers);
+    this.slicer = new TimeSlicer(timers);
   }
 
   /** Undefined without a registry and for bytes that name no schema; a text says why they are not decoded. */
@@ -42,7 +42,7 @@ export class Schemas {
     try {
       const schema = await this.registry.schema({ id });
       this.known.add(id);
-      if (this.pace.isSpent) await this.pace.nextTurn();
+      if (this.slicer.isSpent) await this.slicer.nextTurn();
       return this.decodeBy(schema, bytes);
     } catch (error) {
       if (!(error instanceof SchemaRegistryError)) throw error;
@@ -55,15 +55,15 @@ export class Schemas {
     const beganMs = this.clock.monotonicMs();
     try {
       const { json, ...origin } = schema.decodeJson(bytes);
-      if (json.length <= mostCharactersOf(bytes)) return { json: json.trim(), ...origin };
+      if (json.length <= maxCharactersOf(bytes)) return { json: json.trim(), ...origin };
       return `schema ${schema.id} makes ${json.length} characters of these ${bytes.length} bytes, too many to show`;
     } finally {
-      this.pace.spend(1000 * (this.clock.monotonicMs() - beganMs));
+      this.slicer.spend(1000 * (this.clock.monotonicMs() - beganMs));
     }
   }
 
   private reasonNotToAsk(id: number): string | undefined {
-    if (this.clock.monotonicMs() - this.failedAtMs < ASK_AGAIN_MS)
+    if (this.clock.monotonicMs() - this.failedAtMs < RETRY_AFTER_MS)
       return this.failed.get(id) ?? this.givenUp.get(isLikely(id));
     this.failed.clear();
     this.givenUp.clear();
@@ -76,10 +76,10 @@ export class Schemas {
     this.failedAtMs = this.clock.monotonicMs();
     const alike = [...this.failed.keys()].filter((other) => isLikely(other) === isLikely(id));
     if (code === 'UNAVAILABLE') this.givenUp.set(true, message).set(false, message);
-    else if (alike.length >= MOST_FAILED_IDS)
+    else if (alike.length >= MAX_FAILED_IDS)
       this.givenUp.set(
         isLikely(id),
-        `the registry was not asked, for it has failed for ${MOST_FAILED_IDS} other ids`,
+        `the registry was not asked, for it has failed for ${MAX_FAILED_IDS} other ids`,
       );
   }
 }

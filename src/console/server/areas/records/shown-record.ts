@@ -20,29 +20,40 @@ export async function shownRecord(
   limits: Limits,
 ): Promise<ShownRecord> {
   const { partition, offset, timestamp, timestampType } = record;
-  let isCut = record.headers.length > limits.headers;
-  const cut = (bytes: Buffer, most: number) => {
-    isCut ||= bytes.length > most;
-    return { base64: bytes.toString('base64', 0, most), size: bytes.length };
+  let isTruncated = record.headers.length > limits.headers;
+  const truncate = (bytes: Buffer, max: number) => {
+    isTruncated ||= bytes.length > max;
+    return { base64: bytes.toString('base64', 0, max), size: bytes.length };
   };
   const part = async (bytes: Buffer | null): Promise<ShownBytes | null> => {
     if (bytes === null) return null;
-    const shown = cut(bytes, limits.bytes);
+    const shown = truncate(bytes, limits.bytes);
     const outcome = await schemas.decode(bytes);
     if (outcome === undefined) return shown;
     if (typeof outcome === 'string') return { undecoded: outcome, ...shown };
     const { json, ...schema } = outcome;
-    return { decoded: { ...schema, ...cut(Buffer.from(json), limits.bytes) }, ...shown };
+    return { decoded: { ...schema, ...truncate(Buffer.from(json), limits.bytes) }, ...shown };
   };
   const [key, value] = [await part(record.key), await part(record.value)];
   const headers = record.headers.slice(0, limits.headers).map((header) => {
     const isLong = header.key.length > limits.headerBytes;
-    isCut ||= isLong;
+    isTruncated ||= isLong;
     return {
       key: isLong ? `${header.key.slice(0, limits.headerBytes)}…` : header.key,
-      value: header.value && cut(header.value, limits.headerBytes),
+      value: header.value && truncate(header.value, limits.headerBytes),
     };
   });
   const [size, headerCount] = [sizeOf(record), record.headers.length];
-  return { partition, offset, timestamp, timestampType, key, value, headers, headerCount, size, isCut };
+  return {
+    partition,
+    offset,
+    timestamp,
+    timestampType,
+    key,
+    value,
+    headers,
+    headerCount,
+    size,
+    isCut: isTruncated,
+  };
 }

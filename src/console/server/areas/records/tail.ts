@@ -2,7 +2,7 @@ import { pause } from '../../../../base/pause.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import type { Cursor, ShownRecord, TailStep } from '../../../api/records.ts';
 import { type Reading, reportOf } from './reading.ts';
-import { cursorOf, givenCursor, type Lane, lanesAt, scan } from './scan.ts';
+import { cursorOf, givenCursor, type PartitionScan, partitionScansAt, scan } from './scan.ts';
 import { IN_LIST, shownRecord } from './shown-record.ts';
 
 const STEP_MS = 250;
@@ -15,15 +15,15 @@ export async function* tail(reading: Reading, after: Cursor | undefined): AsyncG
   const { log, filter, schemas } = reading;
   const { clock, timers } = log.env;
   log.follow();
-  let cursor = after ?? cursorOf(await lanesAt(log, 'newest'), givenCursor(log, 'newest'));
+  let cursor = after ?? cursorOf(await partitionScansAt(log, 'newest'), givenCursor(log, 'newest'));
   let newest: ShownRecord[] = [];
   let matched = 0;
-  let toldAtMs = clock.monotonicMs();
-  let describedAtMs = toldAtMs;
+  let reportedAtMs = clock.monotonicMs();
+  let describedAtMs = reportedAtMs;
 
-  const step = (lanes: readonly Lane[]): TailStep => {
+  const step = (lanes: readonly PartitionScan[]): TailStep => {
     const [records, skipped] = [newest, matched - newest.length];
-    [newest, matched, toldAtMs, cursor] = [[], 0, clock.monotonicMs(), cursorOf(lanes, cursor)];
+    [newest, matched, reportedAtMs, cursor] = [[], 0, clock.monotonicMs(), cursorOf(lanes, cursor)];
     return { records, skipped, cursor, ...reportOf(reading, lanes) };
   };
 
@@ -38,7 +38,7 @@ export async function* tail(reading: Reading, after: Cursor | undefined): AsyncG
 
   yield step([]);
   for (;;) {
-    const lanes = await lanesAt(log, { after: cursor });
+    const lanes = await partitionScansAt(log, { after: cursor });
     for await (const { records } of scan(
       log,
       lanes,
@@ -46,7 +46,7 @@ export async function* tail(reading: Reading, after: Cursor | undefined): AsyncG
       ({ partition }) => !log.leaderless.includes(partition),
     )) {
       await take(records);
-      if (clock.monotonicMs() - toldAtMs >= 2 * STEP_MS) yield step(lanes);
+      if (clock.monotonicMs() - reportedAtMs >= 2 * STEP_MS) yield step(lanes);
     }
     yield step(lanes);
     await pause(timers, STEP_MS, log.signal);

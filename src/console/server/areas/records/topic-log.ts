@@ -21,7 +21,7 @@ const API = { request: FetchRequest, response: FetchResponse };
 /** With isolation levels, and topics by name. */
 const VERSIONS = { min: 4, max: 12 };
 /** Of all brokers together. */
-const MOST_FETCH_BYTES = 8 * 1024 * 1024;
+const MAX_FETCH_BYTES = 8 * 1024 * 1024;
 /** A broker that has died stays the leader until its session has run out, and its machine may not even refuse. */
 const CONNECT_MS = 3000;
 /** For a new connection while other partitions wait. One that takes longer is there at the next look. */
@@ -29,7 +29,7 @@ const RECONNECT_MS = 250;
 /** The most that a fetch grows by from one to the next. */
 const GROWTH = 4;
 
-export interface Want {
+export interface PartitionFetch {
   readonly partition: number;
   readonly offset: number;
   readonly maxBytes: number;
@@ -45,7 +45,7 @@ export type Offsets = ReadonlyMap<number, number>;
 type Leader = number | undefined;
 
 /** How long answers of one kind are waited for: some seconds, and longer where the last were slow, as over a thin line. */
-class Patience {
+class AdaptiveTimeout {
   private readonly cluster: Cluster;
   private lastTookMs = 0;
 
@@ -73,7 +73,9 @@ export class TopicLog {
   private readonly cluster: Cluster;
   private readonly selection: Omit<Selection, 'filter'>;
   /** Fetches go by leader: the small answers of one say nothing of the large ones of another. */
-  private following: { readonly offsets: Patience; readonly fetches: Map<Leader, Patience> } | undefined;
+  private following:
+    | { readonly offsets: AdaptiveTimeout; readonly fetches: Map<Leader, AdaptiveTimeout> }
+    | undefined;
   partitionCount = 0;
   /** Those of the selection whose leader answers. */
   partitions: readonly number[] = [];
@@ -96,7 +98,7 @@ export class TopicLog {
    * they are described again.
    */
   follow(): void {
-    this.following = { offsets: new Patience(this.cluster), fetches: new Map() };
+    this.following = { offsets: new AdaptiveTimeout(this.cluster), fetches: new Map() };
   }
 
   /** Finds out which partitions there are now. */
@@ -138,8 +140,8 @@ export class TopicLog {
       ),
     );
     const over = new AbortController();
-    const patience = pause(this.env.timers, patienceMs, over.signal);
-    await Promise.race([Promise.all(attempts), patience]).finally(() => over.abort());
+    const timeout = pause(this.env.timers, patienceMs, over.signal);
+    await Promise.race([Promise.all(attempts), timeout]).finally(() => over.abort());
     return living;
   }
 
@@ -180,7 +182,7 @@ export class TopicLog {
   }
 
   /** The first partition of each leader gets a whole batch; others may get a part of one, or nothing. */
-  fetch(wants: readonly Want[]): Promise<ReadonlyMap<number, Fetched>> {
+  fetch(wants: readonly PartitionFetch[]): Promise<ReadonlyMap<number, Fetched>> {
     const { cluster, topic, signal, following } = this;
     if (following) return this.fetchOnce(wants);
     let isRepeated = false;
@@ -193,17 +195,17 @@ export class TopicLog {
     return cluster.retry(attempt, { signal });
   }
 
-  private async fetchOnce(wants: readonly Want[]): Promise<ReadonlyMap<number, Fetched>> {
+  private async fetchOnce(wants: readonly PartitionFetch[]): Promise<ReadonlyMap<number, Fetched>> {
     const { cluster, following } = this;
-    const byLeader = new Map<Leader, Want[]>();
+    const byLeader = new Map<Leader, PartitionFetch[]>();
     for (const want of wants)
       getOrPut(byLeader, cluster.metadata.leaderOf(this.topic, want.partition)?.id, () => []).push(want);
-    const maxBytes = Math.ceil(MOST_FETCH_BYTES / byLeader.size);
+    const maxBytes = Math.ceil(MAX_FETCH_BYTES / byLeader.size);
     const parts = [...byLeader].map(([leader, own]) => {
       const ask = (timeoutMs: number) => this.fetchFrom(leader, own, maxBytes, timeoutMs);
       if (!following) return ask(cluster.settings.requestTimeoutMs);
-      const patience = getOrPut(following.fetches, leader, () => new Patience(cluster));
-      return patience.with(ask).catch((error: unknown) => {
+      const timeout = getOrPut(following.fetches, leader, () => new AdaptiveTimeout(cluster));
+      return timeout.with(ask).catch((error: unknown) => {
         this.leaveOut(
           own.map(({ partition }) => partition),
           error,
@@ -214,7 +216,12 @@ export class TopicLog {
     return new Map((await Promise.all(parts)).flat());
   }
 
-  private async fetchFrom(leader: Leader, wants: readonly Want[], maxBytes: number, timeoutMs: number) {
+  private async fetchFrom(
+    leader: Leader,
+    wants: readonly PartitionFetch[],
+    maxBytes: number,
+    timeoutMs: number,
+  ) {
     const { cluster, topic, signal } = this;
     if (leader === undefined)
       throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, `${topic}-${wants[0]?.partition}`);
@@ -234,15 +241,16 @@ export class TopicLog {
     throwIfError(response.errorCode, `fetch of ${topic}`);
     const isThrottled = response.throttleTimeMs > 0;
     if (isThrottled) await pause(this.env.timers, response.throttleTimeMs, signal);
-    const answers = response.responses.flatMap((one) => one.partitions);
-    const hasNothing = !isThrottled && answers.every(({ records }) => (records?.length ?? 0) === 0);
+    const partitionResponses = response.responses.flatMap((one) => one.partitions);
+    const hasNothing =
+      !isThrottled && partitionResponses.every(({ records }) => (records?.length ?? 0) === 0);
     const offsets = new Map(wants.map(({ partition, offset }) => [partition, offset]));
-    const outside = answers.filter(({ errorCode }) => errorCode === ErrorCode.OFFSET_OUT_OF_RANGE);
+    const outside = partitionResponses.filter(({ errorCode }) => errorCode === ErrorCode.OFFSET_OUT_OF_RANGE);
     const starts =
       outside.length === 0
         ? undefined
         : await this.starts(outside.map(({ partitionIndex }) => partitionIndex));
-    return answers.map((answer): [number, Fetched] => {
+    return partitionResponses.map((answer): [number, Fetched] => {
       const { partitionIndex: partition, records, abortedTransactions } = answer;
       const offset = offsets.get(partition) ?? 0;
       const what = `${topic}-${partition} at offset ${offset}`;

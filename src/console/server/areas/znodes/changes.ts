@@ -14,7 +14,7 @@ import { walk } from './walk.ts';
 type Input<Name extends keyof typeof znodeCalls> = Taken<(typeof znodeCalls)[Name]>;
 
 /** What is done within the time of one call. */
-const MOST_DELETED = 250_000;
+const MAX_DELETED = 250_000;
 const DELETES_AT_ONCE = 500;
 const BUILT_IN = ['/zookeeper', '/zookeeper/config', '/zookeeper/quota'];
 /** A server ends the connection over a request beyond its `jute.maxbuffer`, by default a little more than this. */
@@ -80,8 +80,8 @@ export async function deleteNode(tree: Tree, input: Input<'deleteZnode'>): Promi
   const { path, descendants } = input;
   if (path === '/' || BUILT_IN.includes(chroot + path))
     throw new ConsoleError('BUILT_IN', `${path} cannot be deleted: delete what is below it`);
-  if (descendants > MOST_DELETED)
-    throw new ConsoleError('TOO_MANY', `at most ${MOST_DELETED} nodes go at once: use deleteall of zkCli`);
+  if (descendants > MAX_DELETED)
+    throw new ConsoleError('TOO_MANY', `at most ${MAX_DELETED} nodes go at once: use deleteall of zkCli`);
   const { stat } = await zk.getACL(path);
   checkSeen(input, stat, stat.version);
   const paths: string[] = [];

@@ -1,21 +1,21 @@
-import { mapInLanes } from '../../../../base/concurrency-limiter.ts';
+import { mapConcurrently } from '../../../../base/concurrency-limiter.ts';
 import { shortened } from '../../../../base/shortened.ts';
 import { childOf } from '../../../../clients/zookeeper/core/retry.ts';
 import { standingsAmong } from '../../../../clients/zookeeper/recipes/standings.ts';
 import type { Contender, Contest } from '../../../api/znodes.ts';
 import { isSecret, orMissing, shownStat, type Tree } from './nodes.ts';
 
-const LANES = 16;
+const CONCURRENCY = 16;
 
 /** The first `most` contenders among the children of a node. */
 export async function contestAt(
   tree: Tree,
   path: string,
   names: readonly string[],
-  most: number,
+  max: number,
 ): Promise<Contest> {
-  const { total, first } = standingsAmong(names, most);
-  const contenders = await mapInLanes(first, LANES, async (standing): Promise<Contender[]> => {
+  const { total, first } = standingsAmong(names, max);
+  const contenders = await mapConcurrently(first, CONCURRENCY, async (standing): Promise<Contender[]> => {
     const at = childOf(path, standing.name);
     const node = await orMissing(tree.zk.getData(at));
     if (node === 'absent') return [];

@@ -10,12 +10,12 @@ import { LARGE, Names } from './names.ts';
 import { stampOf } from './nodes.ts';
 
 /** With names of usual length these fill the 64 MiB that the client takes in one answer. */
-export const MOST_CHILDREN = 1_000_000;
-const MOST_KEPT_BYTES = 96 * 1024 * 1024;
+export const MAX_CHILDREN = 1_000_000;
+const MAX_KEPT_BYTES = 96 * 1024 * 1024;
 const KEPT_MS = 60_000;
 /** A node whose children come and go is listed for at most this share of the time. */
 const DUTY = 1 / 10;
-const LEAST_REST_MS = 1000;
+const MIN_REST_MS = 1000;
 
 interface Kept {
   readonly names: Promise<Names>;
@@ -40,7 +40,7 @@ export class Listings {
     const stat = await zk.exists(path);
     if (stat === null) return { names: Names.none(), stamp: stampOf('absent'), isBehind: false };
     const stamp = stampOf(stat);
-    if (stat.numChildren > MOST_CHILDREN) throw tooLarge(path, stat.numChildren);
+    if (stat.numChildren > MAX_CHILDREN) throw tooLarge(path, stat.numChildren);
     if (stat.numChildren < LARGE)
       return { names: (await zk.readChildren(path, readListing)).children, stamp, isBehind: false };
     const known = this.kept.get(path);
@@ -58,8 +58,8 @@ export class Listings {
         listing.pzxid = stat.pzxid;
         listing.bytes = children.sizeBytes;
         const nowMs = clock.monotonicMs();
-        listing.restsUntilMs = nowMs + Math.max(LEAST_REST_MS, (nowMs - beganMs) / DUTY);
-        this.makeRoom(listing);
+        listing.restsUntilMs = nowMs + Math.max(MIN_REST_MS, (nowMs - beganMs) / DUTY);
+        this.evict(listing);
         return children;
       },
       (error: unknown) => {
@@ -79,10 +79,10 @@ export class Listings {
     return listing;
   }
 
-  private makeRoom(newest: Kept): void {
+  private evict(newest: Kept): void {
     let bytes = [...this.kept.values()].reduce((sum, each) => sum + each.bytes, 0);
     for (const [path, listing] of this.kept) {
-      if (bytes <= MOST_KEPT_BYTES) return;
+      if (bytes <= MAX_KEPT_BYTES) return;
       if (listing === newest) continue;
       bytes -= listing.bytes;
       this.forget(path, listing);
@@ -100,6 +100,6 @@ function readListing(body: ByteReader) {
 }
 
 function tooLarge(path: string, numChildren: number): ConsoleError {
-  const text = `${path} has ${numChildren} children, and at most ${MOST_CHILDREN} are listed: open a child by its path`;
+  const text = `${path} has ${numChildren} children, and at most ${MAX_CHILDREN} are listed: open a child by its path`;
   return new ConsoleError('TOO_MANY_CHILDREN', text);
 }

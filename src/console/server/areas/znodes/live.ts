@@ -6,24 +6,24 @@ import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/
 import { watchOnce } from '../../../../clients/zookeeper/recipes/contender.ts';
 import type { Given } from '../../../api/call.ts';
 import type { ZnodeMark, znodeCalls } from '../../../api/znodes.ts';
-import type { AreaParts } from '../../common/handlers.ts';
+import type { AreaDependencies } from '../../common/handlers.ts';
 import { orMissing, stampOf } from './nodes.ts';
 import { SharedWatches } from './shared-watches.ts';
 
 type Item = Given<typeof znodeCalls.watchZnodes>;
 
 /** All that changes within this time is one item. */
-const GATHER_MS = 200;
+const COALESCE_MS = 200;
 /** No watch tells of a new ACL, nor of anything at a node that may not be read. */
-const LOOK_AGAIN_MS = 5000;
+const POLL_INTERVAL_MS = 5000;
 const RETRY_MS = 500;
 
 /** Tells pages which of their nodes have changed, across connections and sessions. */
 export class Live {
-  private readonly parts: AreaParts;
+  private readonly parts: AreaDependencies;
   private readonly watches = new WeakMap<ZooKeeperClient, SharedWatches>();
 
-  constructor(parts: AreaParts) {
+  constructor(parts: AreaDependencies) {
     this.parts = parts;
   }
 
@@ -54,14 +54,14 @@ export class Live {
     const watches = this.watches.get(client) ?? new SharedWatches(client);
     this.watches.set(client, watches);
     const due = new Set(paths);
-    const told = new Map<string, string>();
+    const reported = new Map<string, string>();
     let news = watchOnce();
     let isLost = false;
     const changed = (path: string): void => {
       due.add(path);
       news.watch();
     };
-    const timer = timers.every(LOOK_AGAIN_MS, () => paths.forEach(changed));
+    const timer = timers.every(POLL_INTERVAL_MS, () => paths.forEach(changed));
     const stopListening = client.addSessionListener(() => {
       isLost = true;
       news.watch();
@@ -70,13 +70,13 @@ export class Live {
       await unlessAborted(Promise.all(paths.map((path) => watches.add(path, changed))), signal);
       while (!isLost) {
         news = watchOnce();
-        const looks = [...due].map((path) => markOf(client, path));
+        const reads = [...due].map((path) => markOf(client, path));
         due.clear();
-        const marks = (await Promise.all(looks)).filter(({ path, stamp }) => told.get(path) !== stamp);
-        for (const { path, stamp } of marks) told.set(path, stamp);
+        const marks = (await Promise.all(reads)).filter(({ path, stamp }) => reported.get(path) !== stamp);
+        for (const { path, stamp } of marks) reported.set(path, stamp);
         if (marks.length > 0)
           yield { state: client.state === 'connectedReadOnly' ? 'readOnly' : 'live', marks };
-        await pause(timers, GATHER_MS, signal);
+        await pause(timers, COALESCE_MS, signal);
         await unlessAborted(news.fired, signal);
       }
       throw new ZooKeeperError(client.state === 'expired' ? 'SESSIONEXPIRED' : 'CONNECTIONLOSS', '');

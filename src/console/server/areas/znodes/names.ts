@@ -5,7 +5,7 @@ import { readString } from '../../../../wire/jute/string-codec.ts';
 /** From here on a listing is worth keeping, and too dear to sort by the numbers in its names. */
 export const LARGE = 2000;
 /** So many of the first can be picked in a small part of the time that sorting all takes. */
-const MOST_PICKED = 1000;
+const MAX_PICKED = 1000;
 const LENGTH_BYTES = 4;
 const BYTES_PER_STRING = 32;
 
@@ -57,8 +57,8 @@ export class Names {
   page(filter: string, from: number, size: number): { total: number; names: string[] } {
     const { all, count } = this;
     const end = from + size;
-    if (!Array.isArray(all) && filter === '' && count >= LARGE && end <= MOST_PICKED)
-      return { total: count, names: least(all, end).slice(from, end) };
+    if (!Array.isArray(all) && filter === '' && count >= LARGE && end <= MAX_PICKED)
+      return { total: count, names: firstInOrder(all, end).slice(from, end) };
     const names = Array.isArray(all)
       ? all
       : sorted(Array.from({ length: count }, (_, at) => nameAt(all, at)));
@@ -75,7 +75,7 @@ function nameAt({ bytes, starts }: Encoded, at: number): string {
 }
 
 /** In order: the `count` least, and perhaps some behind them. Paths have no surrogates, so UTF-8 is in the order of strings. */
-function least(all: Encoded, count: number): string[] {
+function firstInOrder(all: Encoded, count: number): string[] {
   const picked: string[] = [];
   let bound: Buffer | undefined;
   for (let at = 0; at < all.starts.length - 1; at++) {

@@ -2,11 +2,11 @@ import { MalformedError } from '../../../../base/malformed-error.ts';
 import { clusterIdPath, decodeClusterId } from '../../../../kafka/zk/znodes/cluster-id.ts';
 import { consumersPath } from '../../../../kafka/zk/znodes/consumer-offset.ts';
 import { secureRootPaths } from '../../../../kafka/zk/znodes/node-acls.ts';
-import { MOST_DATA_BYTES, type Znode } from '../../../api/znodes.ts';
+import { MAX_DATA_BYTES, type Znode } from '../../../api/znodes.ts';
 import { isSecret, orMissing, shownAcl, shownStat, splitsOf, stampOf, type Tree } from './nodes.ts';
 
 const KAFKA_PATHS = [...secureRootPaths, consumersPath];
-const MOST_ROOTS = 8;
+const MAX_ROOTS = 8;
 
 export async function readNode(tree: Tree, path: string, withSecrets: boolean): Promise<Znode> {
   const { zk } = tree;
@@ -30,7 +30,7 @@ export async function readNode(tree: Tree, path: string, withSecrets: boolean): 
     // The version of the ACL is that of the earlier read: a change between the two fails its check.
     stat: shownStat(node.stat),
     acl,
-    data: isWithheld ? null : (node.data?.toString('base64', 0, MOST_DATA_BYTES) ?? null),
+    data: isWithheld ? null : (node.data?.toString('base64', 0, MAX_DATA_BYTES) ?? null),
     withheld: isWithheld ? 'secret' : null,
     owner,
   };
@@ -47,7 +47,7 @@ async function ownerOf({ zk, chroot }: Tree, path: string): Promise<Znode['owner
     KAFKA_PATHS.some((top) => isWithin(below, top)),
   );
   const itself = { root: path === '/' ? '' : path, below: '/' };
-  for (const { root, below } of [...candidates.slice(0, MOST_ROOTS), itself]) {
+  for (const { root, below } of [...candidates.slice(0, MAX_ROOTS), itself]) {
     const found = await orMissing(zk.getData(root + clusterIdPath));
     if (typeof found !== 'string') return { name: 'kafka', path: below, clusterId: clusterIdIn(found.data) };
   }

@@ -4,8 +4,8 @@ import { contestAt } from './contest.ts';
 import { isSecret, type Tree } from './nodes.ts';
 import { type Visited, walk } from './walk.ts';
 
-const MOST_HITS = 500;
-const MOST_VISITED = 1_000_000;
+const MAX_HITS = 500;
+const MAX_VISITED = 1_000_000;
 const PROGRESS_MS = 200;
 const CONTENDERS_SHOWN = 5;
 const AROUND = 60;
@@ -36,7 +36,7 @@ export async function* search(
   const progress = (end: SearchProgress['end']) => ({ hits: hits.splice(0), visited, skipped, end });
   for await (const batch of walk(tree, root, { withData: by === 'data' })) {
     for (const node of batch) {
-      if (found === MOST_HITS || visited === MOST_VISITED) return yield progress('limit');
+      if (found === MAX_HITS || visited === MAX_VISITED) return yield progress('limit');
       visited += 1;
       // That a secret matches would give it away, letter by letter.
       const isHidden = isSecret(tree, node.path, node.data);

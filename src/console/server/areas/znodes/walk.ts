@@ -1,6 +1,6 @@
 import { childOf } from '../../../../clients/zookeeper/core/retry.ts';
 import type { Stat } from '../../../../wire/zookeeper/data.ts';
-import { MOST_CHILDREN } from './listings.ts';
+import { MAX_CHILDREN } from './listings.ts';
 import { sorted } from './names.ts';
 import { orMissing, type Tree } from './nodes.ts';
 
@@ -29,7 +29,7 @@ export async function* walk(
     if (node === 'absent') return [];
     if (node === 'denied') return [{ path, stat: null, data: null, children: null }];
     const { numChildren } = node.stat;
-    if (numChildren === 0 || numChildren > MOST_CHILDREN)
+    if (numChildren === 0 || numChildren > MAX_CHILDREN)
       return [{ path, children: numChildren === 0 ? [] : null, ...node }];
     const names = await orMissing(zk.getChildren(path));
     return names === 'absent' ? [] : [{ path, children: names === 'denied' ? null : sorted(names), ...node }];

@@ -61,7 +61,7 @@ export class Membership {
 
   join(group: ClassicGroup, request: JoinRequest, respond: Respond<JoinResult>): GroupResult {
     const { memberId } = request;
-    if (!this.hasRoomFor(group, memberId)) {
+    if (!this.hasCapacityFor(group, memberId)) {
       group.remove(memberId);
       this.rebalancer.cancelSession(group.groupId, memberId);
       respond(joinError(UNKNOWN_MEMBER_ID, ErrorCode.GROUP_MAX_SIZE_REACHED));
@@ -87,7 +87,7 @@ export class Membership {
    * New members are let in up to `group.max.size`. While members are waited for, those that wait are counted, not the
    * members: the group may have been larger than a maximum that was lowered, and then its last ones stay outside.
    */
-  private hasRoomFor(group: ClassicGroup, memberId: string): boolean {
+  private hasCapacityFor(group: ClassicGroup, memberId: string): boolean {
     switch (group.state) {
       case 'Empty':
       case 'Dead':
@@ -175,7 +175,7 @@ export class Membership {
     request: JoinRequest,
     respond: Respond<JoinResult>,
   ): GroupResult {
-    group.answerJoin(member, joinError(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS));
+    group.respondToJoin(member, joinError(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS));
     group.update(member, request, respond);
     return this.rebalancer.prepareOrCheck(
       group,
@@ -233,7 +233,7 @@ export class Membership {
           respond({ ...result, leader: formerLeader, error: groupWriteError(error) });
           return undefined;
         }
-        group.answerJoin(member, this.returnedResult(group, request, newMemberId, formerLeader));
+        group.respondToJoin(member, this.returnedResult(group, request, newMemberId, formerLeader));
         this.rebalancer.touch(group, member);
         return undefined;
       },
@@ -273,7 +273,7 @@ export class Membership {
       this.rebalancer.touch(group, member);
       return undefined;
     }
-    group.answerSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS));
+    group.respondToSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS));
     member.awaitingSync = respond;
     return group.isLeader(member.memberId) ? this.storeAssignment(group, request) : undefined;
   }

@@ -119,8 +119,8 @@ export class Rebalancer {
   dissolve(group: ClassicGroup): void {
     this.forgetPending(group);
     for (const member of group.members) {
-      group.answerJoin(member, joinError(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS));
-      group.answerSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS));
+      group.respondToJoin(member, joinError(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS));
+      group.respondToSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS));
       this.cancelSession(group.groupId, member.memberId);
     }
     this.timers.cancel(joinTimerKey(group.groupId));
@@ -193,7 +193,7 @@ export class Rebalancer {
       members: group.size,
     });
     for (const member of group.members) {
-      group.answerJoin(member, joinedResult(group, member.memberId));
+      group.respondToJoin(member, joinedResult(group, member.memberId));
       this.touch(group, member);
       member.isNew = false;
       group.pendingSync.add(member.memberId);
@@ -266,8 +266,8 @@ export class Rebalancer {
     this.log.info('removing member', { group: group.groupId, memberId, reason });
     const member = group.find(memberId);
     if (member !== undefined) {
-      group.answerJoin(member, joinError(UNKNOWN_MEMBER_ID, ErrorCode.UNKNOWN_MEMBER_ID));
-      group.answerSync(member, syncError(ErrorCode.UNKNOWN_MEMBER_ID));
+      group.respondToJoin(member, joinError(UNKNOWN_MEMBER_ID, ErrorCode.UNKNOWN_MEMBER_ID));
+      group.respondToSync(member, syncError(ErrorCode.UNKNOWN_MEMBER_ID));
     }
     group.remove(memberId);
     this.cancelSession(group.groupId, memberId);
@@ -276,14 +276,14 @@ export class Rebalancer {
   assign(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>): void {
     for (const member of group.members) member.assignment = assignments.get(member.memberId) ?? NO_BYTES;
     for (const member of group.members) {
-      const answered = group.answerSync(member, {
+      const responded = group.respondToSync(member, {
         error: ErrorCode.NONE,
         protocolType: group.protocolType,
         protocolName: group.protocolName,
         assignment: member.assignment,
       });
       // While it waited its session may have ended without effect: it starts anew now.
-      if (answered) this.touch(group, member);
+      if (responded) this.touch(group, member);
     }
   }
 
@@ -291,7 +291,7 @@ export class Rebalancer {
   resetAssignments(group: ClassicGroup, error: number): void {
     for (const member of group.members) {
       member.assignment = NO_BYTES;
-      if (group.answerSync(member, syncError(error))) this.touch(group, member);
+      if (group.respondToSync(member, syncError(error))) this.touch(group, member);
     }
   }
 

@@ -3,7 +3,7 @@ import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../state/classic-group.ts';
 import type { GroupConfig } from '../state/group-config.ts';
 import type { GroupResult } from '../state/group-timers.ts';
-import type { EpochGroup } from '../state/modern-group.ts';
+import type { ModernGroup } from '../state/modern-group.ts';
 import { eachPartition } from '../state/partitions.ts';
 import { NO_PROFILE } from '../state/profile.ts';
 import {
@@ -22,13 +22,13 @@ import { type ConsumerGroups, checkMember, takeOver } from './consumer-groups.ts
 import { type Conversions, commonProtocols } from './conversions.ts';
 import { Draft } from './draft.ts';
 import { readSubscription, writeAssignment } from './embedded-protocol.ts';
-import { checkRoom, type EpochMembers } from './modern-members.ts';
+import { checkCapacity, type ModernMembers } from './modern-members.ts';
 import { waitsForOthers } from './reconcile.ts';
-import { answer, isTooLong, Refusal } from './requests.ts';
+import { isTooLong, Refusal, respondNow } from './requests.ts';
 
-export interface ClassicMembersParts {
+export interface ClassicMembersDependencies {
   readonly config: GroupConfig;
-  readonly members: EpochMembers;
+  readonly members: ModernMembers;
   readonly consumers: ConsumerGroups;
   readonly conversions: Conversions;
   readonly image: () => ClusterImage;
@@ -40,13 +40,13 @@ export interface ClassicMembersParts {
  * generation is its epoch, Heartbeat calls it to the next step, JoinGroup takes that step, SyncGroup tells the partitions.
  */
 export class ClassicMembers {
-  private readonly parts: ClassicMembersParts;
+  private readonly parts: ClassicMembersDependencies;
 
-  constructor(parts: ClassicMembersParts) {
+  constructor(parts: ClassicMembersDependencies) {
     this.parts = parts;
   }
 
-  join(group: EpochGroup, request: JoinRequest, respond: (result: JoinResult) => void): GroupResult {
+  join(group: ModernGroup, request: JoinRequest, respond: (result: JoinResult) => void): GroupResult {
     const { members, conversions, image, newMemberId } = this.parts;
     const {
       groupId,
@@ -57,7 +57,7 @@ export class ClassicMembers {
       sessionTimeoutMs,
       rebalanceTimeoutMs,
     } = request;
-    const refuse = (error: number) => answer(respond, joinError(request.memberId, error));
+    const refuse = (error: number) => respondNow(respond, joinError(request.memberId, error));
     const [protocol] = protocols;
     const subscription = protocol === undefined ? undefined : readSubscription(protocol.metadata, image());
     if (protocol === undefined || subscription === undefined || !fitsIn(group, request))
@@ -77,12 +77,14 @@ export class ClassicMembers {
     const formerId =
       isNew && groupInstanceId !== null ? group.staticMemberId(groupInstanceId, '') : undefined;
     const refusal =
-      (formerId === undefined ? checkRoom(group, memberId, this.parts.config.consumerMaxSize) : undefined) ??
+      (formerId === undefined
+        ? checkCapacity(group, memberId, this.parts.config.consumerMaxSize)
+        : undefined) ??
       (isNew || groupInstanceId === null ? undefined : checkMember(group, memberId, groupInstanceId));
     if (refusal !== undefined) return refuse(refusal.error);
     if (isNew && groupInstanceId === null && request.requireKnownMemberId) {
       members.expect(groupId, memberId, 'heartbeat', sessionTimeoutMs);
-      return answer(respond, joinError(memberId, ErrorCode.MEMBER_ID_REQUIRED));
+      return respondNow(respond, joinError(memberId, ErrorCode.MEMBER_ID_REQUIRED));
     }
     // It was removed, and others may have read its partitions since. Apache 4.3 lets it in, and it reads on where it was.
     const isKnown =
@@ -102,7 +104,7 @@ export class ClassicMembers {
       rebalanceTimeoutMs,
       classic,
     };
-    members.takeUp(draft, memberId, profile, { owned, sight: undefined });
+    members.applyHeartbeat(draft, memberId, profile, { owned, sight: undefined });
     const joined = {
       ...joinError(memberId, ErrorCode.NONE),
       generation: draft.group.progressOf(memberId).epoch,
@@ -122,7 +124,7 @@ export class ClassicMembers {
     return members.write(draft, whenWritten, joined, [memberId, ...converted]);
   }
 
-  sync(group: EpochGroup, request: SyncRequest): SyncResult {
+  sync(group: ModernGroup, request: SyncRequest): SyncResult {
     const { members, image } = this.parts;
     const { groupId, memberId, protocolType, protocolName } = request;
     const error = checkClassic(group, request);
@@ -144,7 +146,7 @@ export class ClassicMembers {
   }
 
   /** An error code. */
-  heartbeat(group: EpochGroup, request: HeartbeatRequest): number {
+  heartbeat(group: ModernGroup, request: HeartbeatRequest): number {
     const { memberId } = request;
     const error = checkClassic(group, request);
     if (error !== ErrorCode.NONE) return error;
@@ -157,7 +159,7 @@ export class ClassicMembers {
 
   /** Members of either protocol: operators remove static ones by this request. */
   leave(
-    group: EpochGroup,
+    group: ModernGroup,
     leaving: readonly LeavingMember[],
     respond: (result: LeaveResult) => void,
   ): GroupResult {
@@ -175,7 +177,7 @@ export class ClassicMembers {
     return this.parts.consumers.remove(new Draft(group), [...gone], 'left', whenWritten, result);
   }
 
-  private callToJoin(group: EpochGroup, memberId: string): number {
+  private callToJoin(group: ModernGroup, memberId: string): number {
     const withinMs = group.members.get(memberId)?.rebalanceTimeoutMs ?? 0;
     this.parts.members.expectOnce(group.groupId, memberId, 'rejoin', withinMs);
     return ErrorCode.REBALANCE_IN_PROGRESS;
@@ -183,13 +185,13 @@ export class ClassicMembers {
 }
 
 /** Classic members need a protocol in common, for the day when they are alone again. */
-function fitsIn(group: EpochGroup, { protocolType, protocols }: JoinRequest): boolean {
+function fitsIn(group: ModernGroup, { protocolType, protocols }: JoinRequest): boolean {
   const common = commonProtocols(group);
   return protocolType === CONSUMER_PROTOCOL_TYPE && protocols.some(({ name }) => common?.has(name) ?? true);
 }
 
 function checkClassic(
-  group: EpochGroup,
+  group: ModernGroup,
   { memberId, groupInstanceId, generation }: HeartbeatRequest,
 ): number {
   const refusal = checkMember(group, memberId, groupInstanceId);

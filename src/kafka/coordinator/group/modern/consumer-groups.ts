@@ -1,27 +1,27 @@
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { GroupConfig } from '../state/group-config.ts';
 import type { GroupResult } from '../state/group-timers.ts';
-import type { EpochGroup } from '../state/modern-group.ts';
+import type { ModernGroup } from '../state/modern-group.ts';
 import type { MemberProfile } from '../state/modern-records.ts';
 import { heldSince, listPartitions, NO_PARTITIONS, partitionsOf } from '../state/partitions.ts';
 import { NO_PROFILE, sortedNames } from '../state/profile.ts';
 import type { Conversions } from './conversions.ts';
 import type { Draft } from './draft.ts';
-import { checkEpoch, checkRoom, type EpochMembers, unknownMember } from './modern-members.ts';
+import { checkCapacity, checkEpoch, type ModernMembers, unknownMember } from './modern-members.ts';
 import type { Patterns } from './patterns.ts';
 import {
   AWAY_EPOCH,
-  answer,
   type ConsumerHeartbeat,
-  type HeartbeatAnswer,
+  type HeartbeatResult,
   JOIN_EPOCH,
   Refusal,
   type Respond,
+  respondNow,
 } from './requests.ts';
 
-export interface ConsumerGroupsParts {
+export interface ConsumerGroupsDependencies {
   readonly config: GroupConfig;
-  readonly members: EpochMembers;
+  readonly members: ModernMembers;
   readonly conversions: Conversions;
   readonly patterns: Patterns;
   readonly newUuid: () => string;
@@ -29,7 +29,7 @@ export interface ConsumerGroupsParts {
 
 /** A static member must be the one that holds its instance id; any member must be in the group. */
 export function checkMember(
-  group: EpochGroup,
+  group: ModernGroup,
   memberId: string,
   instanceId: string | null,
 ): Refusal | undefined {
@@ -70,44 +70,44 @@ function profileOf(request: ConsumerHeartbeat, before: MemberProfile): MemberPro
 
 /** ConsumerGroupHeartbeat (KIP-848), as Kafka 4.3's `GroupMetadataManager` answers it. */
 export class ConsumerGroups {
-  private readonly parts: ConsumerGroupsParts;
+  private readonly parts: ConsumerGroupsDependencies;
 
-  constructor(parts: ConsumerGroupsParts) {
+  constructor(parts: ConsumerGroupsDependencies) {
     this.parts = parts;
   }
 
-  heartbeat(request: ConsumerHeartbeat, respond: Respond<HeartbeatAnswer>): GroupResult {
+  heartbeat(request: ConsumerHeartbeat, respond: Respond<HeartbeatResult>): GroupResult {
     const { members, conversions, newUuid } = this.parts;
     const { groupId, memberEpoch, topicPartitions } = request;
     const joins = memberEpoch === JOIN_EPOCH;
     const draft = conversions.open('consumer', groupId, joins);
-    if (draft instanceof Refusal) return answer(respond, draft);
+    if (draft instanceof Refusal) return respondNow(respond, draft);
     if (memberEpoch < JOIN_EPOCH) return this.leave(draft, request, respond);
     const memberId = request.memberId === '' ? newUuid() : request.memberId;
     const owned = topicPartitions === null ? null : partitionsOf(topicPartitions);
     const refusal =
       (joins
-        ? this.letIn(draft, memberId, request.instanceId)
+        ? this.admit(draft, memberId, request.instanceId)
         : (checkMember(draft.group, memberId, request.instanceId) ??
           checkEpoch(draft.group, memberId, memberEpoch, owned))) ??
       this.checkPattern(request.subscribedTopicRegex);
-    if (refusal !== undefined) return answer(respond, refusal);
+    if (refusal !== undefined) return respondNow(respond, refusal);
     conversions.commitTo(draft);
     // A join has all fields: a restarted static member does not inherit an assignor or a pattern that it no longer sets.
     const before = joins ? undefined : draft.group.members.get(memberId);
-    members.takeUp(draft, memberId, profileOf(request, before ?? NO_PROFILE), {
+    members.applyHeartbeat(draft, memberId, profileOf(request, before ?? NO_PROFILE), {
       owned,
       sight: request.sight ?? 'all',
     });
     // After an error a client does not know what has arrived, and says everything.
-    const saysAll =
+    const hasAllFields =
       request.rebalanceTimeoutMs !== -1 &&
       (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null) &&
       owned !== null;
-    return members.answerHeartbeat(
+    return members.respondToHeartbeat(
       draft,
       memberId,
-      { memberEpoch, owned, isFull: joins || saysAll },
+      { memberEpoch, owned, isFull: joins || hasAllFields },
       respond,
     );
   }
@@ -122,15 +122,15 @@ export class ConsumerGroups {
   ): GroupResult {
     const { members, conversions } = this.parts;
     const [goneId] = memberIds;
-    if (goneId === undefined) return answer(respond, result);
+    if (goneId === undefined) return respondNow(respond, result);
     members.remove(draft, memberIds, reason);
     return members.write(draft, respond, result, [...memberIds, ...conversions.downgrade(draft, goneId)]);
   }
 
-  private letIn(draft: Draft, memberId: string, instanceId: string | null): Refusal | undefined {
+  private admit(draft: Draft, memberId: string, instanceId: string | null): Refusal | undefined {
     const { group } = draft;
     const holder = instanceId === null ? undefined : group.staticMemberId(instanceId, memberId);
-    if (holder === undefined) return checkRoom(group, memberId, this.parts.config.consumerMaxSize);
+    if (holder === undefined) return checkCapacity(group, memberId, this.parts.config.consumerMaxSize);
     const isAway = group.progressOf(holder).epoch === AWAY_EPOCH;
     // The answer to its joining was lost, or it was fenced. Apache 4.3 takes it for a second one, which ends its client.
     if (holder === memberId && !isAway) return undefined;
@@ -150,10 +150,10 @@ export class ConsumerGroups {
     return new Refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, message);
   }
 
-  private leave(draft: Draft, request: ConsumerHeartbeat, respond: Respond<HeartbeatAnswer>): GroupResult {
+  private leave(draft: Draft, request: ConsumerHeartbeat, respond: Respond<HeartbeatResult>): GroupResult {
     const { memberId, memberEpoch } = request;
     const refusal = checkMember(draft.group, memberId, request.instanceId);
-    if (refusal !== undefined) return answer(respond, refusal);
+    if (refusal !== undefined) return respondNow(respond, refusal);
     const left = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null };
     if (memberEpoch !== AWAY_EPOCH) return this.remove(draft, [memberId], 'left', respond, left);
     const progress = draft.group.progressOf(memberId);

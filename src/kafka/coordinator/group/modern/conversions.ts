@@ -9,8 +9,8 @@ import type { GroupConfig } from '../state/group-config.ts';
 import { NO_BYTES } from '../state/group-member.ts';
 import type { GroupStore } from '../state/group-store.ts';
 import type { GroupTable } from '../state/group-table.ts';
-import { EpochGroup } from '../state/modern-group.ts';
-import type { EpochGroupKind, MemberProfile } from '../state/modern-records.ts';
+import { ModernGroup } from '../state/modern-group.ts';
+import type { MemberProfile, ModernGroupKind } from '../state/modern-records.ts';
 import {
   addPartition,
   eachPartition,
@@ -25,7 +25,7 @@ import { Draft } from './draft.ts';
 import { readAssignment, readSubscription, writeAssignment, writeSubscription } from './embedded-protocol.ts';
 import { idTaken, notOfKind, Refusal } from './requests.ts';
 
-export interface ConversionParts {
+export interface ConversionDependencies {
   readonly config: GroupConfig;
   readonly clock: Clock;
   readonly log: Log;
@@ -44,7 +44,7 @@ interface Convert {
 }
 
 /** The protocols that all classic members can do, in the order of the first. Undefined when there is no such member. */
-export function commonProtocols(group: EpochGroup): ReadonlySet<string> | undefined {
+export function commonProtocols(group: ModernGroup): ReadonlySet<string> | undefined {
   let common: ReadonlySet<string> | undefined;
   for (const { classic } of group.members.values()) {
     if (classic === null) continue;
@@ -59,22 +59,22 @@ export function commonProtocols(group: EpochGroup): ReadonlySet<string> | undefi
  * the new one's beginning are one write; what lives in memory follows once that is committed.
  */
 export class Conversions {
-  private readonly parts: ConversionParts;
+  private readonly parts: ConversionDependencies;
 
-  constructor(parts: ConversionParts) {
+  constructor(parts: ConversionDependencies) {
     this.parts = parts;
   }
 
   /** The group of that id and kind; with `mayCreate` a new one, where nothing is in its way. */
-  open(kind: EpochGroupKind, groupId: string, mayCreate: boolean): Draft | Refusal {
+  open(kind: ModernGroupKind, groupId: string, mayCreate: boolean): Draft | Refusal {
     const { groups, store } = this.parts;
-    const known = groups.findEpochGroup(groupId);
+    const known = groups.findModernGroup(groupId);
     if (known !== undefined) return known.kind === kind ? new Draft(known) : idTaken(groupId, kind);
     const classic = groups.find(groupId);
     if (classic?.is('Dead') === true && mayCreate) return new Refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     if (!mayCreate || (classic !== undefined && kind === 'share'))
       return classic === undefined ? notOfKind(groupId, kind, false) : idTaken(groupId, kind);
-    const draft = new Draft(new EpochGroup(kind, groupId));
+    const draft = new Draft(new ModernGroup(kind, groupId));
     draft.records.push(...store.leftovers(groupId));
     if (classic === undefined) return draft;
     const refusal = classic.size > 0 ? this.upgrade(draft, classic) : undefined;
@@ -92,7 +92,7 @@ export class Conversions {
   }
 
   /** Puts an empty classic group in the place of an empty consumer group. It keeps the time from which retention counts. */
-  makeWay(group: EpochGroup): CoordinatorResult<GroupRecord> {
+  replaceWithClassic(group: ModernGroup): CoordinatorResult<GroupRecord> {
     const { groups, store, clock } = this.parts;
     const { groupId } = group;
     const currentStateTimestampMs = group.assignedAtMs > 0 ? group.assignedAtMs : clock.nowMs();
@@ -112,7 +112,7 @@ export class Conversions {
     const { groupId } = classic;
     draft.records.unshift({ type: 'group', group: groupId, value: null });
     draft.whenSettled = () => {
-      if (groups.findEpochGroup(groupId) === undefined) return;
+      if (groups.findModernGroup(groupId) === undefined) return;
       log.info('a classic group has become a consumer group', { group: groupId, members: classic.size });
       rebalancer.dissolve(classic);
       groups.dropIfUnused(classic);
@@ -222,7 +222,7 @@ export class Conversions {
     return [...draft.base.members.keys()];
   }
 
-  private asClassic(group: EpochGroup, protocol: string, goneId: string, generation: number): StoredGroup {
+  private asClassic(group: ModernGroup, protocol: string, goneId: string, generation: number): StoredGroup {
     const { image, clock } = this.parts;
     const members = Array.from(group.members, ([memberId, profile]): StoredMember => {
       const subscription =

@@ -31,11 +31,11 @@ import {
 } from '../../../../wire/kafka/stored/share-groups.ts';
 import { prefixed, valueReader } from '../../stored-record.ts';
 import type {
-  EpochGroupChange,
-  EpochGroupKind,
-  EpochGroupRecord,
   MemberProgress,
   MemberState,
+  ModernGroupChange,
+  ModernGroupKind,
+  ModernGroupRecord,
 } from '../state/modern-records.ts';
 import {
   type HeldPartitions,
@@ -55,7 +55,7 @@ const VERSION = 0;
 /** By their numbers in records. */
 const STATES: readonly MemberState[] = ['stable', 'unrevoked', 'unreleased'];
 
-type ValueOf<T> = NonNullable<Extract<EpochGroupChange, { type: T }>['value']>;
+type ValueOf<T> = NonNullable<Extract<ModernGroupChange, { type: T }>['value']>;
 
 interface KeyFields {
   readonly groupId: string;
@@ -64,16 +64,16 @@ interface KeyFields {
 }
 
 interface Format {
-  readonly kind: EpochGroupKind;
-  readonly type: EpochGroupChange['type'];
+  readonly kind: ModernGroupKind;
+  readonly type: ModernGroupChange['type'];
   readonly key: Message;
   readonly value: Message;
   toWire(value: unknown): unknown;
   fromWire(value: unknown): unknown;
 }
 
-function format<T extends EpochGroupChange['type'], V extends Message>(
-  kind: EpochGroupKind,
+function format<T extends ModernGroupChange['type'], V extends Message>(
+  kind: ModernGroupKind,
   type: T,
   [key, value]: readonly [Message, V],
   toWire: (value: ValueOf<T>) => Draft<V>,
@@ -115,7 +115,7 @@ function epochsFromWire(value: { memberEpoch: number; previousMemberEpoch: numbe
 }
 
 function commonFormats(
-  kind: EpochGroupKind,
+  kind: ModernGroupKind,
   epoch: readonly [Message, typeof ConsumerGroupMetadataValue | typeof ShareGroupMetadataValue],
   targetEpoch: readonly [
     Message,
@@ -291,7 +291,7 @@ const byRecordType = new Map(formats.map((each) => [each.key.key, each]));
 const byPart = new Map(formats.map((each) => [`${each.kind} ${each.type}`, each]));
 
 /** As Apache 4.3 writes it to `__consumer_offsets`. */
-export function encodeEpochRecord(record: EpochGroupRecord): { key: Buffer; value: Buffer | null } {
+export function encodeModernRecord(record: ModernGroupRecord): { key: Buffer; value: Buffer | null } {
   const format = byPart.get(`${record.kind} ${record.type}`);
   assert(format?.key.key !== undefined, `${record.kind} groups have records of type ${record.type}`);
   const key: KeyFields = {
@@ -308,11 +308,11 @@ export function encodeEpochRecord(record: EpochGroupRecord): { key: Buffer; valu
 }
 
 /** `key` stands behind the record's type; undefined for types of other groups. */
-export function decodeEpochRecord(
+export function decodeModernRecord(
   recordType: number,
   key: ByteReader,
   bytes: Buffer | null,
-): EpochGroupRecord | undefined {
+): ModernGroupRecord | undefined {
   const format = byRecordType.get(recordType);
   if (format === undefined) return undefined;
   // The table of formats pairs each type of record with its key and its value.
@@ -325,5 +325,5 @@ export function decodeEpochRecord(
     value: bytes === null ? null : format.fromWire(read(bytes)),
     ...(memberId === undefined ? {} : { memberId }),
     ...(regularExpression === undefined ? {} : { pattern: regularExpression }),
-  } as EpochGroupRecord;
+  } as ModernGroupRecord;
 }

@@ -7,10 +7,10 @@ import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../../metadata/group-settings.ts';
 import type { CoordinatorGuards } from '../../safety-checks.ts';
 import type { TimerTable } from '../../timer-table.ts';
-import { epochWriteError } from '../state/append-errors.ts';
+import { modernWriteError } from '../state/append-errors.ts';
 import type { GroupTable } from '../state/group-table.ts';
 import { type Duty, type GroupResult, type GroupTimer, memberTimerKey } from '../state/group-timers.ts';
-import type { EpochGroup } from '../state/modern-group.ts';
+import type { ModernGroup } from '../state/modern-group.ts';
 import type { MemberProfile } from '../state/modern-records.ts';
 import { eachPartition, hasPartition, listPartitions, type Partitions } from '../state/partitions.ts';
 import { areSameNames, NO_PROFILE } from '../state/profile.ts';
@@ -18,15 +18,15 @@ import type { WriteGate } from '../state/write-gate.ts';
 import { AssignmentDelivery, type MemberReport } from './assignment-delivery.ts';
 import type { Draft } from './draft.ts';
 import { reconcile } from './reconcile.ts';
-import { type HeartbeatAnswer, JOIN_EPOCH, Refusal, type Respond } from './requests.ts';
-import type { Looker, Targets } from './targets.ts';
+import { type HeartbeatResult, JOIN_EPOCH, Refusal, type Respond } from './requests.ts';
+import type { PatternResolver, Targets } from './targets.ts';
 
 const DUTIES: readonly Duty[] = ['heartbeat', 'revoke', 'rejoin', 'resync'];
 
 /** Clients choose their timeouts: one of 0 must not make a removal spin that cannot be written. */
-const LEAST_TIME_MS = 1000;
+const MIN_TIMEOUT_MS = 1000;
 
-export interface EpochMembersParts {
+export interface ModernMembersDependencies {
   readonly clock: Clock;
   readonly log: Log;
   readonly timers: TimerTable<GroupTimer>;
@@ -38,11 +38,11 @@ export interface EpochMembersParts {
   readonly settingsOf: (groupId: string) => GroupSettings;
 }
 
-export function unknownMember({ groupId }: EpochGroup, memberId: string): Refusal {
+export function unknownMember({ groupId }: ModernGroup, memberId: string): Refusal {
   return new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not in group ${groupId}.`);
 }
 
-export function checkRoom(group: EpochGroup, memberId: string, maxSize: number): Refusal | undefined {
+export function checkCapacity(group: ModernGroup, memberId: string, maxSize: number): Refusal | undefined {
   if (group.members.size < maxSize || group.members.has(memberId)) return undefined;
   const message = `The group has ${maxSize} members, as many as group.${group.kind}.max.size allows.`;
   return new Refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, message);
@@ -53,7 +53,7 @@ export function checkRoom(group: EpochGroup, memberId: string, maxSize: number):
  * member owns nothing (`owned`) that is not its own any more.
  */
 export function checkEpoch(
-  group: EpochGroup,
+  group: ModernGroup,
   memberId: string,
   received: number,
   owned: Partitions | null,
@@ -81,21 +81,21 @@ function updateProfile(draft: Draft, memberId: string, profile: MemberProfile): 
 }
 
 /** What consumer groups and share groups do alike with their members: the steps of a heartbeat, leaving, the time for each duty. */
-export class EpochMembers {
-  private readonly parts: EpochMembersParts;
+export class ModernMembers {
+  private readonly parts: ModernMembersDependencies;
   /** By the key of the member's heartbeat timer. */
   private readonly deliveries = new Map<string, AssignmentDelivery>();
 
-  constructor(parts: EpochMembersParts) {
+  constructor(parts: ModernMembersDependencies) {
     this.parts = parts;
   }
 
   /** From what a member says, by the group's epoch and the targets, to the member's next step. */
-  takeUp(
+  applyHeartbeat(
     draft: Draft,
     memberId: string,
     profile: MemberProfile,
-    { owned, sight }: { owned: Partitions | null; sight: Looker['sight'] | undefined },
+    { owned, sight }: { owned: Partitions | null; sight: PatternResolver['sight'] | undefined },
   ): void {
     const { targets, gate, image, guards } = this.parts;
     const hasSubscriptionChanged = updateProfile(draft, memberId, profile);
@@ -105,11 +105,11 @@ export class EpochMembers {
   }
 
   /** Writes what a heartbeat has changed, and responds to it. */
-  answerHeartbeat(
+  respondToHeartbeat(
     draft: Draft,
     memberId: string,
     report: MemberReport,
-    respond: Respond<HeartbeatAnswer>,
+    respond: Respond<HeartbeatResult>,
   ): GroupResult {
     const { kind, groupId } = draft.group;
     const { epoch, assigned } = draft.group.progressOf(memberId);
@@ -159,7 +159,7 @@ export class EpochMembers {
       records: draft.records,
       settled: () => {
         draft.whenSettled?.();
-        const group = this.parts.groups.findEpochGroup(groupId);
+        const group = this.parts.groups.findModernGroup(groupId);
         for (const each of draft.records) {
           // A new step has its own time.
           if (each.type === 'progress' && group?.progressOf(each.memberId) === each.value)
@@ -172,14 +172,14 @@ export class EpochMembers {
       },
       committed: (error) => {
         isLate = error === ErrorCode.REQUEST_TIMED_OUT;
-        respond(error === ErrorCode.NONE ? result : new Refusal(epochWriteError(error)));
+        respond(error === ErrorCode.NONE ? result : new Refusal(modernWriteError(error)));
         return undefined;
       },
     });
   }
 
   /** The member has shown that it lives. */
-  touch(group: EpochGroup, memberId: string): void {
+  touch(group: ModernGroup, memberId: string): void {
     const profile = group.members.get(memberId);
     if (profile === undefined) return;
     const settings = this.parts.settingsOf(group.groupId);
@@ -190,7 +190,7 @@ export class EpochMembers {
 
   /** Sets and cancels the member's timers by what the log says of it now. */
   watch(groupId: string, memberId: string): void {
-    const group = this.parts.groups.findEpochGroup(groupId);
+    const group = this.parts.groups.findModernGroup(groupId);
     const profile = group?.members.get(memberId);
     if (group === undefined || profile === undefined) {
       for (const duty of DUTIES) this.release(groupId, memberId, duty);
@@ -213,7 +213,7 @@ export class EpochMembers {
     const event = { type: 'duty', groupId, memberId, duty } as const;
     timers.set(
       memberTimerKey(duty, groupId, memberId),
-      clock.monotonicMs() + Math.max(withinMs, LEAST_TIME_MS),
+      clock.monotonicMs() + Math.max(withinMs, MIN_TIMEOUT_MS),
       event,
     );
   }

@@ -1,18 +1,18 @@
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
-import type { EpochGroup } from '../state/modern-group.ts';
+import type { ModernGroup } from '../state/modern-group.ts';
 import { type FetchingMember, type OffsetCommit, UNKNOWN_MEMBER_ID } from '../state/results.ts';
 
 /** Who may commit and fetch the offsets of a group of epochs; each gives an error code. */
 
-function staleError(group: EpochGroup, memberId: string, isTransactional: boolean): number {
+function staleError(group: ModernGroup, memberId: string, isTransactional: boolean): number {
   const knowsEpochs = !isTransactional && group.members.get(memberId)?.classic === null;
   return knowsEpochs ? ErrorCode.STALE_MEMBER_EPOCH : ErrorCode.ILLEGAL_GENERATION;
 }
 
 /** An older epoch will do for partitions that the member has had since then (KIP-1251). */
-export function checkEpochCommit(
-  group: EpochGroup,
+export function checkModernCommit(
+  group: ModernGroup,
   request: OffsetCommit,
   isTransactional: boolean,
   image: ClusterImage,
@@ -40,7 +40,7 @@ export function checkEpochCommit(
 }
 
 /** Anybody who does not claim to be a member, and members in their epoch. */
-export function checkEpochFetch(group: EpochGroup, member: FetchingMember | undefined): number {
+export function checkModernFetch(group: ModernGroup, member: FetchingMember | undefined): number {
   if (member === undefined || (member.memberId === null && member.memberEpoch < 0)) return ErrorCode.NONE;
   const memberId = member.memberId ?? UNKNOWN_MEMBER_ID;
   if (!group.members.has(memberId)) return ErrorCode.UNKNOWN_MEMBER_ID;

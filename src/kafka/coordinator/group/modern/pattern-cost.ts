@@ -1,10 +1,10 @@
 /**
  * Instructions of a compiled pattern: a list of a thousand topics has fewer. Each may cost a step for each letter of a name.
  */
-const MOST_INSTRUCTIONS = 30_000;
+const MAX_INSTRUCTIONS = 30_000;
 
 /** Classes and ranges of Unicode take milliseconds each to compile, and no topic has such letters. */
-const MOST_WIDE = 4;
+const MAX_WIDE = 4;
 const WIDE = /[^\0-\x7f]|\\[pP]|\\x\{/gu;
 
 /** A count of repetitions, an escape, a class, or any other letter. */
@@ -12,8 +12,7 @@ const TOKEN = /\{(\d+)(?:,(\d*))?\}|\\Q.*?(?:\\E|$)|\\.|\[\^?\]?(?:\[:\w+:\]|\\.
 
 /** Why the pattern would take too long to compile, found without compiling it; undefined when it would not. */
 export function excessOf(pattern: string): string | undefined {
-  if ((pattern.match(WIDE)?.length ?? 0) > MOST_WIDE)
-    return 'it has many letters that no name of a topic has';
+  if ((pattern.match(WIDE)?.length ?? 0) > MAX_WIDE) return 'it has many letters that no name of a topic has';
   const outer: number[] = [];
   let size = 0;
   let last = 0;
@@ -30,7 +29,7 @@ export function excessOf(pattern: string): string | undefined {
       last = token.startsWith('\\Q') ? token.length : 1;
       size += last;
     }
-    if (size > MOST_INSTRUCTIONS) return 'it is too large';
+    if (size > MAX_INSTRUCTIONS) return 'it is too large';
   }
   return undefined;
 }

@@ -1,21 +1,21 @@
 import { RE2JS, RE2JSException } from 're2js';
-import type { Pace } from '../../../../base/time-slicer.ts';
+import type { TimeSlicer } from '../../../../base/time-slicer.ts';
 import type { Clock } from '../../../../env/clock.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import type { PatternMatches } from '../state/modern-records.ts';
 import { excessOf } from './pattern-cost.ts';
 
 /** Instructions of the patterns that are remembered, some 70 bytes each; the one that was used longest ago is tried anew. */
-const MOST_REMEMBERED = 500_000;
+const MAX_CACHED_INSTRUCTIONS = 500_000;
 /** What a pattern counts besides its own. */
 const SEARCH_INSTRUCTIONS = 500;
 
 /** What looking at a name takes, and trying a pattern on it, at worst. */
-const LOOK_US = 0.2;
+const CHECK_US = 0.2;
 const TRY_US = 5;
 const STEP_US = 0.02;
 /** As much is done within a heartbeat. */
-const AT_ONCE_US = 3000;
+const MAX_INLINE_US = 3000;
 
 /** The topics of an image that match as a whole, and when the search began. */
 export interface Found extends PatternMatches {
@@ -47,11 +47,11 @@ function weightOf({ compiled }: Search): number {
  */
 export class Patterns {
   private readonly clock: Clock;
-  private readonly pace: Pace;
+  private readonly pace: TimeSlicer;
   private readonly searches = new Map<string, Search>();
   private weight = 0;
 
-  constructor(clock: Clock, pace: Pace) {
+  constructor(clock: Clock, pace: TimeSlicer) {
     this.clock = clock;
     this.pace = pace;
   }
@@ -78,7 +78,7 @@ export class Patterns {
     if (!this.searches.delete(pattern)) this.weight += weightOf(search);
     this.searches.set(pattern, search);
     for (const [oldest, forgotten] of this.searches) {
-      if (this.weight <= MOST_REMEMBERED || forgotten === search) break;
+      if (this.weight <= MAX_CACHED_INSTRUCTIONS || forgotten === search) break;
       this.searches.delete(oldest);
       this.weight -= weightOf(forgotten);
     }
@@ -87,11 +87,11 @@ export class Patterns {
 
   private begin(search: Search, image: ClusterImage): void {
     search.isRunning = true;
-    const steps = goThrough(search, image, this.clock.nowMs());
+    const steps = scanTopics(search, image, this.clock.nowMs());
     let spentUs = 0;
     for (let step = steps.next(); step.done !== true; step = steps.next()) {
       spentUs += step.value;
-      if (spentUs < AT_ONCE_US) continue;
+      if (spentUs < MAX_INLINE_US) continue;
       this.pace.later(() => void this.pace.run(steps, () => true));
       break;
     }
@@ -100,14 +100,14 @@ export class Patterns {
 }
 
 /** Tries only the names that the last search has not seen. */
-function* goThrough(search: Search, image: ClusterImage, timestampMs: number): Generator<number, void> {
+function* scanTopics(search: Search, image: ClusterImage, timestampMs: number): Generator<number, void> {
   const { compiled, found } = search;
   const matched = new Set(found?.topicNames);
   const topicNames: string[] = [];
   for (const { name } of image.topics()) {
     const isSeen = found?.image.topic(name) !== undefined;
     if (isSeen ? matched.has(name) : compiled.testExact(name)) topicNames.push(name);
-    yield isSeen ? LOOK_US : TRY_US + name.length * compiled.programSize() * STEP_US;
+    yield isSeen ? CHECK_US : TRY_US + name.length * compiled.programSize() * STEP_US;
   }
   search.found = { image, topicNames: topicNames.sort(), timestampMs };
   search.isRunning = false;

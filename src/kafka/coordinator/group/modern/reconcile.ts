@@ -1,6 +1,6 @@
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import type { CoordinatorGuards } from '../../safety-checks.ts';
-import type { EpochGroup } from '../state/modern-group.ts';
+import type { ModernGroup } from '../state/modern-group.ts';
 import type { MemberProgress } from '../state/modern-records.ts';
 import {
   areSamePartitions,
@@ -49,7 +49,7 @@ function ownsAnyOf(partitions: HeldPartitions, owned: Partitions | null): boolea
   return false;
 }
 
-function next(group: EpochGroup, before: MemberProgress, step: Reconciling): MemberProgress {
+function next(group: ModernGroup, before: MemberProgress, step: Reconciling): MemberProgress {
   const { memberId, image } = step;
   const subscribed = new Set(group.topicsOf(group.members.get(memberId) ?? NO_PROFILE));
   const target = new Map(
@@ -92,7 +92,7 @@ function next(group: EpochGroup, before: MemberProgress, step: Reconciling): Mem
 }
 
 /** Whether others still have some of the partitions that the member is to get. */
-export function waitsForOthers(group: EpochGroup, memberId: string): boolean {
+export function waitsForOthers(group: ModernGroup, memberId: string): boolean {
   return [...group.targetOf(memberId)].some(([topicId, partitions]) => {
     const taken = group.heldByOthers(memberId, topicId);
     return [...partitions].some((partition) => taken.has(partition));

@@ -21,7 +21,7 @@ export class Refusal {
 export type Respond<T> = (result: T | Refusal) => void;
 
 /** Answers, and has nothing to write. */
-export function answer<T>(respond: (result: T) => void, result: T): undefined {
+export function respondNow<T>(respond: (result: T) => void, result: T): undefined {
   respond(result);
   return undefined;
 }
@@ -49,7 +49,7 @@ export interface ShareHeartbeat {
 }
 
 /** The topics that a member may know of. */
-export interface Sight {
+export interface TopicVisibility {
   /** Another one whenever it may have come to show others. */
   readonly revision: number;
   shows(topic: string): boolean;
@@ -57,7 +57,7 @@ export interface Sight {
 
 export interface ConsumerHeartbeat extends ShareHeartbeat {
   /** Without one the member may know of all. */
-  readonly sight?: Sight | undefined;
+  readonly sight?: TopicVisibility | undefined;
   /** Version 0: the coordinator gives an id to a member that joins without one. */
   readonly mayLackMemberId: boolean;
   readonly instanceId: string | null;
@@ -68,7 +68,7 @@ export interface ConsumerHeartbeat extends ShareHeartbeat {
   readonly topicPartitions: readonly TopicIdPartitions[] | null;
 }
 
-export interface HeartbeatAnswer {
+export interface HeartbeatResult {
   readonly memberId: string;
   readonly memberEpoch: number;
   readonly heartbeatIntervalMs: number;
@@ -77,12 +77,12 @@ export interface HeartbeatAnswer {
 }
 
 /** What a string of a record holds. Bytes that are no UTF-8 grow when they are read. */
-const MOST_TEXT_BYTES = 0x7fff;
+const MAX_TEXT_BYTES = 0x7fff;
 
 /** A UUID in its long form. */
-const MOST_SHARE_MEMBER_ID = 36;
+const MAX_SHARE_MEMBER_ID_LENGTH = 36;
 
-function firstMistake(
+function firstViolation(
   rules: readonly (readonly [isBroken: boolean, mistake: string])[],
 ): Refusal | undefined {
   const broken = rules.find(([isBroken]) => isBroken);
@@ -94,7 +94,7 @@ function isBlank(text: string | null): boolean {
 }
 
 export function isTooLong(text: string | null): boolean {
-  return text !== null && text.length * 3 > MOST_TEXT_BYTES && Buffer.byteLength(text) > MOST_TEXT_BYTES;
+  return text !== null && text.length * 3 > MAX_TEXT_BYTES && Buffer.byteLength(text) > MAX_TEXT_BYTES;
 }
 
 function commonRules(request: ShareHeartbeat, needsMemberId: boolean) {
@@ -104,16 +104,16 @@ function commonRules(request: ShareHeartbeat, needsMemberId: boolean) {
     [needsMemberId && isBlank(memberId), 'The member id is empty.'],
     [isBlank(groupId), 'The group id is empty.'],
     [isBlank(rackId), 'The rack is empty: give a name, or null.'],
-    [texts.some(isTooLong), `A name has more than ${MOST_TEXT_BYTES} bytes.`],
+    [texts.some(isTooLong), `A name has more than ${MAX_TEXT_BYTES} bytes.`],
   ] as const;
 }
 
-export function mistakeInShareHeartbeat(request: ShareHeartbeat): Refusal | undefined {
+export function validateShareHeartbeat(request: ShareHeartbeat): Refusal | undefined {
   const { memberId, memberEpoch, subscribedTopicNames } = request;
   // Without a word, as Apache's.
-  if (memberId === '' || memberId.length > MOST_SHARE_MEMBER_ID)
+  if (memberId === '' || memberId.length > MAX_SHARE_MEMBER_ID_LENGTH)
     return new Refusal(ErrorCode.INVALID_REQUEST);
-  return firstMistake([
+  return firstViolation([
     ...commonRules(request, true),
     [
       memberEpoch === JOIN_EPOCH && !subscribedTopicNames?.length,
@@ -123,18 +123,18 @@ export function mistakeInShareHeartbeat(request: ShareHeartbeat): Refusal | unde
   ]);
 }
 
-export function mistakeInConsumerHeartbeat(
+export function validateConsumerHeartbeat(
   request: ConsumerHeartbeat,
   assignors: readonly string[],
 ): Refusal | undefined {
   const { memberEpoch, instanceId, serverAssignor, subscribedTopicRegex } = request;
   const joins = memberEpoch === JOIN_EPOCH;
-  const mistake = firstMistake([
+  const mistake = firstViolation([
     ...commonRules(request, !request.mayLackMemberId || memberEpoch > 0 || memberEpoch === LEAVE_EPOCH),
     [isBlank(instanceId), 'The instance id is empty: give a name, or null.'],
     [
       isTooLong(instanceId) || isTooLong(subscribedTopicRegex),
-      `A name has more than ${MOST_TEXT_BYTES} bytes.`,
+      `A name has more than ${MAX_TEXT_BYTES} bytes.`,
     ],
     [joins && request.rebalanceTimeoutMs === -1, 'A member that joins has to give its rebalance timeout.'],
     [

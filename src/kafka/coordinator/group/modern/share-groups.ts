@@ -3,7 +3,7 @@ import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import { zeroUuid } from '../../../metadata/model.ts';
 import type { GroupConfig } from '../state/group-config.ts';
 import type { GroupResult } from '../state/group-timers.ts';
-import type { EpochGroup } from '../state/modern-group.ts';
+import type { ModernGroup } from '../state/modern-group.ts';
 import type { KeptStates } from '../state/modern-records.ts';
 import {
   addPartition,
@@ -17,19 +17,19 @@ import {
 import { NO_PROFILE, sortedNames } from '../state/profile.ts';
 import type { Conversions } from './conversions.ts';
 import type { Draft } from './draft.ts';
-import { checkEpoch, checkRoom, type EpochMembers, unknownMember } from './modern-members.ts';
+import { checkCapacity, checkEpoch, type ModernMembers, unknownMember } from './modern-members.ts';
 import {
-  answer,
-  type HeartbeatAnswer,
+  type HeartbeatResult,
   JOIN_EPOCH,
   Refusal,
   type Respond,
+  respondNow,
   type ShareHeartbeat,
 } from './requests.ts';
 
-export interface ShareGroupsParts {
+export interface ShareGroupsDependencies {
   readonly config: GroupConfig;
-  readonly members: EpochMembers;
+  readonly members: ModernMembers;
   readonly conversions: Conversions;
   readonly image: () => ClusterImage;
 }
@@ -42,7 +42,7 @@ export interface StateOrder {
 
 /** The partitions of these topics for which the group keeps no state yet. */
 export function lackingStates(
-  group: EpochGroup,
+  group: ModernGroup,
   topicNames: Iterable<string>,
   image: ClusterImage,
 ): Partitions {
@@ -75,21 +75,21 @@ function only(all: Partitions, isKept: (topicId: string, partition: number) => b
  * happens, the log says that it has. So no state is left that the log does not know of, and none is assigned that is not there.
  */
 export class ShareGroups {
-  private readonly parts: ShareGroupsParts;
+  private readonly parts: ShareGroupsDependencies;
 
-  constructor(parts: ShareGroupsParts) {
+  constructor(parts: ShareGroupsDependencies) {
     this.parts = parts;
   }
 
-  heartbeat(request: ShareHeartbeat, respond: Respond<HeartbeatAnswer>): GroupResult {
+  heartbeat(request: ShareHeartbeat, respond: Respond<HeartbeatResult>): GroupResult {
     const { members, conversions, config } = this.parts;
     const { groupId, memberId, memberEpoch, clientId, clientHost, subscribedTopicNames } = request;
     const joins = memberEpoch === JOIN_EPOCH;
     const draft = conversions.open('share', groupId, joins);
-    if (draft instanceof Refusal) return answer(respond, draft);
+    if (draft instanceof Refusal) return respondNow(respond, draft);
     const { group } = draft;
     const before = group.members.get(memberId);
-    if (before === undefined && !joins) return answer(respond, unknownMember(group, memberId));
+    if (before === undefined && !joins) return respondNow(respond, unknownMember(group, memberId));
     if (memberEpoch < JOIN_EPOCH) {
       members.remove(draft, [memberId], 'left');
       return members.write(draft, respond, {
@@ -100,26 +100,26 @@ export class ShareGroups {
       });
     }
     const refusal =
-      checkRoom(group, memberId, config.shareMaxSize) ??
+      checkCapacity(group, memberId, config.shareMaxSize) ??
       checkEpoch(group, memberId, memberEpoch, NO_PARTITIONS);
-    if (refusal !== undefined) return answer(respond, refusal);
+    if (refusal !== undefined) return respondNow(respond, refusal);
     const topicNames =
       subscribedTopicNames === null ? (before?.topicNames ?? []) : sortedNames(subscribedTopicNames);
     const rackId = request.rackId ?? before?.rackId ?? null;
-    members.takeUp(
+    members.applyHeartbeat(
       draft,
       memberId,
       { ...NO_PROFILE, clientId, clientHost, rackId, topicNames },
       { owned: null, sight: 'all' },
     );
     const report = { memberEpoch, owned: null, isFull: subscribedTopicNames !== null };
-    return members.answerHeartbeat(draft, memberId, report, respond);
+    return members.respondToHeartbeat(draft, memberId, report, respond);
   }
 
   /** For what members read and has no state. */
   beginInitializing(groupId: string, respond: Respond<StateOrder>): GroupResult {
     const draft = this.parts.conversions.open('share', groupId, false);
-    if (draft instanceof Refusal) return answer(respond, draft);
+    if (draft instanceof Refusal) return respondNow(respond, draft);
     const { group } = draft;
     const partitions = lackingStates(group, group.subscribedTopics(), this.parts.image());
     return this.order(draft, partitions, respond);
@@ -128,7 +128,7 @@ export class ShareGroups {
   /** For partitions whose start an operator sets. The group is made if there is none. */
   beginAltering(groupId: string, partitions: Partitions, respond: Respond<StateOrder>): GroupResult {
     const draft = this.openEmpty(groupId, true);
-    if (draft instanceof Refusal) return answer(respond, draft);
+    if (draft instanceof Refusal) return respondNow(respond, draft);
     const { isBlank, epoch, metadataHash } = draft.group;
     if (isBlank) draft.write({ type: 'epoch', value: { epoch, metadataHash } });
     return this.order(draft, partitions, respond);
@@ -136,7 +136,7 @@ export class ShareGroups {
 
   finishInitializing(groupId: string, done: Partitions, respond: Respond<null>): GroupResult {
     const draft = this.parts.conversions.open('share', groupId, false);
-    if (draft instanceof Refusal) return answer(respond, draft);
+    if (draft instanceof Refusal) return respondNow(respond, draft);
     const { initializing, initialized } = draft.group.keptStates;
     this.keep(draft, {
       initializing: only(initializing, (...each) => !hasPartition(done, ...each)),
@@ -152,7 +152,7 @@ export class ShareGroups {
     respond: Respond<Partitions>,
   ): GroupResult {
     const draft = this.openEmpty(groupId, false);
-    if (draft instanceof Refusal) return answer(respond, draft);
+    if (draft instanceof Refusal) return respondNow(respond, draft);
     const { initializing, initialized, deleting } = draft.group.keptStates;
     const image = this.parts.image();
     const unfinished = Array.from(deleting, (topicId) => ({
@@ -160,19 +160,19 @@ export class ShareGroups {
       partitions: [...(image.topicById(topicId)?.partitions.keys() ?? [])],
     }));
     const isMeant = (topicId: string) => topicIds === 'all' || topicIds.has(topicId);
-    const doomed = only(union(initializing, initialized, partitionsOf(unfinished)), isMeant);
+    const toDelete = only(union(initializing, initialized, partitionsOf(unfinished)), isMeant);
     this.keep(draft, {
       initializing: only(initializing, (topicId) => !isMeant(topicId)),
       initialized: only(initialized, (topicId) => !isMeant(topicId)),
-      deleting: new Set([...deleting, ...doomed.keys()]),
+      deleting: new Set([...deleting, ...toDelete.keys()]),
     });
-    return this.parts.members.write(draft, respond, doomed);
+    return this.parts.members.write(draft, respond, toDelete);
   }
 
   /** The state of these topics is gone, or the topics are. */
   forgetTopics(groupId: string, topicIds: ReadonlySet<string>, respond: Respond<null>): GroupResult {
     const draft = this.parts.conversions.open('share', groupId, false);
-    if (draft instanceof Refusal) return answer(respond, draft);
+    if (draft instanceof Refusal) return respondNow(respond, draft);
     const { initializing, initialized, deleting } = draft.group.keptStates;
     const stays = (topicId: string) => !topicIds.has(topicId);
     this.keep(draft, {
@@ -186,7 +186,7 @@ export class ShareGroups {
   /** Once its state is gone. */
   deleteGroup(groupId: string, respond: Respond<null>): GroupResult {
     const draft = this.openEmpty(groupId, false);
-    if (draft instanceof Refusal) return answer(respond, draft);
+    if (draft instanceof Refusal) return respondNow(respond, draft);
     draft.records.push(...draft.group.tombstones());
     return this.parts.members.write(draft, respond, null);
   }

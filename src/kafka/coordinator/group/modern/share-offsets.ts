@@ -131,14 +131,14 @@ export class ShareOffsets {
     groupId: string,
     topicIds: ReadonlySet<string> | 'all',
   ): Promise<Map<string, ShareStateOutcome | null> | Refusal> {
-    const doomed = await this.run<Partitions>(groupId, (groups, respond) =>
+    const toDelete = await this.run<Partitions>(groupId, (groups, respond) =>
       groups.beginDeleting(groupId, topicIds, respond),
     );
-    if (doomed instanceof Refusal) return doomed;
+    if (toDelete instanceof Refusal) return toDelete;
     const results = new Map<string, ShareStateOutcome | null>(
-      Array.from(doomed.keys(), (topicId) => [topicId, null]),
+      Array.from(toDelete.keys(), (topicId) => [topicId, null]),
     );
-    for (const outcome of doomed.size === 0 ? [] : await this.states.delete(groupId, idsOf(doomed))) {
+    for (const outcome of toDelete.size === 0 ? [] : await this.states.delete(groupId, idsOf(toDelete))) {
       if (!isGone(outcome)) results.set(outcome.topicId, outcome);
     }
     return results;

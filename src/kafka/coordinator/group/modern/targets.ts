@@ -3,7 +3,7 @@ import { getOrPut } from '../../../../base/get-or-put.ts';
 import type { Clock } from '../../../../env/clock.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import { zeroUuid } from '../../../metadata/model.ts';
-import type { EpochGroup } from '../state/modern-group.ts';
+import type { ModernGroup } from '../state/modern-group.ts';
 import { areSamePartitions, NO_PARTITIONS } from '../state/partitions.ts';
 import { areSameNames } from '../state/profile.ts';
 import type { Assignable, Assignor } from './assignors/assignor.ts';
@@ -12,7 +12,7 @@ import { simpleAssignor } from './assignors/simple.ts';
 import { uniformAssignor } from './assignors/uniform.ts';
 import type { Draft } from './draft.ts';
 import type { Patterns } from './patterns.ts';
-import type { Sight } from './requests.ts';
+import type { TopicVisibility } from './requests.ts';
 
 const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
   ['uniform', uniformAssignor],
@@ -33,13 +33,13 @@ export function assignorNames(configured: readonly string[]): string[] {
 }
 
 /** The member on whose heartbeat topics are looked for. One that may not know of all looks for its own pattern alone. */
-export interface Looker {
+export interface PatternResolver {
   readonly pattern: string;
-  readonly sight: Sight | 'all';
+  readonly sight: TopicVisibility | 'all';
 }
 
 /** What a pattern has found in the sight of one member. */
-interface Sighting {
+interface VisibleMatches {
   readonly image: ClusterImage;
   readonly revision: number;
   readonly topicNames: readonly string[];
@@ -52,9 +52,9 @@ export class Targets {
   private readonly patterns: Patterns;
   private readonly assignors: readonly string[];
   /** Groups of the store whose hash is right for an image: their heartbeats need not look again. */
-  private readonly checked = new WeakMap<ClusterImage, WeakMap<EpochGroup, object>>();
+  private readonly checked = new WeakMap<ClusterImage, WeakMap<ModernGroup, object>>();
   /** By pattern. Each stands until topics or ACLs change, so that members who see others do not take turns. */
-  private readonly sightings = new WeakMap<EpochGroup, Map<string, Sighting>>();
+  private readonly visibleMatches = new WeakMap<ModernGroup, Map<string, VisibleMatches>>();
 
   constructor(parts: {
     clock: Clock;
@@ -69,27 +69,27 @@ export class Targets {
   }
 
   /** The one that most members ask for. */
-  assignorOf(group: EpochGroup): string {
+  assignorOf(group: ModernGroup): string {
     if (group.kind === 'share') return SHARE_ASSIGNOR;
     const votes = new Map<string, number>();
     for (const { assignor } of group.members.values()) {
       if (assignor !== null && this.assignors.includes(assignor))
         votes.set(assignor, (votes.get(assignor) ?? 0) + 1);
     }
-    const most = Math.max(0, ...votes.values());
-    return this.assignors.find((name) => (votes.get(name) ?? 0) === most) ?? 'uniform';
+    const maxVotes = Math.max(0, ...votes.values());
+    return this.assignors.find((name) => (votes.get(name) ?? 0) === maxVotes) ?? 'uniform';
   }
 
   /** The next epoch, if members want other topics (`hasChanged`), those have other partitions, or the assignor changes. */
-  advance(draft: Draft, hasChanged: boolean, looker?: Looker): void {
+  advance(draft: Draft, hasChanged: boolean, resolver?: PatternResolver): void {
     const image = this.image();
     const checked = getOrPut(this.checked, image, () => new WeakMap());
     // A share group has more to assign when more states are kept.
     const isChecked = draft.group === draft.base && checked.get(draft.base) === draft.base.keptStates;
-    if (!hasChanged && isChecked && !this.isDue(draft.base, image, looker)) return;
+    if (!hasChanged && isChecked && !this.isDue(draft.base, image, resolver)) return;
     checked.delete(draft.base);
     const written = draft.records.length;
-    const isResolved = this.resolvePatterns(draft, image, looker);
+    const isResolved = this.resolvePatterns(draft, image, resolver);
     const { group } = draft;
     const metadataHash = hashOf(assignableOf(group, image), this.assignorOf(group));
     // A pattern's new topics may be such as others read already.
@@ -130,29 +130,29 @@ export class Targets {
   }
 
   /** Whether a member with a sight of its own has to look again. */
-  private isDue(group: EpochGroup, image: ClusterImage, looker: Looker | undefined): boolean {
-    if (looker === undefined || looker.sight === 'all' || looker.pattern === '') return false;
-    const last = this.sightings.get(group)?.get(looker.pattern);
-    const known = group.patterns.get(looker.pattern);
-    if (last?.image !== image || last.revision !== looker.sight.revision) return true;
+  private isDue(group: ModernGroup, image: ClusterImage, resolver: PatternResolver | undefined): boolean {
+    if (resolver === undefined || resolver.sight === 'all' || resolver.pattern === '') return false;
+    const last = this.visibleMatches.get(group)?.get(resolver.pattern);
+    const known = group.patterns.get(resolver.pattern);
+    if (last?.image !== image || last.revision !== resolver.sight.revision) return true;
     // What was found may have failed to be written.
     return known === undefined || !areSameNames(known.topicNames, last.topicNames);
   }
 
   /** False while one of them is being looked for, or waits for a heartbeat. */
-  private resolvePatterns(draft: Draft, image: ClusterImage, looker: Looker | undefined): boolean {
+  private resolvePatterns(draft: Draft, image: ClusterImage, resolver: PatternResolver | undefined): boolean {
     const wanted = new Set(Array.from(draft.group.members.values(), ({ pattern }) => pattern));
     wanted.delete('');
     for (const pattern of [...draft.group.patterns.keys()]) {
       if (wanted.has(pattern)) continue;
       draft.write({ type: 'pattern', pattern, value: null });
-      this.sightings.get(draft.base)?.delete(pattern);
+      this.visibleMatches.get(draft.base)?.delete(pattern);
     }
-    if (looker === undefined) return wanted.size === 0;
-    const { sight } = looker;
-    const isDue = this.isDue(draft.base, image, looker);
+    if (resolver === undefined) return wanted.size === 0;
+    const { sight } = resolver;
+    const isDue = this.isDue(draft.base, image, resolver);
     let isResolved = true;
-    for (const pattern of sight === 'all' ? wanted : isDue ? [looker.pattern] : []) {
+    for (const pattern of sight === 'all' ? wanted : isDue ? [resolver.pattern] : []) {
       const found = this.patterns.matches(pattern, image);
       const known = draft.group.patterns.get(pattern);
       isResolved &&= found?.image === image;
@@ -162,7 +162,7 @@ export class Targets {
         sight === 'all' ? found.topicNames : found.topicNames.filter((name) => sight.shows(name));
       if (sight !== 'all') {
         const sighting = { image: found.image, revision: sight.revision, topicNames };
-        getOrPut(this.sightings, draft.base, () => new Map()).set(pattern, sighting);
+        getOrPut(this.visibleMatches, draft.base, () => new Map()).set(pattern, sighting);
       }
       // What this broker found when it was the coordinator before is older than what the log has.
       const isNewer = found.image === image || timestampMs > (known?.timestampMs ?? -1);
@@ -174,7 +174,7 @@ export class Targets {
 }
 
 /** Members name topics by their ids: one that has none cannot be assigned. */
-function assignableOf(group: EpochGroup, image: ClusterImage): Assignable {
+function assignableOf(group: ModernGroup, image: ClusterImage): Assignable {
   const assignable = new Map<string, readonly number[]>();
   const { initialized } = group.keptStates;
   for (const name of [...group.subscribedTopics()].sort()) {

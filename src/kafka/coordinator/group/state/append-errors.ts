@@ -30,6 +30,6 @@ export function offsetWriteError(error: number): number {
 }
 
 /** What is answered when a write of a group of epochs failed (`CoordinatorOperationExceptionHelper`, 4.3). */
-export function epochWriteError(error: number): number {
+export function modernWriteError(error: number): number {
   return error === ErrorCode.REQUEST_TIMED_OUT ? ErrorCode.COORDINATOR_NOT_AVAILABLE : groupWriteError(error);
 }

@@ -256,8 +256,8 @@ export class ClassicGroup {
    */
   replaceStaticMember(groupInstanceId: string, oldMemberId: string, newMemberId: string): GroupMember {
     const member = this.get(oldMemberId);
-    this.answerJoin(member, joinError(oldMemberId, ErrorCode.FENCED_INSTANCE_ID));
-    this.answerSync(member, syncError(ErrorCode.FENCED_INSTANCE_ID));
+    this.respondToJoin(member, joinError(oldMemberId, ErrorCode.FENCED_INSTANCE_ID));
+    this.respondToSync(member, syncError(ErrorCode.FENCED_INSTANCE_ID));
     const members = [...this.memberTable.values()];
     member.memberId = newMemberId;
     this.memberTable.clear();
@@ -328,7 +328,7 @@ export class ClassicGroup {
     }));
   }
 
-  answerJoin(member: GroupMember, result: JoinResult): void {
+  respondToJoin(member: GroupMember, result: JoinResult): void {
     const respond = member.awaitingJoin;
     if (respond === undefined) return;
     member.awaitingJoin = undefined;
@@ -338,7 +338,7 @@ export class ClassicGroup {
   }
 
   /** Answers a waiting SyncGroup; false when none waits. */
-  answerSync(member: GroupMember, result: SyncResult): boolean {
+  respondToSync(member: GroupMember, result: SyncResult): boolean {
     const respond = member.awaitingSync;
     if (respond === undefined) return false;
     member.awaitingSync = undefined;

@@ -1,4 +1,4 @@
-import type { EpochGroupKind } from './modern-records.ts';
+import type { ModernGroupKind } from './modern-records.ts';
 
 /** The broker settings that group coordination goes by. */
 export interface GroupConfig {
@@ -23,7 +23,7 @@ export interface GroupConfig {
   /** `offsets.load.buffer.size`: bytes read at a time when loading. */
   readonly offsetsLoadBufferBytes: number;
   /** `group.coordinator.rebalance.protocols`, besides `classic`. */
-  readonly epochKinds: readonly EpochGroupKind[];
+  readonly epochKinds: readonly ModernGroupKind[];
   /** `group.consumer.assignors`, by the names that members ask for; the first is the default. */
   readonly assignors: readonly string[];
   /** `group.consumer.max.size` */

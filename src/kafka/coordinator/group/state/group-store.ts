@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../../base/get-or-put.ts';
 import type { RecordPosition } from '../../shard.ts';
-import { EpochGroup } from './modern-group.ts';
-import type { EpochGroupKind, EpochGroupRecord } from './modern-records.ts';
+import { ModernGroup } from './modern-group.ts';
+import type { ModernGroupKind, ModernGroupRecord } from './modern-records.ts';
 import type { CommittedOffset, GroupRecord, OffsetRecord, StoredGroup } from './records.ts';
 
 /** A committed offset and the record that made it so. */
@@ -38,18 +38,18 @@ export class GroupStore {
   private readonly offsetTables = new Map<string, OffsetTable>();
   /** Offsets that a transaction has written, by producer and then by group. */
   private readonly pending = new Map<bigint, Map<string, OffsetTable>>();
-  private readonly epochTables = {
-    consumer: new Map<string, EpochGroup>(),
-    share: new Map<string, EpochGroup>(),
+  private readonly modernTables = {
+    consumer: new Map<string, ModernGroup>(),
+    share: new Map<string, ModernGroup>(),
   };
 
-  get epochGroups(): Readonly<Record<EpochGroupKind, ReadonlyMap<string, EpochGroup>>> {
-    return this.epochTables;
+  get modernGroups(): Readonly<Record<ModernGroupKind, ReadonlyMap<string, ModernGroup>>> {
+    return this.modernTables;
   }
 
   /** The tombstones of whatever groups of epochs the log has under an id that another group has, or is to have. */
-  leftovers(groupId: string): EpochGroupRecord[] {
-    return Object.values(this.epochTables).flatMap((table) => table.get(groupId)?.tombstones() ?? []);
+  leftovers(groupId: string): ModernGroupRecord[] {
+    return Object.values(this.modernTables).flatMap((table) => table.get(groupId)?.tombstones() ?? []);
   }
 
   get groups(): ReadonlyMap<string, StoredGroup> {
@@ -103,14 +103,14 @@ export class GroupStore {
 
   replay(record: GroupRecord, position: RecordPosition): void {
     if (record.type === 'offset') this.replayOffset(record, position);
-    else if (record.type !== 'group') this.replayEpochRecord(record);
+    else if (record.type !== 'group') this.replayModernRecord(record);
     else if (record.value === null) this.groupTable.delete(record.group);
     else this.groupTable.set(record.group, record.value);
   }
 
-  private replayEpochRecord(record: EpochGroupRecord): void {
-    const table = this.epochTables[record.kind];
-    const group = getOrPut(table, record.group, () => new EpochGroup(record.kind, record.group));
+  private replayModernRecord(record: ModernGroupRecord): void {
+    const table = this.modernTables[record.kind];
+    const group = getOrPut(table, record.group, () => new ModernGroup(record.kind, record.group));
     group.apply(record);
     if (group.isBlank) table.delete(record.group);
   }

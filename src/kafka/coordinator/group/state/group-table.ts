@@ -1,7 +1,7 @@
 import { ClassicGroup, type GroupState } from './classic-group.ts';
 import type { GroupStore } from './group-store.ts';
-import type { EpochGroup } from './modern-group.ts';
-import type { EpochGroupKind } from './modern-records.ts';
+import type { ModernGroup } from './modern-group.ts';
+import type { ModernGroupKind } from './modern-records.ts';
 
 /** What it takes to bring a group to life, and each of its members. */
 const GROUP_US = 4;
@@ -14,26 +14,26 @@ const MEMBER_US = 4;
 export class GroupTable {
   private readonly table = new Map<string, ClassicGroup>();
   private readonly store: GroupStore;
-  private readonly kinds: readonly EpochGroupKind[];
+  private readonly kinds: readonly ModernGroupKind[];
 
   /** Groups of epochs that are not of `kinds` are passed over, as Apache 3.9 does with all. */
-  constructor(store: GroupStore, kinds: readonly EpochGroupKind[]) {
+  constructor(store: GroupStore, kinds: readonly ModernGroupKind[]) {
     this.store = store;
     this.kinds = kinds;
   }
 
   /** Where the log has a classic group of that id too, a coordinator that knew no others has given it the id. */
-  findEpochGroup(groupId: string): EpochGroup | undefined {
+  findModernGroup(groupId: string): ModernGroup | undefined {
     for (const kind of this.kinds) {
-      const group = this.store.epochGroups[kind].get(groupId);
+      const group = this.store.modernGroups[kind].get(groupId);
       if (group !== undefined) return this.store.groups.has(groupId) ? undefined : group;
     }
     return undefined;
   }
 
-  get epochGroups(): EpochGroup[] {
-    const all = this.kinds.flatMap((kind) => [...this.store.epochGroups[kind].values()]);
-    return all.filter((group) => this.findEpochGroup(group.groupId) === group);
+  get modernGroups(): ModernGroup[] {
+    const all = this.kinds.flatMap((kind) => [...this.store.modernGroups[kind].values()]);
+    return all.filter((group) => this.findModernGroup(group.groupId) === group);
   }
 
   get all(): ClassicGroup[] {

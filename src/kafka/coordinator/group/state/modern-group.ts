@@ -1,11 +1,11 @@
 import type {
-  EpochGroupChange,
-  EpochGroupKind,
-  EpochGroupRecord,
   GroupEpoch,
   KeptStates,
   MemberProfile,
   MemberProgress,
+  ModernGroupChange,
+  ModernGroupKind,
+  ModernGroupRecord,
   PatternMatches,
   TargetEpoch,
 } from './modern-records.ts';
@@ -39,8 +39,8 @@ function setOrDelete<V>(map: Map<string, V>, key: string, value: V | null): void
  * A consumer group of KIP-848 or a share group, as its records say. Compaction leaves the last record of each key, so that
  * they may come in any order.
  */
-export class EpochGroup {
-  readonly kind: EpochGroupKind;
+export class ModernGroup {
+  readonly kind: ModernGroupKind;
   readonly groupId: string;
   private groupEpoch: GroupEpoch | null = null;
   private targetEpoch: TargetEpoch | null = null;
@@ -50,7 +50,7 @@ export class EpochGroup {
   private targetTable = new Map<string, Partitions>();
   private patternTable = new Map<string, PatternMatches>();
 
-  constructor(kind: EpochGroupKind, groupId: string) {
+  constructor(kind: ModernGroupKind, groupId: string) {
     this.kind = kind;
     this.groupId = groupId;
   }
@@ -164,7 +164,7 @@ export class EpochGroup {
     return held;
   }
 
-  apply(change: EpochGroupChange): void {
+  apply(change: ModernGroupChange): void {
     if (change.type === 'epoch') this.groupEpoch = change.value;
     else if (change.type === 'target-epoch') this.targetEpoch = change.value;
     else if (change.type === 'kept-states') this.states = change.value;
@@ -183,8 +183,8 @@ export class EpochGroup {
     return { ...profile, topicNames: first.topicNames };
   }
 
-  copy(): EpochGroup {
-    const copy = new EpochGroup(this.kind, this.groupId);
+  copy(): ModernGroup {
+    const copy = new ModernGroup(this.kind, this.groupId);
     copy.groupEpoch = this.groupEpoch;
     copy.targetEpoch = this.targetEpoch;
     copy.states = this.states;
@@ -196,10 +196,10 @@ export class EpochGroup {
   }
 
   /** What takes the whole group away, in the order on which Apache's coordinator insists. */
-  tombstones(): EpochGroupRecord[] {
+  tombstones(): ModernGroupRecord[] {
     const ofMembers = (type: 'progress' | 'target' | 'profile', table: ReadonlyMap<string, unknown>) =>
       Array.from(table.keys(), (memberId) => ({ type, memberId, value: null }));
-    const changes: EpochGroupChange[] = [
+    const changes: ModernGroupChange[] = [
       ...ofMembers('progress', this.progressTable),
       ...ofMembers('target', this.targetTable),
       { type: 'target-epoch', value: null },

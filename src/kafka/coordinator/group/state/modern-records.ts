@@ -2,7 +2,7 @@ import type { HeldPartitions, Partitions } from './partitions.ts';
 import type { MemberProtocol } from './results.ts';
 
 /** The groups whose members live by heartbeats and epochs: those of KIP-848 and of KIP-932. */
-export type EpochGroupKind = 'consumer' | 'share';
+export type ModernGroupKind = 'consumer' | 'share';
 
 /** What a member has said of itself. Members of share groups have the first four alone. */
 export interface MemberProfile {
@@ -73,7 +73,7 @@ export interface KeptStates {
 }
 
 /** One part of a group; a null value takes it away. */
-export type EpochGroupChange =
+export type ModernGroupChange =
   | { readonly type: 'epoch'; readonly value: GroupEpoch | null }
   | { readonly type: 'target-epoch'; readonly value: TargetEpoch | null }
   | { readonly type: 'profile'; readonly memberId: string; readonly value: MemberProfile | null }
@@ -82,7 +82,7 @@ export type EpochGroupChange =
   | { readonly type: 'pattern'; readonly pattern: string; readonly value: PatternMatches | null }
   | { readonly type: 'kept-states'; readonly value: KeptStates | null };
 
-export type EpochGroupRecord = EpochGroupChange & {
-  readonly kind: EpochGroupKind;
+export type ModernGroupRecord = ModernGroupChange & {
+  readonly kind: ModernGroupKind;
   readonly group: string;
 };

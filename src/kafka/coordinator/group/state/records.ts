@@ -1,5 +1,5 @@
 import type { Int64 } from '../../../../base/int64.ts';
-import type { EpochGroupRecord } from './modern-records.ts';
+import type { ModernGroupRecord } from './modern-records.ts';
 
 /** A committed position of one group in one partition. */
 export interface CommittedOffset {
@@ -54,4 +54,4 @@ interface GroupMetadataRecord {
 }
 
 /** What `__consumer_offsets` holds. */
-export type GroupRecord = OffsetRecord | GroupMetadataRecord | EpochGroupRecord;
+export type GroupRecord = OffsetRecord | GroupMetadataRecord | ModernGroupRecord;

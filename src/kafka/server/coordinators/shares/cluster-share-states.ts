@@ -22,10 +22,10 @@ export function clusterShareStates(
     delete: (groupId, partitions) =>
       Promise.all(
         partitions.map(async (id) => {
-          const answer = await keeper.ask('delete', { groupId, ...id }, {});
+          const response = await keeper.ask('delete', { groupId, ...id }, {});
           // Its state has gone with the topic.
-          const isGone = answer.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-          return outcome(id, isGone ? { errorCode: ErrorCode.NONE, errorMessage: null } : answer);
+          const isGone = response.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+          return outcome(id, isGone ? { errorCode: ErrorCode.NONE, errorMessage: null } : response);
         }),
       ),
 

@@ -4,7 +4,7 @@ import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
 import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
 import type { TopicStore } from '../../../zk/topic-store.ts';
 
-export interface DeletedTopicsParts {
+export interface DeletedTopicsDependencies {
   readonly env: Env;
   readonly metadata: MetadataCache;
   readonly topics: Pick<TopicStore, 'currentTopics' | 'assignment'>;
@@ -22,7 +22,7 @@ export function forgetDeletedTopics({
   topics,
   coordinator,
   intervalMs,
-}: DeletedTopicsParts): () => void {
+}: DeletedTopicsDependencies): () => void {
   const sweep = async (): Promise<void> => {
     const ids = new Set(
       [...coordinator.topicIds()].filter((id) => metadata.image.topicById(id) === undefined),

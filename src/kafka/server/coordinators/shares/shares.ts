@@ -35,7 +35,7 @@ export interface Shares {
   close(): void;
 }
 
-export interface SharesParts {
+export interface SharesDependencies {
   readonly env: Env;
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
@@ -51,13 +51,13 @@ export interface SharesParts {
 }
 
 /** What an answer of another broker may take beyond the time that it gives a write. */
-const ANSWER_GRACE_MS = 3000;
+const RESPONSE_GRACE_MS = 3000;
 
-export function createShares(parts: SharesParts): Shares {
+export function createShares(parts: SharesDependencies): Shares {
   const { env, brokerId, metadata, replicas, stores, groupConfigs } = parts;
   const config = parts.config();
   const coordinator = createCoordinator(parts);
-  const requestTimeoutMs = config.shareCoordinatorWriteTimeoutMs + ANSWER_GRACE_MS;
+  const requestTimeoutMs = config.shareCoordinatorWriteTimeoutMs + RESPONSE_GRACE_MS;
   const { firstMs } = connectTimeouts(config);
   const linkOptions = {
     brokerId,
@@ -111,7 +111,7 @@ export function createShares(parts: SharesParts): Shares {
   };
 }
 
-function createCoordinator(parts: SharesParts): ShareCoordinator {
+function createCoordinator(parts: SharesDependencies): ShareCoordinator {
   const { env, metadata, topicConfigs, replicas, stateTopic } = parts;
   const config = parts.config();
   const maxBytes = () => topicConfigs.logConfigOf(shareGroupStateTopic).maxMessageBytes;

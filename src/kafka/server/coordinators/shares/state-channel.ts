@@ -21,29 +21,29 @@ import {
   ReadShareGroupStateSummaryResponse,
 } from '../../../../wire/kafka/messages/87-read-share-group-state-summary.ts';
 import {
-  bareAnswer,
+  emptyResponse,
   type ShareKey,
   type StateAnswer,
   type StateKeeper,
-  type StateQuestion,
-  type StateQuestions,
+  type StateRequestKind,
+  type StateRequests,
 } from '../../../coordinator/share/state-requests.ts';
 import type { BrokerLink } from '../../../inter-broker/broker-link.ts';
 
 type Link = Pick<BrokerLink, 'request'>;
 /** Has the fields of every question, so that one list serves all five requests. */
-type Asked = StateQuestions['write'] & { readonly partition: number };
+type PartitionRequest = StateRequests['write'] & { readonly partition: number };
 
 interface Body {
   readonly groupId: string;
-  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly Asked[] }[];
+  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly PartitionRequest[] }[];
 }
 
 interface Results {
   readonly results: readonly { readonly partitions: readonly Partial<StateAnswer>[] }[];
 }
 
-const SEND: Record<StateQuestion, (link: Link, body: Body) => Promise<Results>> = {
+const SEND: Record<StateRequestKind, (link: Link, body: Body) => Promise<Results>> = {
   initialize: (link, body) =>
     link.request(
       { request: InitializeShareGroupStateRequest, response: InitializeShareGroupStateResponse },
@@ -65,12 +65,12 @@ const SEND: Record<StateQuestion, (link: Link, body: Body) => Promise<Results>> 
 };
 
 /** What goes into one request. */
-interface Gathered {
-  readonly question: StateQuestion;
+interface Batch {
+  readonly question: StateRequestKind;
   readonly groupId: string;
   readonly items: {
     readonly topicId: string;
-    readonly asked: Asked;
+    readonly asked: PartitionRequest;
     readonly answer: (answer: StateAnswer) => void;
   }[];
 }
@@ -82,7 +82,7 @@ interface Gathered {
 export class StateChannel implements StateKeeper {
   private readonly timers: Timers;
   private readonly free: Link[];
-  private readonly gathered = new Map<string, Gathered>();
+  private readonly batches = new Map<string, Batch>();
   private isDue = false;
 
   constructor(timers: Timers, links: readonly Link[]) {
@@ -90,50 +90,54 @@ export class StateChannel implements StateKeeper {
     this.free = [...links];
   }
 
-  ask<Q extends StateQuestion>(question: Q, key: ShareKey, details: StateQuestions[Q]): Promise<StateAnswer> {
+  ask<Q extends StateRequestKind>(
+    question: Q,
+    key: ShareKey,
+    details: StateRequests[Q],
+  ): Promise<StateAnswer> {
     const { groupId, topicId, partition } = key;
     const name = `${question} ${groupId}`;
-    const request = this.gathered.get(name) ?? { question, groupId, items: [] };
-    this.gathered.set(name, request);
-    if (!this.isDue) this.timers.soon(() => this.sendGathered());
+    const request = this.batches.get(name) ?? { question, groupId, items: [] };
+    this.batches.set(name, request);
+    if (!this.isDue) this.timers.soon(() => this.sendBatches());
     this.isDue = true;
-    const asked = { partition, ...bareAnswer(), ...details };
+    const asked = { partition, ...emptyResponse(), ...details };
     return new Promise((answer) => request.items.push({ topicId, asked, answer }));
   }
 
-  private sendGathered(): void {
+  private sendBatches(): void {
     this.isDue = false;
-    for (const [name, request] of this.gathered) {
+    for (const [name, request] of this.batches) {
       const link = this.free.pop();
       if (link === undefined) return;
-      this.gathered.delete(name);
+      this.batches.delete(name);
       void this.send(link, request);
     }
   }
 
-  private async send(link: Link, { question, groupId, items }: Gathered): Promise<void> {
+  private async send(link: Link, { question, groupId, items }: Batch): Promise<void> {
     const topics = items.map(({ topicId, asked }) => ({ topicId, partitions: [asked] }));
     try {
       // Ours answer in the order of the request, and no other broker in ZooKeeper mode answers at all.
       const { results } = await SEND[question](link, { groupId, topics });
       for (const [at, { answer }] of items.entries()) {
         answer({
-          ...bareAnswer(ErrorCode.INVALID_REQUEST, 'No state is kept under this group id.'),
+          ...emptyResponse(ErrorCode.INVALID_REQUEST, 'No state is kept under this group id.'),
           ...results[at]?.partitions[0],
         });
       }
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      const failed = bareAnswer(
+      const failed = emptyResponse(
         ErrorCode.COORDINATOR_NOT_AVAILABLE,
         `The share coordinator cannot be reached: ${reason}`,
       );
       // Those behind would each wait as long for the same, and the coordinator may be another by then.
-      const behind = [...this.gathered.values()].flatMap((request) => request.items);
-      this.gathered.clear();
+      const behind = [...this.batches.values()].flatMap((request) => request.items);
+      this.batches.clear();
       for (const { answer } of [...items, ...behind]) answer(failed);
     }
     this.free.push(link);
-    this.sendGathered();
+    this.sendBatches();
   }
 }

@@ -2,13 +2,13 @@ import type { Env } from '../../../../env/env.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { ShareCoordinator } from '../../../coordinator/share/share-coordinator.ts';
 import {
-  bareAnswer,
-  isUnanswered,
+  emptyResponse,
+  isCoordinatorUnavailable,
   type ShareKey,
   type StateAnswer,
   type StateKeeper,
-  type StateQuestion,
-  type StateQuestions,
+  type StateRequestKind,
+  type StateRequests,
 } from '../../../coordinator/share/state-requests.ts';
 import { BrokerLinks, type BrokerLinksOptions } from '../../../inter-broker/broker-links.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
@@ -24,7 +24,7 @@ export interface StateRouterOptions extends BrokerLinksOptions {
 
 const LINKS_PER_BROKER = 4;
 /** For how long a question is repeated; with its last attempt that is less than clients wait for an answer. */
-const PATIENCE_MS = 10_000;
+const RETRY_TIMEOUT_MS = 10_000;
 const FIRST_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 500;
 
@@ -45,19 +45,23 @@ export class StateRouter implements StateKeeper {
     this.links = Array.from({ length: LINKS_PER_BROKER }, () => new BrokerLinks(options));
   }
 
-  async ask<Q extends StateQuestion>(
+  async ask<Q extends StateRequestKind>(
     question: Q,
     key: ShareKey,
-    details: StateQuestions[Q],
+    details: StateRequests[Q],
   ): Promise<StateAnswer> {
     const { clock } = this.env;
-    const deadlineMs = clock.monotonicMs() + PATIENCE_MS;
+    const deadlineMs = clock.monotonicMs() + RETRY_TIMEOUT_MS;
     for (let backoffMs = FIRST_BACKOFF_MS; ; backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS)) {
-      const answer = (await this.keeperOf(key)?.ask(question, key, details)) ?? noCoordinator();
+      const response = (await this.keeperOf(key)?.ask(question, key, details)) ?? noCoordinator();
       // The coordinator may hear of a new topic later than this broker.
-      const isEarly = answer.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.exists(key);
-      if (!(isUnanswered(answer) || isEarly) || this.isClosed || clock.monotonicMs() >= deadlineMs)
-        return answer;
+      const isEarly = response.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.exists(key);
+      if (
+        !(isCoordinatorUnavailable(response) || isEarly) ||
+        this.isClosed ||
+        clock.monotonicMs() >= deadlineMs
+      )
+        return response;
       await this.pause(backoffMs);
     }
   }
@@ -112,7 +116,7 @@ export class StateRouter implements StateKeeper {
 }
 
 function noCoordinator(): StateAnswer {
-  return bareAnswer(
+  return emptyResponse(
     ErrorCode.COORDINATOR_NOT_AVAILABLE,
     `${shareGroupStateTopic} has no leader: are as many brokers running as share.coordinator.state.topic.replication.factor says?`,
   );

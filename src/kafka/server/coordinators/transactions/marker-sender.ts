@@ -11,7 +11,7 @@ import { byTopic } from '../../../api/common/by-topic.ts';
 import type { TransactionMarkers } from '../../../coordinator/transaction/transaction-coordinator.ts';
 import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
-import { GatheringChannel } from './gathering-channel.ts';
+import { BatchingChannel } from './batching-channel.ts';
 import type { EndErrors, TransactionEnds } from './transaction-ends.ts';
 
 /** Until partitions that could not be told are told again. */
@@ -51,7 +51,7 @@ const WITHOUT_TRANSACTIONS: ReadonlySet<ErrorCode> = new Set([
 export class MarkerSender implements TransactionMarkers {
   private readonly env: Env;
   private readonly options: MarkerSenderOptions;
-  private readonly channels = new Map<number, GatheringChannel<bigint, Marker, MarkerAnswer>>();
+  private readonly channels = new Map<number, BatchingChannel<bigint, Marker, MarkerResponse>>();
   /** One object for each time that this broker keeps a partition of `__transaction_state`. */
   private readonly terms = new Map<number, { isOver: boolean }>();
 
@@ -75,7 +75,7 @@ export class MarkerSender implements TransactionMarkers {
     for (;;) {
       if (term.isOver) return false;
       if (open.length === 0) return true;
-      const errors = await this.tellAll(ended, open);
+      const errors = await this.sendToLeaders(ended, open);
       const fenced = open.find((each) => FENCED.has(errors.get(topicPartitionKey(each)) ?? ErrorCode.NONE));
       if (fenced !== undefined) {
         const { transactionalId, producerId, producerEpoch } = ended;
@@ -95,7 +95,7 @@ export class MarkerSender implements TransactionMarkers {
   }
 
   /** What became of each partition; nothing is said of those that cannot be told at the moment. */
-  private async tellAll(ended: Ended, partitions: readonly TopicPartition[]): Promise<EndErrors> {
+  private async sendToLeaders(ended: Ended, partitions: readonly TopicPartition[]): Promise<EndErrors> {
     const { metadata } = this.options;
     const { image } = metadata;
     const errors = new Map<string, ErrorCode>();
@@ -111,8 +111,10 @@ export class MarkerSender implements TransactionMarkers {
     for (const each of await this.gone(unknown)) errors.set(topicPartitionKey(each), ErrorCode.NONE);
     const { producerId, producerEpoch, committed, coordinatorEpoch, protocol } = ended;
     const end = { producerId, producerEpoch, committed, coordinatorEpoch, protocol };
-    const answers = await Promise.all(Array.from(byLeader, ([leader, led]) => this.tell(leader, end, led)));
-    for (const answer of answers) for (const [key, error] of answer) errors.set(key, error);
+    const responses = await Promise.all(
+      Array.from(byLeader, ([leader, led]) => this.sendToLeader(leader, end, led)),
+    );
+    for (const response of responses) for (const [key, error] of response) errors.set(key, error);
     return errors;
   }
 
@@ -128,7 +130,7 @@ export class MarkerSender implements TransactionMarkers {
     return unknown.filter(({ topic, partition }) => present.get(topic)?.has(partition) !== true);
   }
 
-  private async tell(
+  private async sendToLeader(
     leader: number,
     end: MarkedEnd,
     partitions: readonly TopicPartition[],
@@ -138,7 +140,7 @@ export class MarkerSender implements TransactionMarkers {
       this.channels,
       leader,
       () =>
-        new GatheringChannel<bigint, Marker, MarkerAnswer>({
+        new BatchingChannel<bigint, Marker, MarkerResponse>({
           keyOf: ({ producerId }) => producerId,
           ask: (markers) => this.ask(leader, markers),
         }),
@@ -152,7 +154,7 @@ export class MarkerSender implements TransactionMarkers {
     return errorsIn(await channel.send({ transactionResult, transactionVersion, topics, ...producer }));
   }
 
-  private async ask(leader: number, markers: Marker[]): Promise<ReadonlyMap<bigint, MarkerAnswer>> {
+  private async ask(leader: number, markers: Marker[]): Promise<ReadonlyMap<bigint, MarkerResponse>> {
     const link = this.options.links.to(leader);
     const messages = { request: WriteTxnMarkersRequest, response: WriteTxnMarkersResponse };
     try {
@@ -161,8 +163,8 @@ export class MarkerSender implements TransactionMarkers {
         markers.some(({ transactionVersion }) => transactionVersion > 0) &&
         (await link.serves(WriteTxnMarkersRequest, PROTOCOL_2_VERSION));
       const version = namesProtocol ? PROTOCOL_2_VERSION : this.options.version();
-      const answer = await link.request(messages, version, { markers });
-      return new Map(answer.markers.map((each) => [each.producerId, each]));
+      const response = await link.request(messages, version, { markers });
+      return new Map(response.markers.map((each) => [each.producerId, each]));
     } catch (error) {
       this.env.log.info('a broker could not be told of the end of transactions', {
         broker: leader,
@@ -182,7 +184,7 @@ interface Marker {
   readonly topics: { name: string; partitionIndexes: number[] }[];
 }
 
-interface MarkerAnswer {
+interface MarkerResponse {
   readonly producerId: bigint;
   readonly topics: readonly {
     readonly name: string;
@@ -190,9 +192,9 @@ interface MarkerAnswer {
   }[];
 }
 
-function errorsIn(answer: MarkerAnswer | undefined): EndErrors {
+function errorsIn(response: MarkerResponse | undefined): EndErrors {
   const errors = new Map<string, ErrorCode>();
-  for (const { name: topic, partitions } of answer?.topics ?? []) {
+  for (const { name: topic, partitions } of response?.topics ?? []) {
     for (const { partitionIndex: partition, errorCode } of partitions)
       errors.set(topicPartitionKey({ topic, partition }), errorCode as ErrorCode);
   }

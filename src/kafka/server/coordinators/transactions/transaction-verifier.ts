@@ -13,7 +13,7 @@ import type { ProtocolRequest, TransactionRequest } from '../../../coordinator/t
 import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
 import { transactionStateTopic } from '../../../metadata/topic-name.ts';
-import { GatheringChannel } from './gathering-channel.ts';
+import { BatchingChannel } from './batching-channel.ts';
 
 /** The first version that is for brokers. */
 const BROKERS_VERSION = 4;
@@ -21,7 +21,7 @@ const BROKERS_VERSION = 4;
  * Between attempts to add partitions while the coordinator ends the transaction before, or adds those of another leader. Then it is
  * left to the producer, after about as long as `add.partitions.to.txn.retry.backoff.max.ms` of Apache's 4.3.
  */
-const ADD_AGAIN_MS = [1, 2, 4, 8, 15, 20, 25, 25];
+const ADD_RETRY_BACKOFFS_MS = [1, 2, 4, 8, 15, 20, 25, 25];
 
 export interface TransactionVerifierOptions {
   readonly brokerId: number;
@@ -35,13 +35,13 @@ export interface TransactionVerifierOptions {
 /** Errors by `topic-partition`, for those that the transaction does not have. */
 export type VerificationErrors = ReadonlyMap<string, ErrorCode>;
 
-interface Question extends TransactionRequest {
+interface VerificationRequest extends TransactionRequest {
   readonly verifyOnly: boolean;
   readonly topics: { name: string; partitions: number[] }[];
 }
 
 type ErrorOf = (partition: TopicPartition) => number;
-type Channel = GatheringChannel<string, Question, ErrorOf>;
+type Channel = BatchingChannel<string, VerificationRequest, ErrorOf>;
 
 /**
  * Asks the coordinator of a transaction whether that has partitions, before its first records there are taken; in protocol 2 has it
@@ -60,7 +60,7 @@ export class TransactionVerifier {
 
   async verify(request: ProtocolRequest, partitions: readonly TopicPartition[]): Promise<VerificationErrors> {
     let errorOf = await this.ask(request, partitions);
-    for (const pauseMs of request.protocol === 2 ? ADD_AGAIN_MS : []) {
+    for (const pauseMs of request.protocol === 2 ? ADD_RETRY_BACKOFFS_MS : []) {
       if (!partitions.some((each) => errorOf(each) === ErrorCode.CONCURRENT_TRANSACTIONS)) break;
       await new Promise<void>((resolve) => void this.env.timers.after(pauseMs, resolve));
       errorOf = await this.ask(request, partitions);
@@ -95,7 +95,7 @@ export class TransactionVerifier {
       this.channels[protocol],
       leader,
       (): Channel =>
-        new GatheringChannel({
+        new BatchingChannel({
           keyOf: ({ transactionalId }) => transactionalId,
           ask: (questions) => this.askBroker(links, leader, questions),
         }),
@@ -107,19 +107,19 @@ export class TransactionVerifier {
   private async askBroker(
     links: BrokerLinks,
     brokerId: number,
-    transactions: Question[],
+    transactions: VerificationRequest[],
   ): Promise<ReadonlyMap<string, ErrorOf>> {
     const link = links.to(brokerId);
-    const toAll = (errorOf: (question: Question) => number) =>
+    const toAll = (errorOf: (question: VerificationRequest) => number) =>
       new Map(transactions.map((each) => [each.transactionalId, () => errorOf(each)]));
     try {
       // Apache's brokers before 3.5 do not know the question; then their word is done without.
       if (!(await link.serves(AddPartitionsToTxnRequest, BROKERS_VERSION)))
         return toAll(({ verifyOnly }) => (verifyOnly ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE));
       const messages = { request: AddPartitionsToTxnRequest, response: AddPartitionsToTxnResponse };
-      const answer = await link.request(messages, BROKERS_VERSION, { transactions });
-      if (answer.errorCode !== ErrorCode.NONE) return toAll(() => answer.errorCode);
-      return new Map(answer.resultsByTransaction.map((each) => [each.transactionalId, errorsIn(each)]));
+      const response = await link.request(messages, BROKERS_VERSION, { transactions });
+      if (response.errorCode !== ErrorCode.NONE) return toAll(() => response.errorCode);
+      return new Map(response.resultsByTransaction.map((each) => [each.transactionalId, errorsIn(each)]));
     } catch (error) {
       this.env.log.info('the coordinator of a transaction does not answer', {
         broker: brokerId,

@@ -29,7 +29,7 @@ export interface Transactions {
   close(): void;
 }
 
-export interface TransactionsParts {
+export interface TransactionsDependencies {
   readonly env: Env;
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
@@ -43,7 +43,7 @@ export interface TransactionsParts {
   readonly guards: CoordinatorGuards;
 }
 
-export function createTransactions(parts: TransactionsParts): Transactions {
+export function createTransactions(parts: TransactionsDependencies): Transactions {
   const { env, config, brokerId, metadata, topicConfigs, replicas, groups, stores, stateTopic } = parts;
   const now = config();
   const timeoutMs = () => config().requestTimeoutMs;

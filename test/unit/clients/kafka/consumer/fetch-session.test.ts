@@ -28,21 +28,21 @@ describe('a fetch session', () => {
   it('tells the broker what has changed, and no more', () => {
     const session = new FetchSession();
     assert.equal(told(session.next([want(0, 0), want(1, 0)])), '0/0 +0@0,1@0 -');
-    session.answered(7);
+    session.handleResponse(7);
     assert.equal(told(session.next([want(0, 0), want(1, 5)])), '7/1 +1@5 -');
-    session.answered(7);
+    session.handleResponse(7);
     assert.equal(told(session.next([want(1, 5), want(2, 0)])), '7/2 +2@0 -0@0');
-    session.answered(7);
+    session.handleResponse(7);
     assert.equal(told(session.next([want(1, 5), want(2, 0)])), '7/3 + -');
   });
 
   it('begins anew after an error, and closes the old one unless the broker has lost it', () => {
     const session = new FetchSession();
     session.next([want(0, 0)]);
-    session.answered(7);
+    session.handleResponse(7);
     session.failed(true);
     assert.equal(told(session.next([want(0, 0)])), '7/0 +0@0 -');
-    session.answered(8);
+    session.handleResponse(8);
     session.failed(false);
     assert.equal(told(session.next([want(0, 0)])), '0/0 +0@0 -');
   });
@@ -50,7 +50,7 @@ describe('a fetch session', () => {
   it('is none where the broker gives none', () => {
     const session = new FetchSession();
     session.next([want(0, 0)]);
-    session.answered(0);
+    session.handleResponse(0);
     assert.equal(told(session.next([want(0, 1)])), '0/0 +0@1 -');
     assert.equal(session.close(), undefined);
   });
@@ -58,14 +58,14 @@ describe('a fetch session', () => {
   it('forgets a topic that was created anew, and asks for the new one', () => {
     const session = new FetchSession();
     session.next([want(0, 3)]);
-    session.answered(7);
+    session.handleResponse(7);
     assert.equal(told(session.next([want(0, 0, OTHER_ID)])), '7/1 +0@0 -0@3');
   });
 
   it('begins anew when topics can no longer be called by id', () => {
     const session = new FetchSession();
     session.next([want(0, 0)]);
-    session.answered(7);
+    session.handleResponse(7);
     assert.equal(session.usesTopicIds, true);
     assert.equal(told(session.next([want(0, 0, 'AAAAAAAAAAAAAAAAAAAAAA')])), '7/0 +0@0 -');
     assert.equal(session.usesTopicIds, false);
@@ -74,7 +74,7 @@ describe('a fetch session', () => {
   it('closes', () => {
     const session = new FetchSession();
     session.next([want(0, 0)]);
-    session.answered(7);
+    session.handleResponse(7);
     const last = session.close();
     assert.equal(last === undefined ? '' : told(last), '7/-1 + -');
     assert.equal(session.close(), undefined);

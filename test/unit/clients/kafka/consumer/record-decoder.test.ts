@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { isKafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import { type Deserializer, stringSerde } from '../../../../../src/clients/kafka/common/serde.ts';
 import type { AbortedTransaction } from '../../../../../src/clients/kafka/consumer/fetch/aborted-transactions.ts';
-import { recordMaker } from '../../../../../src/clients/kafka/consumer/fetch/make-record.ts';
 import { RecordDecoder } from '../../../../../src/clients/kafka/consumer/fetch/record-decoder.ts';
+import { recordFactory } from '../../../../../src/clients/kafka/consumer/fetch/record-factory.ts';
 import type {
   ConsumerRecord,
   UnparsablePolicy,
@@ -39,7 +39,7 @@ function decoderOf(bytes: Buffer, { fromOffset = 0, aborted, onUnparsable = 'fai
       abortedTransactions: aborted ?? null,
       checkCrcs: true,
     },
-    recordMaker('t', rules),
+    recordFactory('t', rules),
   );
 }
 

@@ -32,10 +32,10 @@ describe('a share session', () => {
   it('names its partitions once, then what changes', () => {
     const session = new ShareSession();
     assert.equal(said(session.fetch([ONE], [])), '0 +one/0');
-    session.answered(ErrorCode.NONE);
+    session.handleResponse(ErrorCode.NONE);
     assert.equal(session.changesWith([ONE]), false);
     assert.equal(said(session.fetch([ONE], [])), '1');
-    session.answered(ErrorCode.NONE);
+    session.handleResponse(ErrorCode.NONE);
     assert.equal(session.changesWith([TWO]), true);
     assert.equal(said(session.fetch([TWO], [])), '2 +two/3 -one/0');
   });
@@ -43,21 +43,21 @@ describe('a share session', () => {
   it('acknowledges with a fetch what it does not fetch from any more', () => {
     const session = new ShareSession();
     session.fetch([ONE], []);
-    session.answered(ErrorCode.NONE);
+    session.handleResponse(ErrorCode.NONE);
     assert.equal(said(session.fetch([TWO], [acknowledgementOf(ONE, 5)])), '1 +two/3 +one/0:5 -one/0');
   });
 
   it('removes a partition again that a fetch names only to acknowledge', () => {
     const session = new ShareSession();
     session.fetch([TWO], []);
-    session.answered(ErrorCode.NONE);
+    session.handleResponse(ErrorCode.NONE);
     assert.equal(said(session.fetch([TWO], [acknowledgementOf(ONE, 5)])), '1 +one/0:5 -one/0');
   });
 
   it('says a partition once, whatever is acknowledged of it', () => {
     const session = new ShareSession();
     session.fetch([ONE], []);
-    session.answered(ErrorCode.NONE);
+    session.handleResponse(ErrorCode.NONE);
     const request = session.fetch([ONE], [acknowledgementOf(ONE, 9), acknowledgementOf(ONE, 5)]);
     assert.equal(said(request), '1 +one/0:5,9');
   });
@@ -65,7 +65,7 @@ describe('a share session', () => {
   it('goes on after an error that leaves it alive', () => {
     const session = new ShareSession();
     session.fetch([ONE], []);
-    session.answered(ErrorCode.UNKNOWN_SERVER_ERROR);
+    session.handleResponse(ErrorCode.UNKNOWN_SERVER_ERROR);
     assert.equal(said(session.fetch([ONE], [])), '1');
   });
 
@@ -77,9 +77,9 @@ describe('a share session', () => {
     it(`begins anew after ${error}, as another generation`, () => {
       const session = new ShareSession();
       session.fetch([ONE], []);
-      session.answered(ErrorCode.NONE);
+      session.handleResponse(ErrorCode.NONE);
       session.fetch([ONE], []);
-      session.answered(ErrorCode[error]);
+      session.handleResponse(ErrorCode[error]);
       assert.equal(session.isNew, true);
       assert.equal(session.generation, 2);
       assert.equal(said(session.fetch([ONE], [])), '0 +one/0');
@@ -89,7 +89,7 @@ describe('a share session', () => {
   it('ends with epoch -1', () => {
     const session = new ShareSession();
     session.fetch([ONE], []);
-    session.answered(ErrorCode.NONE);
+    session.handleResponse(ErrorCode.NONE);
     assert.equal(session.acknowledge([], true).shareSessionEpoch, -1);
   });
 });

@@ -12,7 +12,7 @@ import {
 import { splicedBlocks } from '../../../../../src/wire/kafka/compression/zstd-splice.ts';
 import { compress, decompress } from '../../../../../src/wire/kafka/records/compression.ts';
 import { compressInSteps } from '../../../../../src/wire/kafka/records/compression-steps.ts';
-import { packerOf } from '../../../../../src/wire/kafka/records/packers.ts';
+import { compressorOf } from '../../../../../src/wire/kafka/records/compressors.ts';
 
 const noise = createHash('shake256', { outputLength: 300_000 }).digest();
 
@@ -30,7 +30,7 @@ function patterns(random: SimRandom, length: number): Buffer {
 }
 
 function assertOneFrameOf(blocks: readonly Buffer[], level: number): void {
-  const packer = packerOf({ codec: 'zstd', magic: 2, level });
+  const packer = compressorOf({ codec: 'zstd', magic: 2, level });
   const packed = blocks.map((block) => packer.pack(block));
   const [head, tail] = packer.ends();
   const frame = Buffer.concat([head, ...packed, tail]);
@@ -79,7 +79,7 @@ describe('packing block by block', () => {
 
   it('gives LZ4 the header that each magic has', () => {
     for (const magic of [0, 1] as const) {
-      const [head] = packerOf({ codec: 'lz4', magic }).ends();
+      const [head] = compressorOf({ codec: 'lz4', magic }).ends();
       assert.deepEqual(head, compress('lz4', Buffer.alloc(9), magic).subarray(0, head.length));
     }
   });

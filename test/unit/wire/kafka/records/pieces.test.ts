@@ -21,7 +21,7 @@ import { buildBatch } from '../../../../../src/wire/kafka/records/builder.ts';
 import {
   compress,
   decompress,
-  decompressInPieces,
+  decompressInChunks,
 } from '../../../../../src/wire/kafka/records/compression.ts';
 import { InvalidRecordError } from '../../../../../src/wire/kafka/records/errors.ts';
 import { writeRecord } from '../../../../../src/wire/kafka/records/record.ts';
@@ -56,7 +56,7 @@ describe('unpacking in pieces', () => {
         for (const size of [0, 1, 100, 70_000, content.length]) {
           const bytes = Buffer.from(content.subarray(0, size));
           const packed = compress(codec, bytes, 2);
-          const pieces = joined(decompressInPieces(codec, packed, 2, content.length));
+          const pieces = joined(decompressInChunks(codec, packed, 2, content.length));
           assert.ok(pieces.equals(bytes), `${size} bytes of ${name}`);
         }
       }
@@ -65,7 +65,7 @@ describe('unpacking in pieces', () => {
     if (codec === 'none') continue;
     it(`${codec}: has the limit of unpacking at once`, () => {
       const packed = compress(codec, CONTENTS.text, 2);
-      const limited = () => joined(decompressInPieces(codec, packed, 2, CONTENTS.text.length - 1));
+      const limited = () => joined(decompressInChunks(codec, packed, 2, CONTENTS.text.length - 1));
       assert.throws(limited, DecompressionLimitError);
     });
 
@@ -77,7 +77,7 @@ describe('unpacking in pieces', () => {
         );
         if (damaged.length > 0) damaged[random.below(damaged.length)] = random.below(256);
         try {
-          assert.ok(joined(decompressInPieces(codec, damaged, 2, 10_000_000)).length <= 10_000_000);
+          assert.ok(joined(decompressInChunks(codec, damaged, 2, 10_000_000)).length <= 10_000_000);
         } catch (error) {
           assert.ok(error instanceof DecompressionError, String(error));
         }
@@ -102,7 +102,7 @@ describe('unpacking in pieces', () => {
       named.subarray(10),
       Buffer.alloc(5),
     ];
-    const pieces = joined(decompressInPieces('gzip', Buffer.concat(members), 2, 4 * text.length + 5));
+    const pieces = joined(decompressInChunks('gzip', Buffer.concat(members), 2, 4 * text.length + 5));
     assert.ok(pieces.equals(Buffer.concat([text, text, text, text, Buffer.from('named')])));
   });
 
@@ -120,15 +120,15 @@ describe('unpacking in pieces', () => {
     };
     for (const [name, bytes] of Object.entries(wrong)) {
       const packed = Buffer.from(bytes);
-      assert.throws(() => joined(decompressInPieces('gzip', packed, 2, 1000)), DecompressionError, name);
+      assert.throws(() => joined(decompressInChunks('gzip', packed, 2, 1000)), DecompressionError, name);
       assert.throws(() => decompress('gzip', packed, 2), DecompressionError, name);
     }
   });
 
   it('lz4: the wrong checksum of magic 0 is right there alone', () => {
     const packed = compress('lz4', CONTENTS.text, 0);
-    assert.ok(joined(decompressInPieces('lz4', packed, 0, 10_000_000)).equals(CONTENTS.text));
-    assert.throws(() => joined(decompressInPieces('lz4', packed, 1, 10_000_000)), DecompressionError);
+    assert.ok(joined(decompressInChunks('lz4', packed, 0, 10_000_000)).equals(CONTENTS.text));
+    assert.throws(() => joined(decompressInChunks('lz4', packed, 1, 10_000_000)), DecompressionError);
   });
 
   it('lz4: blocks that refer to the ones before them', () => {
@@ -144,7 +144,7 @@ describe('unpacking in pieces', () => {
       sequence,
       Buffer.alloc(4),
     ]);
-    const pieces = joined(decompressInPieces('lz4', frame, 0, 1000));
+    const pieces = joined(decompressInChunks('lz4', frame, 0, 1000));
     assert.equal(pieces.toString(), '0123456789abcdefghijklmnop01234567QRSTUVWXYZ!!');
     assert.equal(decompress('lz4', frame, 0).toString(), pieces.toString());
   });
@@ -278,7 +278,7 @@ describe('walking over records in pieces', () => {
   it('takes no more of an LZ4 frame than consumers can read', () => {
     const frame = compress('lz4', noise.subarray(0, 100), 2);
     // Magic 0 does not look at the checksum of the header.
-    const read = (bytes: Buffer) => joined(decompressInPieces('lz4', bytes, 0, 1000));
+    const read = (bytes: Buffer) => joined(decompressInChunks('lz4', bytes, 0, 1000));
     assert.equal(read(frame).length, 100);
     for (const [at, reserved] of [
       [4, 0x02],

@@ -7,7 +7,7 @@ import { cooperativeStickyAssignor, stickyAssignor } from './sticky.ts';
 /** Those that come with the client, as `partitionAssignors` names them. */
 export type AssignorName = 'range' | 'roundrobin' | 'sticky' | 'cooperative-sticky';
 
-const MAKERS: Readonly<Record<AssignorName, () => Assignor>> = {
+const FACTORIES: Readonly<Record<AssignorName, () => Assignor>> = {
   range: () => rangeAssignor,
   roundrobin: () => roundRobinAssignor,
   sticky: stickyAssignor,
@@ -21,13 +21,13 @@ export function assignorsOf(wanted: readonly (AssignorName | Assignor)[]): Assig
   }
   const assignors = wanted.map((one) => {
     if (typeof one === 'object') return one;
-    if (!Object.hasOwn(MAKERS, one)) {
+    if (!Object.hasOwn(FACTORIES, one)) {
       throw new KafkaError(
         'INVALID_ARGUMENT',
-        `partitionAssignors has ${one}: known are ${Object.keys(MAKERS).join(', ')}`,
+        `partitionAssignors has ${one}: known are ${Object.keys(FACTORIES).join(', ')}`,
       );
     }
-    return MAKERS[one]();
+    return FACTORIES[one]();
   });
   const names = assignors.map(({ name }) => name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);

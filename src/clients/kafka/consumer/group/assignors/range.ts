@@ -74,14 +74,14 @@ class TopicShares {
   }
 
   /** How many more partitions a member may get. */
-  room(memberId: string): number {
+  remainingCapacity(memberId: string): number {
     return Math.max(0, this.each + (this.extras > 0 ? 1 : 0) - (this.counts.get(memberId) ?? 0));
   }
 
   assignRanges(may: (memberId: string, partition: number) => boolean): void {
     for (const memberId of this.memberIds) {
       const partitions = [...this.unassigned].filter((partition) => may(memberId, partition));
-      this.assign(memberId, partitions.slice(0, this.room(memberId)));
+      this.assign(memberId, partitions.slice(0, this.remainingCapacity(memberId)));
     }
   }
 
@@ -116,10 +116,10 @@ function matchRacksTogether(shares: readonly TopicShares[], first: TopicShares):
   const remaining = new Set(first.memberIds);
   for (let partition = 0; partition < first.partitionCount; partition++) {
     const match = [...remaining].find((memberId) =>
-      shares.every((share) => share.racksMatch(memberId, partition) && share.room(memberId) > 0),
+      shares.every((share) => share.racksMatch(memberId, partition) && share.remainingCapacity(memberId) > 0),
     );
     if (match === undefined) continue;
     for (const share of shares) share.assign(match, [partition]);
-    if (shares.every((share) => share.room(match) === 0)) remaining.delete(match);
+    if (shares.every((share) => share.remainingCapacity(match) === 0)) remaining.delete(match);
   }
 }

@@ -19,8 +19,8 @@ export function assignConstrained(input: StickyInput): StickyResult {
 class Constrained {
   private readonly input: StickyInput;
   /** The least and the most that a member gets, and how many get the most. */
-  private readonly least: number;
-  private readonly most: number;
+  private readonly minQuota: number;
+  private readonly maxQuota: number;
   private readonly fullWanted: number;
   private full = 0;
   /** Members below the least, and members that have exactly that and may get one more. */
@@ -35,8 +35,8 @@ class Constrained {
   constructor(input: StickyInput) {
     this.input = input;
     const members = input.owned.size;
-    this.least = Math.floor(input.units.count / members);
-    this.most = Math.ceil(input.units.count / members);
+    this.minQuota = Math.floor(input.units.count / members);
+    this.maxQuota = Math.ceil(input.units.count / members);
     this.fullWanted = input.units.count % members;
   }
 
@@ -47,7 +47,7 @@ class Constrained {
     this.atLeast.sort(compareStrings);
     const all = units.all([...units.topics.keys()].sort(compareStrings));
     const free = racks.sortByMembers(all.filter((unit) => !this.kept.has(unit)));
-    this.dealOut(racks.isAware ? this.dealOutNear(free) : free);
+    this.assignRoundRobin(racks.isAware ? this.assignByRack(free) : free);
     return { assignment: this.assignment, moving: this.moving };
   }
 
@@ -57,14 +57,14 @@ class Constrained {
     const owned = all
       .filter((unit) => !racks.mismatch(memberId, unit) && !contested.has(unit))
       .sort((a, b) => a.partition - b.partition || compareStrings(a.topic, b.topic));
-    if (owned.length < this.least) {
+    if (owned.length < this.minQuota) {
       this.keep(memberId, owned, owned.length);
       this.below.push(memberId);
-    } else if (owned.length >= this.most && this.full < this.fullWanted) {
+    } else if (owned.length >= this.maxQuota && this.full < this.fullWanted) {
       this.countFull();
-      this.keep(memberId, owned, this.most);
+      this.keep(memberId, owned, this.maxQuota);
     } else {
-      this.keep(memberId, owned, this.least);
+      this.keep(memberId, owned, this.minQuota);
       if (this.full < this.fullWanted) this.atLeast.push(memberId);
     }
   }
@@ -83,7 +83,7 @@ class Constrained {
   }
 
   /** Gives partitions to members in the racks of their replicas, in turn. Returns those that are left. */
-  private dealOutNear(free: readonly Unit[]): Unit[] {
+  private assignByRack(free: readonly Unit[]): Unit[] {
     const { racks } = this.input;
     let turn = 0;
     return free.filter((unit) => {
@@ -97,7 +97,7 @@ class Constrained {
       const other = racks.nextNear(unit, this.atLeast, 0);
       if (other < 0) return true;
       const memberId = this.atLeast[other] ?? '';
-      if (this.countOf(memberId) + 1 === this.most) {
+      if (this.countOf(memberId) + 1 === this.maxQuota) {
         this.atLeast.splice(other, 1);
         this.countFull();
       }
@@ -110,15 +110,15 @@ class Constrained {
   private passTurn(memberId: string, index: number): number {
     const count = this.countOf(memberId) + 1;
     let next = index + 1;
-    if (count >= this.least) {
+    if (count >= this.minQuota) {
       this.below.splice(index, 1);
-      if (count < this.most && this.full < this.fullWanted) this.atLeast.push(memberId);
+      if (count < this.maxQuota && this.full < this.fullWanted) this.atLeast.push(memberId);
       next = index;
     }
     return this.below.length === 0 ? 0 : next % this.below.length;
   }
 
-  private dealOut(free: readonly Unit[]): void {
+  private assignRoundRobin(free: readonly Unit[]): void {
     let turn = 0;
     for (const unit of free) {
       if (turn >= this.below.length) turn = 0;
@@ -126,12 +126,12 @@ class Constrained {
       const memberId = fromBelow ? this.below[turn] : this.atLeast.shift();
       assert(memberId !== undefined, 'shares that add up to all partitions');
       const count = this.give(unit, memberId);
-      if (count === this.least) {
+      if (count === this.minQuota) {
         if (fromBelow) this.below.splice(turn, 1);
         this.atLeast.push(memberId);
       } else {
         if (fromBelow) turn++;
-        if (count === this.most) this.full++;
+        if (count === this.maxQuota) this.full++;
       }
     }
   }

@@ -132,11 +132,12 @@ class General {
 
   private canTake(memberId: string, movable: (unit: Unit) => boolean): boolean {
     return (
-      this.countOf(memberId) < this.mostOf(memberId) || (this.assignment.get(memberId) ?? []).some(movable)
+      this.countOf(memberId) < this.maxPartitionsOf(memberId) ||
+      (this.assignment.get(memberId) ?? []).some(movable)
     );
   }
 
-  private mostOf(memberId: string): number {
+  private maxPartitionsOf(memberId: string): number {
     const { topics } = this.input.units;
     return (this.topicsOf.get(memberId) ?? []).reduce(
       (sum, topic) => sum + (topics.get(topic)?.length ?? 0),
@@ -186,13 +187,13 @@ class General {
   private isBalanced(): boolean {
     const sorted = this.sorted();
     const fewest = this.countOf(sorted[0] ?? '');
-    const most = this.countOf(sorted[sorted.length - 1] ?? '');
-    if (fewest >= most - 1) return true;
+    const max = this.countOf(sorted[sorted.length - 1] ?? '');
+    if (fewest >= max - 1) return true;
     const owners = new Map<Unit, string>();
     for (const [memberId, mine] of this.assignment) for (const unit of mine) owners.set(unit, memberId);
     return sorted.every((memberId) => {
       const count = this.countOf(memberId);
-      if (count === this.mostOf(memberId)) return true;
+      if (count === this.maxPartitionsOf(memberId)) return true;
       return this.input.units.all([...(this.topicsOf.get(memberId) ?? [])]).every((unit) => {
         const owner = owners.get(unit);
         return owner === undefined || owner === memberId || count + 1 >= this.countOf(owner);

@@ -15,21 +15,21 @@ function inRangeOrder(left: Candidate, right: Candidate): number {
 
 /** Cuts each topic into ranges, so that a member has the same partitions of topics that have as many: what joins need. */
 export const rangeAssignor: Assignor = (members, assignable) => {
-  const seats = members.map((member) => ({ member, target: new Map<string, Set<number>>() }));
-  const readers = new Map<string, typeof seats>();
-  for (const seat of seats.toSorted((left, right) => inRangeOrder(left.member, right.member))) {
-    for (const topicId of seat.member.topics) getOrPut(readers, topicId, () => []).push(seat);
+  const entries = members.map((member) => ({ member, target: new Map<string, Set<number>>() }));
+  const readers = new Map<string, typeof entries>();
+  for (const entry of entries.toSorted((left, right) => inRangeOrder(left.member, right.member))) {
+    for (const topicId of entry.member.topics) getOrPut(readers, topicId, () => []).push(entry);
   }
   for (const [topicId, subscribed] of readers) {
     const partitions = assignable.get(topicId) ?? [];
-    const least = Math.floor(partitions.length / subscribed.length);
+    const minQuota = Math.floor(partitions.length / subscribed.length);
     const withOneMore = partitions.length % subscribed.length;
     let start = 0;
     for (const [i, { target }] of subscribed.entries()) {
-      const end = start + least + Number(i < withOneMore);
+      const end = start + minQuota + Number(i < withOneMore);
       if (end > start) target.set(topicId, new Set(partitions.slice(start, end)));
       start = end;
     }
   }
-  return seats.map(({ target }) => target);
+  return entries.map(({ target }) => target);
 };

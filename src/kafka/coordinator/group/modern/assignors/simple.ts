@@ -1,13 +1,13 @@
 import { addPartition, eachPartition, hasPartition, type Partitions } from '../../state/partitions.ts';
 import { type Assignable, type Assignor, wantSame } from './assignor.ts';
 
-interface Seat {
+interface MemberSlot {
   readonly topics: ReadonlySet<string>;
   readonly previous: Partitions;
   readonly target: Map<string, Set<number>>;
 }
 
-interface Place {
+interface PartitionSlot {
   readonly topicId: string;
   readonly partition: number;
   readers: number;
@@ -29,8 +29,8 @@ export const simpleAssignor: Assignor = (members, assignable) => {
   return seats.map(({ target }) => target);
 };
 
-function spread(seats: readonly Seat[], assignable: Assignable): void {
-  const byTopic = new Map<string, Map<number, Place>>();
+function spread(seats: readonly MemberSlot[], assignable: Assignable): void {
+  const byTopic = new Map<string, Map<number, PartitionSlot>>();
   for (const [topicId, partitions] of assignable) {
     byTopic.set(
       topicId,
@@ -41,12 +41,12 @@ function spread(seats: readonly Seat[], assignable: Assignable): void {
   if (places.length === 0 || seats.length === 0) return;
   const readersEach = Math.ceil(seats.length / places.length);
   const slots = readersEach * places.length;
-  const least = Math.floor(slots / seats.length);
+  const minQuota = Math.floor(slots / seats.length);
   let spare = slots % seats.length;
   const counts = new Map(seats.map((seat) => [seat, 0]));
-  const hasRoom = (seat: Seat, quota: number) => (counts.get(seat) ?? 0) < quota;
-  const give = (seat: Seat, place: Place): void => {
-    if (!hasRoom(seat, least)) spare--;
+  const isBelowQuota = (seat: MemberSlot, quota: number) => (counts.get(seat) ?? 0) < quota;
+  const give = (seat: MemberSlot, place: PartitionSlot): void => {
+    if (!isBelowQuota(seat, minQuota)) spare--;
     counts.set(seat, (counts.get(seat) ?? 0) + 1);
     place.readers++;
     addPartition(seat.target, place.topicId, place.partition);
@@ -54,18 +54,18 @@ function spread(seats: readonly Seat[], assignable: Assignable): void {
   for (const seat of seats) {
     for (const [topicId, partition] of eachPartition(seat.previous)) {
       const place = byTopic.get(topicId)?.get(partition);
-      const quota = spare > 0 ? least + 1 : least;
-      if (place !== undefined && place.readers < readersEach && hasRoom(seat, quota)) give(seat, place);
+      const quota = spare > 0 ? minQuota + 1 : minQuota;
+      if (place !== undefined && place.readers < readersEach && isBelowQuota(seat, quota)) give(seat, place);
     }
   }
   // What is open, from the end: partitions that nobody reads are given out first.
-  const open: Place[] = [];
+  const open: PartitionSlot[] = [];
   for (let readers = readersEach - 1; readers >= 0; readers--) {
     for (const place of places.toReversed()) if (place.readers <= readers) open.push(place);
   }
-  for (const quota of [least, least + 1]) {
+  for (const quota of [minQuota, minQuota + 1]) {
     for (const seat of seats) {
-      while (hasRoom(seat, quota)) {
+      while (isBelowQuota(seat, quota)) {
         const at = open.findLastIndex(
           ({ topicId, partition }) => !hasPartition(seat.target, topicId, partition),
         );

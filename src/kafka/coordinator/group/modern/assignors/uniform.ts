@@ -2,15 +2,15 @@ import { getOrPut } from '../../../../../base/get-or-put.ts';
 import { addPartition, eachPartition } from '../../state/partitions.ts';
 import { type Assignable, type Assignor, type Candidate, wantSame } from './assignor.ts';
 
-type Place = readonly [topicId: string, partition: number];
+type PartitionSlot = readonly [topicId: string, partition: number];
 
-interface Seat {
+interface MemberSlot {
   readonly topics: ReadonlySet<string>;
-  readonly places: Place[];
+  readonly places: PartitionSlot[];
 }
 
 /** Each round mends what the last one has opened up; a handful is what chains of subscriptions take. */
-const MOST_ROUNDS = 16;
+const MAX_ROUNDS = 16;
 
 /** As many partitions for each member as its subscription allows, and as few as possible moved. */
 export const uniformAssignor: Assignor = (members, assignable) => {
@@ -28,7 +28,7 @@ export const uniformAssignor: Assignor = (members, assignable) => {
 function keepPrevious(
   members: readonly Candidate[],
   assignable: Assignable,
-): { seats: Seat[]; free: Place[] } {
+): { seats: MemberSlot[]; free: PartitionSlot[] } {
   const left = new Map(Array.from(assignable, ([topicId, partitions]) => [topicId, new Set(partitions)]));
   const seats = members.map(({ topics, previous }) => ({
     topics,
@@ -40,54 +40,54 @@ function keepPrevious(
 }
 
 /** For members that all want the same. One more than the others is for those who have it already. */
-function shareByQuota(seats: readonly Seat[], unowned: readonly Place[]): void {
+function shareByQuota(seats: readonly MemberSlot[], unowned: readonly PartitionSlot[]): void {
   const total = seats.reduce((sum, { places }) => sum + places.length, unowned.length);
-  const least = Math.floor(total / seats.length);
+  const minCount = Math.floor(total / seats.length);
   let spare = total % seats.length;
   const free = [...unowned];
   for (const { places } of seats) {
-    if (places.length <= least) continue;
-    const quota = spare > 0 ? least + 1 : least;
-    spare -= quota - least;
+    if (places.length <= minCount) continue;
+    const quota = spare > 0 ? minCount + 1 : minCount;
+    spare -= quota - minCount;
     for (const place of places.splice(quota)) free.push(place);
   }
   let next = 0;
-  const fill = ({ places }: Seat, quota: number): void => {
+  const fill = ({ places }: MemberSlot, quota: number): void => {
     for (const place of free.slice(next, next + Math.max(0, quota - places.length))) {
       places.push(place);
       next++;
     }
   };
-  for (const seat of seats) fill(seat, least);
-  for (const seat of seats) fill(seat, least + 1);
+  for (const seat of seats) fill(seat, minCount);
+  for (const seat of seats) fill(seat, minCount + 1);
 }
 
 /** The readers of one topic, the one with the fewest partitions found without looking at all of them each time. */
 class Readers {
-  private readonly seats: readonly Seat[];
+  private readonly seats: readonly MemberSlot[];
   private next = 0;
   /** No reader has fewer, as long as none loses any. */
-  private least: number;
+  private minCount: number;
 
-  constructor(seats: readonly Seat[]) {
+  constructor(seats: readonly MemberSlot[]) {
     this.seats = seats;
-    this.least = seats.reduce((least, { places }) => Math.min(least, places.length), Infinity);
+    this.minCount = seats.reduce((minCount, { places }) => Math.min(minCount, places.length), Infinity);
   }
 
-  lightest(): Seat {
+  lightest(): MemberSlot {
     for (;;) {
       const seat = this.seats[this.next];
       if (seat === undefined) {
         this.next = 0;
-        this.least++;
-      } else if (seat.places.length <= this.least) return seat;
+        this.minCount++;
+      } else if (seat.places.length <= this.minCount) return seat;
       else this.next++;
     }
   }
 }
 
-function shareByLoad(seats: readonly Seat[], free: readonly Place[]): void {
-  const subscribed = new Map<string, Seat[]>();
+function shareByLoad(seats: readonly MemberSlot[], free: readonly PartitionSlot[]): void {
+  const subscribed = new Map<string, MemberSlot[]>();
   for (const seat of seats) {
     for (const topicId of seat.topics) getOrPut(subscribed, topicId, () => []).push(seat);
   }
@@ -97,19 +97,19 @@ function shareByLoad(seats: readonly Seat[], free: readonly Place[]): void {
       getOrPut(readers, topicId, () => new Readers(subscribed.get(topicId) ?? [])).lightest();
   };
   // Topics with few readers first: the others have more ways to even things out.
-  const choices = ([topicId]: Place) => subscribed.get(topicId)?.length ?? 0;
+  const choices = ([topicId]: PartitionSlot) => subscribed.get(topicId)?.length ?? 0;
   const lightest = lightestFinder();
   for (const place of free.toSorted((left, right) => choices(left) - choices(right))) {
     if (choices(place) > 0) lightest(place[0]).places.push(place);
   }
-  for (let round = 0; round < MOST_ROUNDS && level(seats, lightestFinder()); round++);
+  for (let round = 0; round < MAX_ROUNDS && level(seats, lightestFinder()); round++);
 }
 
 /** Takes from the fullest members, a partition at a time, what a reader with two fewer can have. False when nothing has moved. */
-function level(seats: readonly Seat[], lightest: (topicId: string) => Seat): boolean {
+function level(seats: readonly MemberSlot[], lightest: (topicId: string) => MemberSlot): boolean {
   let hasMoved = false;
   const waiting = seats.toSorted((left, right) => left.places.length - right.places.length);
-  let givers: Seat[] = [];
+  let givers: MemberSlot[] = [];
   for (let load = waiting.at(-1)?.places.length ?? 0; load > 1; load--) {
     while ((waiting.at(-1)?.places.length ?? 0) >= load) givers.push(...waiting.splice(-1));
     givers = givers.filter(({ places }) => {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { KafkaError } from '../../../../../../src/clients/kafka/common/kafka-error.ts';
 import {
-  type EpochAnswer,
-  EpochMember,
-} from '../../../../../../src/clients/kafka/consumer/group/epoch-member.ts';
+  type ModernHeartbeatResponse,
+  ModernMember,
+} from '../../../../../../src/clients/kafka/consumer/group/modern-member.ts';
 
 const TOPIC = 'AAAAAAAAAAAAAAAAAAAAAQ';
 const OPTIONS = {
@@ -16,12 +16,12 @@ const OPTIONS = {
   serverAssignor: null,
 };
 
-function member(options: { readonly groupInstanceId?: string | null } = {}): EpochMember {
-  return new EpochMember({ ...OPTIONS, ...options }, { topics: ['one'], pattern: null });
+function member(options: { readonly groupInstanceId?: string | null } = {}): ModernMember {
+  return new ModernMember({ ...OPTIONS, ...options }, { topics: ['one'], pattern: null });
 }
 
 /** Partitions undefined: nothing is said of them. */
-function answer(memberEpoch: number, partitions?: readonly number[]): EpochAnswer {
+function answer(memberEpoch: number, partitions?: readonly number[]): ModernHeartbeatResponse {
   const topicPartitions =
     partitions?.length === 0 ? [] : [{ topicId: TOPIC, partitions: [...(partitions ?? [])] }];
   return {
@@ -32,14 +32,14 @@ function answer(memberEpoch: number, partitions?: readonly number[]): EpochAnswe
     memberEpoch,
     heartbeatIntervalMs: 5000,
     assignment: partitions === undefined ? null : { topicPartitions },
-  } as EpochAnswer;
+  } as ModernHeartbeatResponse;
 }
 
 const having = (...partitions: number[]) => new Map(partitions.length === 0 ? [] : [[TOPIC, partitions]]);
 const said = (...partitions: number[]) => (partitions.length === 0 ? [] : [{ topicId: TOPIC, partitions }]);
 
 /** In the group, with these partitions. */
-function settled(...partitions: number[]): EpochMember {
+function settled(...partitions: number[]): ModernMember {
   const subject = member();
   subject.heartbeat();
   subject.accepted(answer(1, partitions));
@@ -113,13 +113,13 @@ describe('a member of a group of the new protocol', () => {
   it('reports a partition as owned from the moment at which it may take it', () => {
     const subject = settled(0);
     subject.accepted(answer(2, [0, 1]));
-    subject.unheard();
+    subject.resetSentFields();
     assert.deepEqual(subject.heartbeat()?.topicPartitions, said(0, 1));
   });
 
   it('says everything again when an answer has not come', () => {
     const subject = settled(4);
-    subject.unheard();
+    subject.resetSentFields();
     const again = subject.heartbeat();
     assert.deepEqual(again?.topicPartitions, said(4));
     assert.deepEqual(again?.subscribedTopicNames, ['one']);
@@ -141,7 +141,7 @@ describe('a member of a group of the new protocol', () => {
   });
 
   it('takes a pattern back by an empty one', () => {
-    const subject = new EpochMember(OPTIONS, { topics: [], pattern: 'o.*' });
+    const subject = new ModernMember(OPTIONS, { topics: [], pattern: 'o.*' });
     assert.equal(subject.heartbeat()?.subscribedTopicRegex, 'o.*');
     subject.accepted(answer(1));
     subject.want({ topics: ['one'], pattern: null });

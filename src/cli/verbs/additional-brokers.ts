@@ -1,0 +1,125 @@
+import { type Companion, startCompanion } from '../../env/node/companions.ts';
+import { shownArgument } from '../../security/secret-settings.ts';
+import { additionalBrokerPort, additionalBrokerSettings } from './broker-settings.ts';
+import { commandLine } from './command-line.ts';
+import { type MetricsFlags, metricsArguments } from './start-metrics.ts';
+
+export interface AdditionalBrokersOptions {
+  /** How many there are with the first one. */
+  readonly brokers: number;
+  readonly zookeeperConnect: string;
+  readonly host: string;
+  /** Undefined when everything is in memory. */
+  readonly directory: string | undefined;
+  readonly logLevel: string;
+  /** The port and the settings that the first broker was given. */
+  readonly port: number;
+  readonly settings: Readonly<Record<string, string>>;
+  /** Of secured servers: where their secrets are, which no command line may show, and names for certificates. */
+  readonly secured: { readonly directory: string; readonly hosts: readonly string[] } | undefined;
+  readonly metrics: MetricsFlags;
+  /** A broker has ended by itself; `again` is the command that starts it anew. */
+  readonly onEnd: (broker: number, how: string, again: string) => void;
+}
+
+interface AdditionalBroker {
+  readonly index: number;
+  readonly companion: Companion;
+  readonly bootstrapServers: string;
+  readonly metricsUrl: string | undefined;
+}
+
+/**
+ * The brokers of `streamkeeper start --brokers N` behind the first one, each in a process of its own: a broker is one
+ * thread, and a machine has more cores than one.
+ */
+export class AdditionalBrokers {
+  private readonly brokers: readonly AdditionalBroker[];
+  private isClosing = false;
+
+  private constructor(brokers: readonly AdditionalBroker[], options: AdditionalBrokersOptions) {
+    this.brokers = brokers;
+    for (const { index, companion, bootstrapServers } of brokers) {
+      const port = bootstrapServers.slice(bootstrapServers.lastIndexOf(':') + 1);
+      void companion.ended.then((how) => {
+        if (!this.isClosing)
+          options.onEnd(
+            index,
+            how,
+            commandLine(['streamkeeper', ...argumentsOf(index, port, options).map(shownArgument)]),
+          );
+      });
+    }
+  }
+
+  /** Resolves when all of them serve; when one does not, the others are ended and its error is thrown. */
+  static async start(options: AdditionalBrokersOptions): Promise<AdditionalBrokers> {
+    const begun = Array.from({ length: options.brokers - 1 }, (_, at) => {
+      const index = at + 1;
+      const port = String(additionalBrokerPort(index, options.port));
+      const args = [...argumentsOf(index, port, options), '--json', '--log-level', options.logLevel];
+      return { index, companion: startCompanion(process.argv[1] ?? '', args) };
+    });
+    try {
+      const brokers = begun.map(async ({ index, companion }) => ({
+        index,
+        companion,
+        ...addressesIn(await companion.firstLine, index),
+      }));
+      return new AdditionalBrokers(await Promise.all(brokers), options);
+    } catch (error) {
+      await endAll(begun.map(({ companion }) => companion));
+      throw error;
+    }
+  }
+
+  get bootstrapServers(): readonly string[] {
+    return this.brokers.map(({ bootstrapServers }) => bootstrapServers);
+  }
+
+  get metricsUrls(): readonly string[] {
+    return this.brokers.flatMap(({ metricsUrl }) => metricsUrl ?? []);
+  }
+
+  async close(): Promise<void> {
+    this.isClosing = true;
+    await endAll(this.brokers.map(({ companion }) => companion));
+  }
+}
+
+async function endAll(companions: readonly Companion[]): Promise<void> {
+  for (const companion of companions) companion.end();
+  await Promise.all(companions.map(({ ended }) => ended));
+}
+
+function argumentsOf(index: number, port: string, options: AdditionalBrokersOptions): string[] {
+  const { zookeeperConnect, host, directory, settings, secured } = options;
+  const overrides = Object.entries(additionalBrokerSettings(index, settings));
+  return [
+    'start',
+    ...['--zookeeper-connect', zookeeperConnect],
+    ...['--kafka-port', port],
+    ...['--host', host],
+    '--no-console',
+    ...(directory === undefined ? ['--memory'] : ['--data', directory]),
+    ...(secured === undefined ? [] : ['--secure-from', secured.directory]),
+    ...(secured?.hosts ?? []).flatMap((name) => ['--certificate-host', name]),
+    ...metricsArguments(index, options.metrics),
+    ...overrides.flatMap(([key, value]) => ['--override', `${key}=${value}`]),
+  ];
+}
+
+/** What a broker that serves says of itself; the error of one that does not. */
+function addressesIn(
+  line: string | undefined,
+  index: number,
+): Pick<AdditionalBroker, 'bootstrapServers' | 'metricsUrl'> {
+  if (line === undefined) throw new Error(`broker ${index} has ended before it served: its log says why`);
+  const said = JSON.parse(line) as {
+    bootstrapServers?: string;
+    metricsUrl?: string;
+    error?: { message: string };
+  };
+  if (said.bootstrapServers === undefined) throw new Error(`broker ${index}: ${said.error?.message}`);
+  return { bootstrapServers: said.bootstrapServers, metricsUrl: said.metricsUrl };
+}

@@ -1,0 +1,334 @@
+import type { Timer } from '../../../../env/timers.ts';
+import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
+import { KafkaError } from '../../common/kafka-error.ts';
+import type { AssignedPartition } from '../state/assigned-partition.ts';
+import type { GroupMetadata, OffsetToCommit } from '../state/consumer-offsets.ts';
+import type { ConsumerContext } from '../state/consumer-ports.ts';
+import type { Subscription } from '../state/subscription.ts';
+import { ClassicMembership } from './classic-membership.ts';
+import { type Commit, CommittedOffsets } from './committed-offsets.ts';
+import type { GroupMembership, LeavePolicy, MembershipHost } from './group-membership.ts';
+import { HeartbeatWatch } from './heartbeat-watch.ts';
+import { ModernMembership } from './modern-membership.ts';
+
+/**
+ * So often a member commits again what it has committed: a coordinator that lost power may not have it any more. Who is no
+ * member does not, for nothing would keep that from undoing what an operator or another process has committed since.
+ */
+const COMMIT_AGAIN_MS = 60_000;
+
+/** Handlers, which have records at hand while more are read. */
+export interface ActiveHandlers {
+  /** Sets `consumed` of all partitions to their oldest records that are not finished. */
+  account(): void;
+  /** Resolves when nothing of these is at hand any more, and nothing more will be. */
+  finish(partitions: readonly AssignedPartition[]): Promise<void>;
+}
+
+/** A consumer's side towards its group: membership, the assignment that comes from it, committed offsets. */
+export class ConsumerGroup implements MembershipHost {
+  readonly offsets: CommittedOffsets;
+  /** Whether somebody waits for records; set by the consumer. */
+  isWaiting = false;
+  /** Whether records were last read by a stream; set by the consumer. */
+  isStreamed = false;
+  /** Whether a transform runs, whose transactions alone may commit. */
+  isTransformed = false;
+  /** Whether a transform has run. */
+  wasTransformed = false;
+  activeHandlers: ActiveHandlers | undefined;
+  private hasWarnedOfStream = false;
+  private readonly context: ConsumerContext;
+  private readonly groupId: string;
+  private membership: GroupMembership | undefined;
+  /** Who this consumer was when it was last given partitions. */
+  private assignee: GroupMetadata | undefined;
+  private autoCommits: Timer | undefined;
+  private watch: HeartbeatWatch | undefined;
+  private leaving: Promise<void> | undefined;
+  /** Whose turn is in progress, or was last. A turn that waits for a listener can outlast its membership. */
+  private turnOf: GroupMembership | undefined;
+  /** Partitions that were passed to `onRevoked`, with the end of that call. */
+  private readonly revocations = new WeakMap<AssignedPartition, Promise<unknown>>();
+
+  constructor(context: ConsumerContext, groupId: string) {
+    this.context = context;
+    this.groupId = groupId;
+    const { cluster, settings } = context;
+    this.offsets = new CommittedOffsets({
+      cluster,
+      groupId,
+      hasEpochs: settings.groupProtocol === 'consumer',
+      identity: () => this.identity,
+      settled: async () => this.membership?.settled() ?? this.identity,
+      refused: (errorCode, identity) => this.membership?.commitRefused(errorCode, identity),
+    });
+    if (settings.enableAutoCommit) {
+      const intervalMs = Math.max(1, settings.autoCommitIntervalMs);
+      let againMs = cluster.env.clock.monotonicMs() + COMMIT_AGAIN_MS;
+      const commit = (): void => {
+        const nowMs = cluster.env.clock.monotonicMs();
+        const isAgain = this.membership !== undefined && nowMs >= againMs;
+        if (isAgain) againMs = nowMs + COMMIT_AGAIN_MS;
+        void this.autoCommit(this.subscription.partitions, isAgain);
+      };
+      this.autoCommits = cluster.env.timers.every(intervalMs, commit, { inBackground: true });
+    }
+  }
+
+  get subscription(): Subscription {
+    return this.context.subscription;
+  }
+
+  get member(): GroupMembership | undefined {
+    return this.membership;
+  }
+
+  /** While it leaves, no turn begins and no record is delivered. */
+  get isLeaving(): boolean {
+    return this.leaving !== undefined;
+  }
+
+  /** Of a consumer that assigns partitions itself, it names nobody. */
+  get identity(): GroupMetadata {
+    const { groupInstanceId } = this.context.settings;
+    return (
+      this.membership?.identity ?? { groupId: this.groupId, memberId: '', generationId: -1, groupInstanceId }
+    );
+  }
+
+  /**
+   * In whose name the records at hand were read. A member that has lost its place meanwhile stays who it was, and is refused:
+   * coordinators take the offsets of a transaction that names nobody unchecked, and the new owner has the same records.
+   */
+  private get reader(): GroupMetadata {
+    const { identity, assignee = identity } = this;
+    return identity.generationId >= 0 || this.subscription.kind === 'manual' ? identity : assignee;
+  }
+
+  /** The {@link reader}. A stream reads ahead, and so joins again while a record of the former generation is worked on. */
+  forTransaction(): GroupMetadata {
+    if (this.isStreamed && this.subscription.usesGroup && !this.hasWarnedOfStream) {
+      this.hasWarnedOfStream = true;
+      this.context.cluster.env.log.warn(
+        'groupMetadata() with stream(): partitions may change hands while a record is worked on, and transactions ' +
+          'then write it twice: read by records(), batches() or poll()',
+      );
+    }
+    return this.reader;
+  }
+
+  /** The subscription is one that the group divides, or has changed. */
+  subscribed(): void {
+    const { settings, cluster } = this.context;
+    if (this.membership !== undefined) this.membership.subscriptionChanged();
+    else {
+      const Membership = settings.groupProtocol === 'consumer' ? ModernMembership : ClassicMembership;
+      this.membership = new Membership(cluster, { ...settings, groupId: this.groupId }, this);
+      if (settings.heartbeatListener === undefined) return;
+      const watch = new HeartbeatWatch(this.context, this.groupId, settings.heartbeatListener);
+      this.membership.tenure.onHeartbeatAccepted = (heartbeatMs) => watch.heartbeatAccepted(heartbeatMs);
+      this.watch = watch;
+    }
+  }
+
+  /** See {@link GroupMembership.turn}. */
+  async turn(): Promise<void> {
+    this.turnOf = this.membership;
+    await this.membership?.turn();
+  }
+
+  /** Commits the positions, or these offsets. */
+  async commit(offsets?: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
+    if (this.isTransformed) {
+      // All that is finished is committed; the positions are behind records whose transaction may be aborted yet.
+      if (offsets === undefined) return;
+      throw new KafkaError(
+        'INVALID_STATE',
+        'a transform commits offsets in its transactions: stop() it first',
+      );
+    }
+    const { activeHandlers: atHand } = this;
+    atHand?.account();
+    const isWanted = (one: AssignedPartition) => one.hasPosition && !(this.wasTransformed && mayBeStale(one));
+    const wanted = offsets ?? [...this.subscription.partitions].filter(isWanted);
+    await this.commitAll(
+      wanted.map((one) =>
+        'position' in one
+          ? {
+              topic: one.topic,
+              partition: one.partition,
+              offset: atHand === undefined ? one.position : one.consumed,
+              leaderEpoch: atHand === undefined ? one.positionEpoch : one.consumedEpoch,
+            }
+          : one,
+      ),
+    );
+  }
+
+  /** Commits what was dealt with. Resolves also when it fails: a later one will have it. */
+  async autoCommit(
+    partitions: Iterable<AssignedPartition> = this.subscription.partitions,
+    isAgain = false,
+  ): Promise<void> {
+    const { cluster } = this.context;
+    if (this.autoCommits === undefined) return;
+    this.activeHandlers?.account();
+    const isTransactional = this.context.settings.isolationLevel === 'read_committed';
+    const due = [...partitions].filter(
+      (one) =>
+        one.hasPosition &&
+        one.consumed >= 0 &&
+        (isAgain || one.consumed !== one.committed) &&
+        !(isTransactional && mayBeStale(one)),
+    );
+    if (due.length === 0) return;
+    try {
+      await this.commitAll(
+        due.map(({ topic, partition, consumed, consumedEpoch, committed, committedMetadata }) => ({
+          topic,
+          partition,
+          offset: consumed,
+          leaderEpoch: consumedEpoch,
+          ...(consumed === committed ? { metadata: committedMetadata } : {}),
+        })),
+      );
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      if (!cluster.isClosed) cluster.env.log.warn(`offsets were not committed: ${error.message}`);
+    }
+  }
+
+  async assign(partitions: readonly TopicPartition[]): Promise<void> {
+    const { subscription, context } = this;
+    if (this.isLeaving || this.turnOf !== this.membership) return;
+    const added = partitions.filter((one) => subscription.find(one) === undefined).map(plain);
+    this.assignee = this.reader;
+    subscription.setAssigned(partitions);
+    context.metrics.rebalances++;
+    context.traces.rebalanced('assigned', added);
+    context.drive();
+    await context.settings.rebalanceListener.onAssigned?.(added);
+  }
+
+  async revoke(partitions: readonly TopicPartition[]): Promise<void> {
+    const known = this.known(partitions);
+    await this.giveUp(known);
+    // `leave` may have been first, and nobody else may get the partitions before its listener has ended.
+    await Promise.allSettled(known.map((one) => this.revocations.get(one)));
+  }
+
+  async lose(partitions: readonly TopicPartition[]): Promise<void> {
+    const known = this.known(partitions).filter((one) => !this.revocations.has(one));
+    if (known.length === 0) return;
+    const { rebalanceListener: listener } = this.context.settings;
+    this.drop(known);
+    this.context.wake();
+    const lostPartitions = known.map(plain);
+    this.context.traces.rebalanced('lost', lostPartitions);
+    await (listener.onLost === undefined
+      ? listener.onRevoked?.(lostPartitions)
+      : listener.onLost(lostPartitions));
+  }
+
+  wake(): void {
+    this.context.wake();
+  }
+
+  /** Gives everything back and leaves the group. Concurrent calls share the first one's result. */
+  leave(reason: string, policy: LeavePolicy): Promise<void> {
+    // In a microtask, so that a listener which is called at once finds `leaving` set.
+    this.leaving ??= Promise.resolve()
+      .then(() => this.endMembership(reason, policy))
+      .finally(() => {
+        this.leaving = undefined;
+      });
+    return this.leaving;
+  }
+
+  stopAutoCommits(): void {
+    this.autoCommits?.cancel();
+    this.autoCommits = undefined;
+  }
+
+  private async endMembership(reason: string, policy: LeavePolicy): Promise<void> {
+    const { membership } = this;
+    if (membership === undefined) {
+      await this.autoCommit();
+      return;
+    }
+    try {
+      // This does not wait for a listener that a turn has called: it may be the one that unsubscribes.
+      await this.giveUp([...this.subscription.partitions]);
+    } finally {
+      // Whatever a listener throws, the others are not to wait for this member.
+      await this.offsets.idle();
+      this.watch?.stop();
+      await membership.leave(reason, policy);
+      this.membership = undefined;
+    }
+  }
+
+  /** Finishes and commits the partitions, then calls `onRevoked` with those for which no listener was called yet. */
+  private async giveUp(partitions: readonly AssignedPartition[]): Promise<void> {
+    if (partitions.length === 0) return;
+    if (this.activeHandlers !== undefined) await this.activeHandlers.finish(partitions);
+    await this.autoCommit(partitions.filter(({ gone }) => !gone));
+    const revoked = partitions.filter((one) => !one.gone && !this.revocations.has(one));
+    if (revoked.length === 0) return;
+    const places = revoked.map(plain);
+    this.context.traces.rebalanced('revoked', places);
+    const done = Promise.resolve()
+      .then(() => this.context.settings.rebalanceListener.onRevoked?.(places))
+      // A queued commit would be refused once its partition is gone.
+      .finally(() => this.offsets.idle())
+      .finally(() => this.drop(revoked));
+    for (const partition of revoked) this.revocations.set(partition, done);
+    await done;
+  }
+
+  private async commitAll(offsets: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
+    const guarded = new Map(offsets.map((one) => [`${one.topic}-${one.partition}`, this.guarded(one)]));
+    await this.context.traces.committed(offsets, () => this.offsets.commit(guarded));
+    this.context.metrics.commits++;
+    for (const one of offsets) {
+      const partition = this.subscription.find(one);
+      if (partition === undefined) continue;
+      partition.committed = one.offset;
+      partition.committedMetadata = one.metadata ?? '';
+      // Who commits what was handed out has dealt with it: what is committed at the end must not go back.
+      partition.consumeTo(one.offset, one.leaderEpoch ?? -1);
+    }
+  }
+
+  /** A commit that is held up must not touch what belongs to others by then, or has come back from them. */
+  private guarded(offset: TopicPartition & OffsetToCommit): Commit {
+    const owned = this.subscription.find(offset);
+    const { generationId } = this.identity;
+    const isValid = (): boolean => {
+      if (owned !== undefined) return !owned.gone;
+      // Of a topic that the group divides, a partition that is not assigned here is another member's.
+      if (this.subscription.usesGroup && this.subscription.topicsToKnow.has(offset.topic)) return false;
+      return this.identity.generationId === generationId;
+    };
+    return { ...offset, isValid };
+  }
+
+  private known(partitions: readonly TopicPartition[]): AssignedPartition[] {
+    return partitions.flatMap((one) => this.subscription.find(one) ?? []);
+  }
+
+  private drop(partitions: readonly AssignedPartition[]): void {
+    const gone = new Set(partitions);
+    this.subscription.setAssigned([...this.subscription.partitions].filter((one) => !gone.has(one)));
+  }
+}
+
+/** Nothing was read from this position, and another producer's transactions may have committed a later one. */
+function mayBeStale({ recheck, isSought }: AssignedPartition): boolean {
+  return recheck !== undefined && !isSought;
+}
+
+function plain({ topic, partition }: TopicPartition): TopicPartition {
+  return { topic, partition };
+}

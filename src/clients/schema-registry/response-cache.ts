@@ -1,0 +1,67 @@
+import type { Clock } from '../../env/clock.ts';
+
+interface Entry<T> {
+  readonly answer: Promise<T>;
+  untilMs: number;
+  characters: number;
+}
+
+/** Of keys and of the schemas behind them. */
+const MAX_CHARACTERS = 32 << 20;
+
+/** Answers and failures by their questions. Who asks what is under way shares it; what was not used for longest goes first. */
+export class ResponseCache<T> {
+  private readonly entries = new Map<string, Entry<T>>();
+  private readonly clock: Clock;
+  private readonly maxEntries: number;
+  private readonly failureTtlMs: number;
+  private readonly sizeOf: (answer: T) => number;
+  private characters = 0;
+
+  constructor(
+    clock: Clock,
+    limits: { cacheSize: number; failureTtlMs: number },
+    sizeOf: (answer: T) => number,
+  ) {
+    this.clock = clock;
+    this.maxEntries = limits.cacheSize;
+    this.failureTtlMs = limits.failureTtlMs;
+    this.sizeOf = sizeOf;
+  }
+
+  get(key: string, load: () => Promise<T>, ttlMs = Infinity): Promise<T> {
+    const known = this.entries.get(key);
+    if (known !== undefined && (known.untilMs === Infinity || known.untilMs > this.clock.monotonicMs())) {
+      this.entries.delete(key);
+      this.entries.set(key, known);
+      return known.answer;
+    }
+    this.forget(key);
+    const entry = { answer: load(), untilMs: Infinity, characters: 0 };
+    this.entries.set(key, entry);
+    const keep = (forMs: number, characters: number): void => {
+      if (this.entries.get(key) !== entry) return;
+      entry.untilMs = this.clock.monotonicMs() + forMs;
+      entry.characters = key.length + characters;
+      this.characters += entry.characters;
+      this.trim();
+    };
+    entry.answer.then(
+      (answer) => keep(ttlMs, this.sizeOf(answer)),
+      () => keep(this.failureTtlMs, 0),
+    );
+    return entry.answer;
+  }
+
+  forget(key: string): void {
+    this.characters -= this.entries.get(key)?.characters ?? 0;
+    this.entries.delete(key);
+  }
+
+  private trim(): void {
+    for (const key of this.entries.keys()) {
+      if (this.entries.size <= this.maxEntries && this.characters <= MAX_CHARACTERS) return;
+      this.forget(key);
+    }
+  }
+}

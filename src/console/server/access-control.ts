@@ -1,0 +1,55 @@
+import { isLoopback } from '../../base/loopback.ts';
+import type { Env } from '../../env/env.ts';
+import { hasBearerToken } from '../../http/bearer-token.ts';
+import type { HttpRequest } from '../../http/http-server.ts';
+import { ConsoleError } from './common/console-error.ts';
+
+/** Not 8080, which users' own programs and ZooKeeper's AdminServer take. */
+export const DEFAULT_CONSOLE_PORT = 9480;
+
+/** The page loads nothing but its own files, and no text can become markup or a script in it. */
+export const SAFE_HEADERS = {
+  'Content-Security-Policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; " +
+    "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
+  'X-Content-Type-Options': 'nosniff',
+  'Referrer-Policy': 'no-referrer',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Cross-Origin-Opener-Policy': 'same-origin',
+  'Cache-Control': 'no-store',
+} as const;
+
+export function generateToken({ random }: Pick<Env, 'random'>): string {
+  return random.bytes(24).toString('base64url');
+}
+
+/** Throws where a console must not start. Nothing delays a guess, so a token has to be long; it stands in an address as it is. */
+export function checkToken(host: string, token: string | undefined): void {
+  if (token === undefined) {
+    if (!isLoopback(host)) throw new ConsoleError('NO_TOKEN', `a console on ${host} needs a token`);
+  } else if (!/^[\w.~+/=-]{16,512}$/.test(token))
+    throw new ConsoleError('BAD_TOKEN', 'a token has 16 to 512 letters, digits and signs of _.~+/=-');
+}
+
+/** Throws for a call of another site's page, or of somebody without the token. */
+export function admit({ headers }: HttpRequest, token: string | undefined): void {
+  const host = headers.get('host') ?? '';
+  const [site, origin] = [headers.get('sec-fetch-site'), headers.get('origin')];
+  // Browsers tell the site to HTTPS and loopback alone; where they do, a proxy may have changed the host.
+  const isOwn =
+    site === undefined
+      ? origin === undefined || origin.replace(/^https?:\/\//, '') === host
+      : site === 'same-origin';
+  if (!isOwn) throw new ConsoleError('OTHER_SITE', "only the console's own page may call it", 403);
+  if (token === undefined) {
+    // A site can have its own name lead to this machine, and is then of the same origin.
+    if (isLoopback(host.replace(/:\d+$/, ''))) return;
+    throw new ConsoleError(
+      'OTHER_HOST',
+      'open the console as 127.0.0.1 or localhost, or give it a token',
+      403,
+    );
+  }
+  if (!hasBearerToken({ headers }, token))
+    throw new ConsoleError('NO_TOKEN', 'this console needs its token', 401);
+}

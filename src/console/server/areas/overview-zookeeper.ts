@@ -1,0 +1,48 @@
+import { addressOf } from '../../../base/address.ts';
+import { securityOf } from '../../../clients/zookeeper/core/client-options.ts';
+import { parseConnectString } from '../../../clients/zookeeper/core/connect-string.ts';
+import { isZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-error.ts';
+import { parseServer } from '../../../clients/zookeeper/four-letter-responses.ts';
+import { fourLetterWord } from '../../../clients/zookeeper/four-letter-word.ts';
+import type { KeeperMember, overviewCalls } from '../../api/overview.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
+
+type Calls = Pick<typeof overviewCalls, 'keeperServers' | 'keeperMembers'>;
+
+export function zooKeeperHandlers({
+  env,
+  options: { zookeeper },
+  clusters,
+}: AreaDependencies): Handlers<Calls> {
+  return {
+    // Without a session: roles matter most when there is no quorum to give one.
+    async keeperServers() {
+      if (zookeeper === undefined) return [];
+      const security = securityOf(env, zookeeper);
+      const asked = parseConnectString(zookeeper.connectString).servers.map(async (server) => {
+        const response = await fourLetterWord(env, server.host, server.port, 'srvr', security);
+        return { address: addressOf(server), facts: parseServer(response ?? '') ?? null };
+      });
+      return Promise.all(asked);
+    },
+    async keeperMembers(_, signal) {
+      const client = (await clusters.zookeeper()).withSignal(signal);
+      const node = await client.getConfig().catch((error: unknown) => {
+        // Before 3.5 there is none.
+        if (!isZooKeeperError(error, 'NONODE')) throw error;
+      });
+      return membersIn(node?.data?.toString() ?? '');
+    },
+  };
+}
+
+function membersIn(config: string): KeeperMember[] {
+  return [...config.matchAll(/^server\.(\d+)=(.*?)(?::(participant|observer))?(?:;(.*))?$/gm)].map(
+    ([, id = '', address = '', role, clientAddress = null]) => ({
+      id,
+      address,
+      isObserver: role === 'observer',
+      clientAddress,
+    }),
+  );
+}

@@ -1,0 +1,100 @@
+import { MalformedError } from '../base/malformed-error.ts';
+
+export interface IncomingResponse {
+  readonly status: number;
+  /** By their names in lower case. */
+  readonly headers: ReadonlyMap<string, string>;
+  readonly body: Buffer;
+}
+
+type Reading<T> = Generator<undefined, T, undefined>;
+
+/** Reads one answer of HTTP/1.1 as its bytes come. Throws a `MalformedError` for anything else. */
+export class HttpResponseReader {
+  /** What has come and is not read yet, a byte a character. */
+  private rest = '';
+  private size = 0;
+  private hasEnded = false;
+  private readonly reading = this.response();
+  private readonly maxBytes: number;
+
+  /** `mostBytes` is of the whole answer, headers included. */
+  constructor(maxBytes = 1 << 20) {
+    this.maxBytes = maxBytes;
+  }
+
+  /** The answer, once it is whole. */
+  take(bytes: Buffer): IncomingResponse | undefined {
+    this.size += bytes.length;
+    if (this.size > this.maxBytes)
+      throw new MalformedError(`the answer has more than ${this.maxBytes} bytes`);
+    this.rest += bytes.toString('latin1');
+    return this.reading.next().value;
+  }
+
+  /** The other side has closed the connection. */
+  end(): IncomingResponse {
+    this.hasEnded = true;
+    const response = this.reading.next().value;
+    if (response === undefined)
+      throw new MalformedError('the connection was closed before the answer was whole');
+    return response;
+  }
+
+  private *response(): Reading<IncomingResponse> {
+    for (;;) {
+      const status = Number(/^HTTP\/1\.[01] ([1-9]\d\d)(?: |$)/.exec(yield* this.line())?.[1]);
+      if (Number.isNaN(status)) throw new MalformedError('the answer is not one of HTTP');
+      const headers = new Map<string, string>();
+      for (let line = yield* this.line(); line !== ''; line = yield* this.line()) {
+        const at = line.indexOf(':');
+        if (at > 0) headers.set(line.slice(0, at).toLowerCase(), line.slice(at + 1).trim());
+      }
+      if (status < 200) continue;
+      const body = status === 204 || status === 304 ? '' : yield* this.body(headers);
+      return { status, headers, body: Buffer.from(body, 'latin1') };
+    }
+  }
+
+  private *body(headers: ReadonlyMap<string, string>): Reading<string> {
+    if (headers.get('transfer-encoding')?.toLowerCase() === 'chunked') return yield* this.chunks();
+    const length = headers.get('content-length');
+    if (length !== undefined) {
+      if (!/^\d+$/.test(length)) throw new MalformedError('the answer has a length that is no number');
+      return yield* this.counted(Number(length));
+    }
+    while (!this.hasEnded) yield;
+    return this.rest;
+  }
+
+  private *chunks(): Reading<string> {
+    for (let body = ''; ; ) {
+      const size = /^([\da-f]+)[ \t]*(?:;|$)/i.exec(yield* this.line())?.[1];
+      if (size === undefined) throw new MalformedError('the answer has a chunk without a size');
+      const length = Number.parseInt(size, 16);
+      if (length === 0) return body;
+      body += yield* this.counted(length);
+      if ((yield* this.line()) !== '')
+        throw new MalformedError('the answer has a chunk that is longer than it says');
+    }
+  }
+
+  private *line(): Reading<string> {
+    let line = '';
+    // What has been searched is put aside, so that a line that comes a byte at a time is searched once.
+    while (!this.rest.includes('\n')) {
+      line += this.rest;
+      this.rest = '';
+      yield;
+    }
+    line += yield* this.counted(this.rest.indexOf('\n') + 1);
+    return line.slice(0, line.endsWith('\r\n') ? -2 : -1);
+  }
+
+  private *counted(length: number): Reading<string> {
+    while (this.rest.length < length) yield;
+    const text = this.rest.slice(0, length);
+    this.rest = this.rest.slice(length);
+    return text;
+  }
+}

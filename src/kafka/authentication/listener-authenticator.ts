@@ -1,0 +1,142 @@
+import { lazyImport } from '../../base/lazy-import.ts';
+import type { BrokerSecurity } from '../../clients/kafka/network/broker-security.ts';
+import type { Env } from '../../env/env.ts';
+import type { TlsSession } from '../../env/net.ts';
+import type { ClientLogin } from '../../security/sasl/common/exchange.ts';
+import { subjectOf } from '../../security/tls/certificate-names.ts';
+import type { PrincipalMapper } from '../../security/tls/principal-mapper.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import type { Endpoint } from '../config/listeners.ts';
+import { interBrokerLogin, type ListenerSasl, listenerSasl, type SaslDependencies } from './listener-sasl.ts';
+import { ListenerSource } from './listener-source.ts';
+import {
+  checkOwnHandshake,
+  checkStoreReplacement,
+  digestOfFiles,
+  type ListenerRole,
+  type ListenerTls,
+  loadListenerTls,
+  tlsWarnings,
+} from './listener-tls.ts';
+
+const importPrincipalMapper = lazyImport(() => import('../../security/tls/principal-mapper.ts'));
+
+const MAPPING_RULES = 'ssl.principal.mapping.rules';
+
+/** What a listener other than PLAINTEXT asks of its clients, and how this broker meets that at other brokers. */
+export class ListenerAuthenticator {
+  readonly role: ListenerRole;
+  /** Replaced when the stores are; connections that are there go on. */
+  tls: ListenerTls | undefined;
+  sasl: ListenerSasl | undefined;
+  private readonly env: Env;
+  private readonly source: ListenerSource;
+  private readonly systemProperties: ReadonlyMap<string, string>;
+  private login: ClientLogin | undefined;
+  private userOfSubject: PrincipalMapper = (subject) => subject;
+
+  private constructor(
+    env: Env,
+    source: ListenerSource,
+    role: ListenerRole,
+    systemProperties: ReadonlyMap<string, string>,
+  ) {
+    this.env = env;
+    this.source = source;
+    this.role = role;
+    this.systemProperties = systemProperties;
+  }
+
+  /** Reads the stores and fetches what logins are checked against. Rejects with a ConfigError. */
+  static async open(
+    env: Env,
+    config: BrokerConfig,
+    { listenerName, securityProtocol }: Endpoint,
+    systemProperties: ReadonlyMap<string, string>,
+    saslParts: () => SaslDependencies,
+  ): Promise<ListenerAuthenticator> {
+    const source = ListenerSource.of(config, listenerName);
+    source.check();
+    const { interBrokerListener, controlPlaneListener } = config.resolvedListeners;
+    const linksBrokers = listenerName === interBrokerListener || listenerName === controlPlaneListener;
+    const authenticator = new ListenerAuthenticator(
+      env,
+      source,
+      { securityProtocol, linksBrokers },
+      systemProperties,
+    );
+    try {
+      if (securityProtocol !== 'SSL') await authenticator.openSasl(config, saslParts());
+      if (securityProtocol !== 'SASL_PLAINTEXT') await authenticator.openTls();
+    } catch (error) {
+      authenticator.close();
+      throw error;
+    }
+    return authenticator;
+  }
+
+  get warnings(): string[] {
+    return this.tls === undefined ? [] : tlsWarnings(this.tls);
+  }
+
+  /** For a connection to another broker that is made now. */
+  get outgoing(): BrokerSecurity {
+    const context = this.tls?.client;
+    const verifies = this.source.setting('ssl.endpoint.identification.algorithm') ? 'host' : 'chain';
+    return { tls: context && { context, verifies }, login: this.login };
+  }
+
+  /** Who a client of SSL is (`DefaultKafkaPrincipalBuilder`, 3.9); undefined where no rule fits. Throws MalformedError. */
+  userOf(session: TlsSession | undefined): string | undefined {
+    const certificate = session?.certificates[0];
+    return certificate === undefined ? 'ANONYMOUS' : this.userOfSubject(subjectOf(certificate));
+  }
+
+  /**
+   * The stores that a configuration names, checked and ready to take the place of {@link ListenerAuthenticator.tls}; undefined where
+   * they are the same. With `comparesFiles` a file that was written anew is another store. Rejects with a ConfigError.
+   */
+  async nextTls(config: BrokerConfig, comparesFiles: boolean): Promise<ListenerTls | undefined> {
+    const { env, tls } = this;
+    if (tls === undefined) return undefined;
+    const source = tls.source.withStoresOf(ListenerSource.of(config, this.source.listenerName));
+    const isChanged =
+      source.differencesFrom(tls.source).length > 0 ||
+      (comparesFiles && (await digestOfFiles(env, source)) !== tls.filesDigest);
+    if (!isChanged) return undefined;
+    const next = await loadListenerTls(env, source, this.role, this.systemProperties);
+    await checkStoreReplacement(env, tls, next);
+    return next;
+  }
+
+  /** Keys that have other values by now, which this listener does not take while it is open. */
+  outdatedKeys(config: BrokerConfig): string[] {
+    const now = ListenerSource.of(config, this.source.listenerName);
+    return this.source.withStoresOf(now).differencesFrom(now).map(now.nameOf);
+  }
+
+  close(): void {
+    for (const { server } of this.sasl?.mechanisms.values() ?? []) server.close?.();
+    this.login?.close?.();
+  }
+
+  private async openSasl(config: BrokerConfig, parts: SaslDependencies): Promise<void> {
+    const { env, source } = this;
+    const sasl = listenerSasl(env, source, parts);
+    this.sasl = sasl;
+    if (this.role.linksBrokers) {
+      this.login = interBrokerLogin(env, source, sasl, config.saslMechanismInterBrokerProtocol, parts);
+    }
+    for (const { server } of sasl.mechanisms.values()) await server.prepare?.();
+  }
+
+  private async openTls(): Promise<void> {
+    const { env, source, role } = this;
+    this.tls = await loadListenerTls(env, source, role, this.systemProperties);
+    await checkOwnHandshake(env, this.tls);
+    const rules = source.setting(MAPPING_RULES);
+    if (role.securityProtocol !== 'SSL' || rules === 'DEFAULT') return;
+    const { principalMapper } = await importPrincipalMapper();
+    this.userOfSubject = principalMapper(rules, source.nameOf(MAPPING_RULES));
+  }
+}

@@ -1,0 +1,38 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Env } from '../../../env/env.ts';
+import type { ClusterImage, PartitionImage } from '../../metadata/cluster-image.ts';
+import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import { leaderDuringDelete } from '../../metadata/model.ts';
+import type { TopicStore } from '../../zk/topic-store.ts';
+
+/**
+ * Takes topics out of the image that are gone from ZooKeeper. Brokers are told once that a topic is deleted; one that had
+ * no session then, or was not reached before the controller died, would go on telling clients of it, and refuse a new one of
+ * that name as the next controller. Apache's brokers (`ZkMetadataCache`, 3.9) do so until they are started again. Looks when
+ * another controller speaks, and when this broker has been registered anew. Returns the function that ends it.
+ */
+export function removeStaleTopics(
+  env: Env,
+  metadata: MetadataCache,
+  topics: Pick<TopicStore, 'currentTopics'>,
+  brokerEpoch: () => number,
+): () => void {
+  let known = { controllerEpoch: -1, brokerEpoch: -1 };
+  const check = async (image: ClusterImage): Promise<void> => {
+    const names = new Set(await topics.currentTopics());
+    const gone = [...image.topics()].filter(
+      ({ name, id }) => !names.has(name) && metadata.image.topic(name)?.id === id,
+    );
+    if (gone.length === 0) return;
+    env.log.info('forgetting topics that are gone', { topics: gone.map(({ name }) => name) });
+    const deleted = ({ partitions }: { partitions: ReadonlyMap<number, PartitionImage> }) =>
+      Array.from(partitions.values(), (partition) => ({ ...partition, leader: leaderDuringDelete }));
+    metadata.apply({ partitions: gone.flatMap(deleted) });
+  };
+  return metadata.listen((image) => {
+    const now = { controllerEpoch: image.controllerEpoch, brokerEpoch: brokerEpoch() };
+    if (isDeepStrictEqual(now, known) || image.topicCount === 0) return;
+    known = now;
+    check(image).catch((error: unknown) => env.log.warn('cannot look which topics are gone', { error }));
+  });
+}

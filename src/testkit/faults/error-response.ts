@@ -1,0 +1,272 @@
+import { ApiKey, type ApiName } from '../../wire/kafka/apis.ts';
+import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
+import { defaultOf } from '../../wire/kafka/schema/defaults.ts';
+import type { Fields } from '../../wire/kafka/schema/index.ts';
+import { inVersions } from '../../wire/kafka/schema/version-range.ts';
+import { fitsSubject, type RequestFilter, rolesIn } from '../requests/request-filter.ts';
+import { type Level, requestField, responseField, shapeOf } from '../requests/shapes.ts';
+import {
+  type DecodedRequest,
+  fieldOf,
+  hasField,
+  itemsOf,
+  levelsOf,
+  responseLevel,
+  rolesOf,
+  type Struct,
+  type Subject,
+  subjectOf,
+  subjectsOf,
+  wholeSubjectOf,
+} from '../requests/subjects.ts';
+import { OF_FETCH_SESSIONS } from './fetch-sessions.ts';
+
+const ERROR_FIELDS = ['errorCode', 'partitionErrorCode'];
+
+/** Beside an error these say -1, though their schemas' default is 0. */
+const UNKNOWN_NUMBERS: ReadonlySet<string> = new Set([
+  'baseOffset',
+  'highWatermark',
+  'lowWatermark',
+  'committedOffset',
+  'startOffset',
+  'nodeId',
+  'port',
+  'leaderId',
+  'leaderEpoch',
+  'producerEpoch',
+  'issueTimestampMs',
+  'expiryTimestampMs',
+  'maxTimestampMs',
+]);
+
+/** And these null, in the versions that can. */
+const UNKNOWN_VALUES: ReadonlySet<string> = new Set(['protocolName', 'entries']);
+
+/** Before these versions a broker says the same by an older name (`KafkaApis`, 3.9). */
+const OLDER_NAMES: readonly (readonly [ApiName, since: number, code: number, older: number])[] = [
+  ['Fetch', 6, ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.NOT_LEADER_OR_FOLLOWER],
+  ['ListOffsets', 5, ErrorCode.OFFSET_NOT_AVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE],
+  ['Metadata', 6, ErrorCode.LISTENER_NOT_FOUND, ErrorCode.LEADER_NOT_AVAILABLE],
+  ['InitProducerId', 4, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['AddPartitionsToTxn', 2, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['AddOffsetsToTxn', 2, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['EndTxn', 2, ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['TxnOffsetCommit', 2, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE],
+];
+
+/**
+ * An error for what a filter chooses of one request. It stands where `getErrorResponse` of Apache's requests (3.9) puts it: at the
+ * outermost place that has room for one and does not cover more than was chosen. But a Fetch has it at its partitions, and
+ * the controller's LeaderAndIsr and StopReplica at the top alone, as the errors of a broker at work do.
+ */
+export class ErrorResponse {
+  readonly #asked: DecodedRequest;
+  readonly #filter: RequestFilter;
+  readonly #code: number;
+  readonly #levels: readonly Level[];
+  readonly #whole: Subject;
+
+  constructor(asked: DecodedRequest, filter: RequestFilter, code: number) {
+    this.#asked = asked;
+    this.#filter = filter;
+    const renamed = OLDER_NAMES.find(
+      ([api, since, newer]) => newer === code && api === asked.api.name && asked.version < since,
+    );
+    this.#code = renamed?.[3] ?? code;
+    this.#levels = levelsOf(asked);
+    this.#whole = wholeSubjectOf(asked);
+  }
+
+  /** The error is one of the whole request, whatever the broker has answered or would. */
+  get isOfWhole(): boolean {
+    const { api } = this.#asked;
+    if (!this.#hasError(api.response.fields)) return false;
+    if (api.key === ApiKey.Fetch) return OF_FETCH_SESSIONS.has(this.#code);
+    return !this.#levels.some((level) => this.#isNarrowedIn(level));
+  }
+
+  /** A request that names nothing, such as a Metadata for the brokers alone, may have no place for an error. */
+  get hasPlace(): boolean {
+    const { request } = this.#asked;
+    if (this.isOfWhole || this.#levels.length === 0) return true;
+    if (this.#levels.some((level) => itemsOf(request, level.asked).length > 0)) return true;
+    return subjectsOf(this.#asked).some(({ open }) => open !== undefined);
+  }
+
+  /** What is left for the broker to carry out; undefined where nothing is. */
+  rest(): Struct | undefined {
+    const { api, request } = this.#asked;
+    if (this.isOfWhole) return undefined;
+    if (this.#overwrites) return request;
+    const lists = this.#levels.map(
+      (level) => [level.asked, this.#spared(level, request, this.#whole)] as const,
+    );
+    if (lists.some(([, items]) => items.length > 0)) return { ...request, ...Object.fromEntries(lists) };
+    // The brokers are told in any case, and an empty list would mean all topics in version 0.
+    return api.key === ApiKey.Metadata ? { ...request, allowAutoTopicCreation: false } : undefined;
+  }
+
+  /** The answer with the error, and with what the broker has answered for all that is not chosen. */
+  response(served?: Struct): Struct {
+    const { api, request } = this.#asked;
+    const { fields } = api.response;
+    const { tellsItemsToo } = shapeOf(api.name);
+    const { isOfWhole } = this;
+    const response = isOfWhole || served === undefined ? this.#blank(fields, isOfWhole) : { ...served };
+    if (isOfWhole && !tellsItemsToo) return { ...response, ...this.#knownVersions() };
+    // Its first versions have room for an error at directories alone, which the request does not name.
+    if (api.key === ApiKey.DescribeLogDirs)
+      response.results = [this.#blank(fieldsWithin(fields, 'results'), true)];
+    for (const level of this.#levels) {
+      const { answered } = responseLevel(level);
+      if (this.#overwrites && !isOfWhole) {
+        response[answered] = this.#overwritten(level, fields, response, this.#whole);
+        continue;
+      }
+      const refused = this.#refused(level, fields, request, this.#whole);
+      response[answered] = this.#merged(responseLevel(level), itemsOf(response, answered), refused);
+    }
+    return response;
+  }
+
+  /** The broker is asked for all, and the error put into its answer. But it would make a topic that a Metadata names. */
+  get #overwrites(): boolean {
+    const { api, request } = this.#asked;
+    if (api.key === ApiKey.Metadata)
+      return itemsOf(request, 'topics').length === 0 || this.#filter.partition !== undefined;
+    return shapeOf(api.name).lists === true;
+  }
+
+  /** Who is told UNSUPPORTED_VERSION learns in which versions to ask again (KIP-511). */
+  #knownVersions(): Struct {
+    const { key, request } = this.#asked.api;
+    if (key !== ApiKey.ApiVersions || this.#code !== ErrorCode.UNSUPPORTED_VERSION) return {};
+    return { apiKeys: [{ apiKey: key, minVersion: 0, maxVersion: request.versions.max }] };
+  }
+
+  #hasError(fields: Fields): boolean {
+    return ERROR_FIELDS.some((name) => hasField(fields, name, this.#asked.version));
+  }
+
+  #isNarrowedIn(level: Level | undefined): boolean {
+    return rolesOf(level).some((role) => rolesIn(this.#filter).includes(role));
+  }
+
+  /** Whether the entries of a level take the error, and not those within them. */
+  #takesError(level: Level, fields: Fields): boolean {
+    return level.inner === undefined || (this.#hasError(fields) && !this.#isNarrowedIn(level.inner));
+  }
+
+  #spared(level: Level, parent: unknown, outer: Subject): unknown[] {
+    return itemsOf(parent, level.asked).flatMap((item) => {
+      const subject = subjectOf(this.#asked, outer, level.names, item);
+      // A Metadata names no partitions: only its answer has them.
+      if (level.inner === undefined || this.#asked.api.key === ApiKey.Metadata)
+        return fitsSubject(this.#filter, subject) ? [] : [item];
+      const inner = this.#spared(level.inner, item, subject);
+      return inner.length === 0 ? [] : [{ ...(item as Struct), [level.inner.asked]: inner }];
+    });
+  }
+
+  /** Entries for the chosen items of the request. */
+  #refused(level: Level, outerFields: Fields, parent: unknown, outer: Subject): Struct[] {
+    const { inner } = level;
+    const items = itemsOf(parent, level.asked);
+    if (level.answered === '' && inner !== undefined) {
+      return items.flatMap((item) => this.#refused(inner, outerFields, item, outer));
+    }
+    const fields = fieldsWithin(outerFields, level.answered);
+    return items.flatMap((item) => {
+      const subject = subjectOf(this.#asked, outer, level.names, item);
+      const names = this.#namesOf(level, fields, item, requestField);
+      if (inner === undefined || this.#takesError(level, fields)) {
+        return fitsSubject(this.#filter, subject) ? [{ ...this.#blank(fields, true), ...names }] : [];
+      }
+      const entries = this.#refused(inner, fields, item, subject);
+      return entries.length === 0
+        ? []
+        : [{ ...this.#blank(fields, false), ...names, [inner.answered]: entries }];
+    });
+  }
+
+  /** The broker's entries, of which the chosen have the error. */
+  #overwritten(level: Level, outerFields: Fields, parent: unknown, outer: Subject): unknown[] {
+    const { inner } = level;
+    const fields = fieldsWithin(outerFields, level.answered);
+    return itemsOf(parent, level.answered).map((entry) => {
+      const subject = subjectOf(this.#asked, outer, level.names, entry, responseField);
+      if (inner !== undefined && !this.#takesError(level, fields)) {
+        return { ...(entry as Struct), [inner.answered]: this.#overwritten(inner, fields, entry, subject) };
+      }
+      if (!fitsSubject(this.#filter, subject)) return entry;
+      return { ...this.#blank(fields, true), ...this.#namesOf(level, fields, entry, responseField) };
+    });
+  }
+
+  /** A refused entry takes the place of the served one for the same thing. */
+  #merged(level: Level, served: readonly unknown[], refused: readonly unknown[]): unknown[] {
+    const { inner, names } = level;
+    const isNamed = Object.keys(names).length > 0;
+    // Entries without a name go by their places, and are chosen all or none.
+    if (!isNamed && inner === undefined) return [...refused];
+    const keyOf = (entry: unknown) =>
+      JSON.stringify([
+        subjectOf(this.#asked, {}, names, entry, responseField),
+        ...['user', 'resourceName', ...level.repeats].map((name) => String(fieldOf(entry, name))),
+      ]);
+    const entries = [...served];
+    const places = new Map(entries.map((entry, place) => [keyOf(entry), place]));
+    for (const entry of refused) {
+      const place = places.get(keyOf(entry)) ?? entries.length;
+      places.set(keyOf(entry), place);
+      const known = entries[place];
+      const within = inner === undefined ? [] : itemsOf(entry, inner.answered);
+      if (inner === undefined || known === undefined || within.length === 0) entries[place] = entry;
+      else {
+        const merged = this.#merged(inner, itemsOf(known, inner.answered), within);
+        entries[place] = { ...(known as Struct), [inner.answered]: merged };
+      }
+    }
+    return entries;
+  }
+
+  #namesOf(level: Level, fields: Fields, item: unknown, at: typeof requestField): Struct {
+    const places = [...Object.values(level.names), ...level.repeats];
+    if (typeof item === 'object') places.push('topicId');
+    const names: Record<string, unknown> = {};
+    for (const place of places) {
+      const value = fieldOf(item, at(place));
+      const name = responseField(place);
+      if (value !== undefined && hasField(fields, name, this.#asked.version)) names[name] = value;
+    }
+    return names;
+  }
+
+  /** A struct that says nothing, or nothing but the error. */
+  #blank(fields: Fields, hasError: boolean): Record<string, unknown> {
+    const { version } = this.#asked;
+    const struct: Record<string, unknown> = {};
+    for (const [name, field] of Object.entries(fields)) {
+      const { type, options } = field;
+      if (!inVersions(field.versions, version) || options.tag !== undefined) continue;
+      const mayBeNull = inVersions(options.nullable ?? 'none', version);
+      const { shared, make } = defaultOf(field);
+      if (ERROR_FIELDS.includes(name)) struct[name] = hasError ? this.#code : ErrorCode.NONE;
+      else if (name === 'errorMessage') struct[name] = hasError ? errorOf(this.#code).text : null;
+      else if (UNKNOWN_NUMBERS.has(name)) struct[name] = -1;
+      else if (UNKNOWN_VALUES.has(name) && mayBeNull) struct[name] = null;
+      else if (make === undefined) struct[name] = shared;
+      else
+        struct[name] =
+          typeof type === 'object' && type.kind === 'struct' ? this.#blank(type.fields, false) : [];
+    }
+    return struct;
+  }
+}
+
+function fieldsWithin(fields: Fields, list: string): Fields {
+  const type = fields[list]?.type;
+  const of = typeof type === 'object' && type.kind === 'array' ? type.of : undefined;
+  return typeof of === 'object' ? of.fields : {};
+}

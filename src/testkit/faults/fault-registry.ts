@@ -1,0 +1,133 @@
+import { inspect } from 'node:util';
+import { SimRandom } from '../../env/sim/sim-random.ts';
+import type { FaultHost } from '../common/fault-host.ts';
+import { fitsWhere } from '../requests/choices.ts';
+import type { RequestFilter } from '../requests/request-filter.ts';
+import { type Ending, LiveFault } from './fault.ts';
+import type { OperationFilter } from './zookeeper-filter.ts';
+
+/** Before or after the server has carried out the request. */
+export type When = 'before' | 'after';
+
+export type CommonEffect =
+  | { readonly kind: 'error'; readonly code: number; readonly when: When }
+  | { readonly kind: 'delay'; readonly ms: number; readonly when: When }
+  | { readonly kind: 'disconnect'; readonly when: When }
+  | { readonly kind: 'loseAnswer' | 'blackHole' | 'expireSession' };
+
+export type KafkaEffect =
+  | CommonEffect
+  | { readonly kind: 'throttle'; readonly ms: number }
+  | { readonly kind: 'killBroker'; readonly when: When }
+  | { readonly kind: 'moveLeader' | 'diskFull' };
+
+/** Of all that fits, only some. */
+export interface Share {
+  /** From 0 to 1. Default 1. */
+  readonly share?: number;
+  /** The same seed strikes the same of a row of requests. Default: the cluster's, and the count of faults before. */
+  readonly seed?: number;
+}
+
+/** A broker or a server of ZooKeeper, by its id. */
+export type Machine = { readonly broker: number } | { readonly zookeeper: number };
+
+export interface Rule<Filter, Effect> {
+  readonly fault: LiveFault;
+  readonly filter: Filter;
+  readonly effect: Effect;
+  /** Whether one more that fits belongs to the share. */
+  draws(): boolean;
+}
+
+export type KafkaRule = Rule<RequestFilter, KafkaEffect>;
+export type ZooKeeperRule = Rule<OperationFilter, CommonEffect>;
+
+/** These change the cluster for good, and would leave no client a way to go on. */
+const ONCE: ReadonlySet<KafkaEffect['kind']> = new Set([
+  'moveLeader',
+  'killBroker',
+  'expireSession',
+  'diskFull',
+]);
+
+/** The faults of a cluster that are not lifted, in the order in which they were set. */
+export class FaultRegistry {
+  kafka: readonly KafkaRule[] = [];
+  zookeeper: readonly ZooKeeperRule[] = [];
+  #disks: readonly { readonly fault: LiveFault; readonly machine: Machine }[] = [];
+  readonly #host: FaultHost;
+  #count = 0;
+
+  constructor(host: FaultHost) {
+    this.#host = host;
+  }
+
+  addKafka(filter: RequestFilter & Share, effect: KafkaEffect): LiveFault {
+    const rule = this.#rule(filter, effect);
+    this.kafka = [...standing(this.kafka), rule];
+    return rule.fault;
+  }
+
+  addZooKeeper(filter: OperationFilter & Share, effect: CommonEffect): LiveFault {
+    const rule = this.#rule(filter, effect);
+    this.zookeeper = [...standing(this.zookeeper), rule];
+    return rule.fault;
+  }
+
+  addFullDisk(machine: Machine): LiveFault {
+    const fault = new LiveFault(this.#host, `diskFull of ${inspect(machine)}`);
+    this.#disks = [...standing(this.#disks), { fault, machine }];
+    return fault;
+  }
+
+  refusesWrite(machine: Machine): boolean {
+    if (this.#disks.length === 0) return false;
+    const full = this.#disks.find((disk) => nameOf(disk.machine) === nameOf(machine) && disk.fault.strikes());
+    full?.fault.complete();
+    return full !== undefined;
+  }
+
+  liftAll(ending: Ending): void {
+    const all = [...this.kafka, ...this.zookeeper, ...this.#disks];
+    this.kafka = [];
+    this.zookeeper = [];
+    this.#disks = [];
+    this.#count = 0;
+    for (const { fault } of all) fault.end(ending);
+  }
+
+  #rule<Filter extends Share, Effect extends KafkaEffect>(
+    filter: Filter,
+    effect: Effect,
+  ): Rule<Filter, Effect> {
+    const description = `${effect.kind} on ${inspect(filter, { breakLength: Number.POSITIVE_INFINITY })}`;
+    const fault = new LiveFault(this.#host, description, ONCE.has(effect.kind) ? 1 : undefined);
+    const { share = 1, seed } = filter;
+    const random = new SimRandom(seed ?? this.#host.seed).branch(
+      seed === undefined ? `fault ${this.#count}` : '',
+    );
+    this.#count++;
+    return { fault, filter, effect, draws: () => random.chance(share) };
+  }
+}
+
+/** Whether a rule strikes what fits its filter. `where` is the user's, and may throw. */
+export function strikes<Seen>(
+  rule: Rule<{ readonly where?: (seen: Seen) => boolean }, unknown>,
+  seen: Seen,
+): boolean {
+  try {
+    if (!fitsWhere(rule.filter.where, seen)) return false;
+  } catch (error) {
+    rule.fault.fail(error, true);
+    return false;
+  }
+  return rule.draws() && rule.fault.strikes();
+}
+
+const standing = <T extends { readonly fault: LiveFault }>(all: readonly T[]): T[] =>
+  all.filter(({ fault }) => !fault.isLifted);
+
+const nameOf = (machine: Machine): string =>
+  'broker' in machine ? `broker ${machine.broker}` : `zookeeper ${machine.zookeeper}`;

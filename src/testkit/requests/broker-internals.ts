@@ -1,0 +1,102 @@
+import { assert } from '../../base/assert.ts';
+import type { RequestContext } from '../../kafka/api/common/handler.ts';
+import type { HandlerTable } from '../../kafka/api/table.ts';
+import type { MetadataCache } from '../../kafka/metadata/metadata-cache.ts';
+import { type ApiName, apis } from '../../wire/kafka/apis.ts';
+import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
+import type { FaultHost } from '../common/fault-host.ts';
+import { KIT_CLIENT_ID } from '../common/inspector.ts';
+import type { SeenRequest, Sender } from './request-filter.ts';
+import { ONLY_OF_BROKERS } from './shapes.ts';
+import type { DecodedRequest, Struct } from './subjects.ts';
+
+const FETCHER = /^broker-\d+-fetcher-\d+$/;
+
+/** Brokers give their ids as client ids, as any client may: they are known by what they ask. */
+const BETWEEN_BROKERS: ReadonlySet<ApiName> = new Set<ApiName>([
+  ...ONLY_OF_BROKERS,
+  'ApiVersions',
+  'AddPartitionsToTxn',
+  'WriteTxnMarkers',
+]);
+
+/** What the brokers of this process know and do, reached without the network and so without its faults. */
+export class BrokerInternals {
+  readonly #host: FaultHost;
+  readonly #brokers = new Map<number, { table: HandlerTable; metadata: MetadataCache }>();
+
+  constructor(host: FaultHost) {
+    this.#host = host;
+  }
+
+  started(id: number, table: HandlerTable, metadata: MetadataCache): void {
+    this.#brokers.set(id, { table, metadata });
+  }
+
+  get running(): number[] {
+    return [...this.#brokers.keys()].filter((id) => this.#host.isRunning({ role: 'broker', id }));
+  }
+
+  metadataOf(broker: number): MetadataCache {
+    return this.#insidesOf(broker).metadata;
+  }
+
+  see(broker: number, request: unknown, context: RequestContext): SeenRequest {
+    const api = apis.get(context.apiKey)?.name;
+    assert(api !== undefined, 'a request that has a handler has an API');
+    const clientId = context.clientId ?? '';
+    const from = this.#senderOf(api, clientId);
+    return { api, version: context.apiVersion, broker, clientId, from, request: request as Struct };
+  }
+
+  asked(broker: number, request: unknown, { apiKey, apiVersion: version }: RequestContext): DecodedRequest {
+    const api = apis.get(apiKey);
+    assert(api !== undefined, 'a request that has a handler has an API');
+    const topicName = (id: string) => this.metadataOf(broker).image.topicById(id)?.name;
+    return { api, version, request: request as Struct, topicName };
+  }
+
+  /** In the newest version that the broker serves; undefined where it serves none. */
+  async ask<Q extends Message, R extends Message>(
+    broker: number,
+    [request, response]: readonly [Q, R],
+    draft: Draft<Q>,
+  ): Promise<Infer<R> | undefined> {
+    const apiKey = request.key ?? -1;
+    const handler = this.#insidesOf(broker).table.get(apiKey);
+    if (handler === undefined) return undefined;
+    const { maxVersion: apiVersion } = handler;
+    const [asking, answering] = [request.at(apiVersion), response.at(apiVersion)];
+    const result = await handler.handle(asking.decode(asking.encode(draft)), {
+      apiKey,
+      apiVersion,
+      correlationId: 0,
+      clientId: KIT_CLIENT_ID,
+      receivedMs: this.#host.env.clock.monotonicMs(),
+      requestBytes: 0,
+      connection: {
+        id: -1,
+        listenerName: 'PLAINTEXT',
+        securityProtocol: 'PLAINTEXT',
+        clientHost: '127.0.0.1',
+        clientPort: 0,
+        principal: 'User:ANONYMOUS',
+        clientSoftware: { name: 'unknown', version: 'unknown' },
+        closeListeners: new Set(),
+      },
+    });
+    return answering.decode(answering.encode(result)) as Infer<R>;
+  }
+
+  #senderOf(api: ApiName, clientId: string): Sender {
+    if (clientId === KIT_CLIENT_ID) return 'kit';
+    const isBroker = BETWEEN_BROKERS.has(api) && this.#host.brokerIds.some((id) => String(id) === clientId);
+    return isBroker || FETCHER.test(clientId) ? 'brokers' : 'clients';
+  }
+
+  #insidesOf(broker: number) {
+    const insides = this.#brokers.get(broker);
+    assert(insides !== undefined, 'a broker shows its handlers before it serves');
+    return insides;
+  }
+}

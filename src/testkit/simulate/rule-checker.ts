@@ -1,0 +1,65 @@
+import { type Check, type Evidence, evidenceOf, type Rule } from './rules.ts';
+
+/** What ends a run. */
+export interface Breakage {
+  readonly rule: string;
+  readonly detail: string;
+  readonly cause?: unknown;
+}
+
+type Checks = (readonly [name: string, check: Check])[];
+
+/** The rules of one run. */
+export class RuleChecker {
+  /** Of the ready-made rules, by their names. */
+  readonly evidence = new Map<string, Evidence>();
+  private readonly always: Checks = [];
+  private readonly eventually: Checks = [];
+
+  constructor(rules: Readonly<Record<string, Rule>>) {
+    if (typeof rules !== 'object' || rules === null || rules instanceof Promise || rules instanceof Map) {
+      throw new TypeError('rules has to give an object with a rule under each name');
+    }
+    for (const [name, rule] of Object.entries(rules)) {
+      const parts = Object.entries(typeof rule === 'object' ? (rule ?? {}) : {});
+      const isRule = parts.every(
+        ([when, check]) => /^(always|eventually)$/.test(when) && typeof check === 'function',
+      );
+      if (parts.length === 0 || !isRule) {
+        throw new TypeError(`'${name}' is no rule: write { always: () => ... } or { eventually: () => ... }`);
+      }
+      if (rule.always !== undefined) this.always.push([name, rule.always]);
+      if (rule.eventually !== undefined) this.eventually.push([name, rule.eventually]);
+    }
+    for (const [name, check] of [...this.always, ...this.eventually]) {
+      const evidence = evidenceOf(check);
+      if (evidence !== undefined) this.evidence.set(name, evidence);
+    }
+  }
+
+  broken(): Breakage | undefined {
+    return firstFailing(this.always);
+  }
+
+  /** The first rule that has still to come true. */
+  outstanding(): Breakage | undefined {
+    return firstFailing(this.eventually);
+  }
+}
+
+function firstFailing(checks: Checks): Breakage | undefined {
+  for (const [rule, check] of checks) {
+    let verdict: unknown;
+    try {
+      verdict = check();
+    } catch (cause) {
+      return { rule, detail: cause instanceof Error ? cause.message : String(cause), cause };
+    }
+    if (verdict === true || verdict === undefined) continue;
+    if (verdict === false) return { rule, detail: 'it does not hold' };
+    if (typeof verdict === 'string') return { rule, detail: verdict };
+    const given = verdict instanceof Promise ? 'a promise' : `a ${typeof verdict}`;
+    throw new TypeError(`the rule '${rule}' gave ${given}: give true, false or a complaint, and do not wait`);
+  }
+  return undefined;
+}

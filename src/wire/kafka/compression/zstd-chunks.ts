@@ -1,0 +1,133 @@
+import { DecompressionError } from './errors.ts';
+import { copyMatch } from './inflate.ts';
+import {
+  BlockType,
+  type FrameMeasure,
+  MAX_BLOCK_BYTES,
+  measureFrame,
+  readBlockHeader,
+} from './zstd-frame.ts';
+import { ZstdLiterals } from './zstd-literals.ts';
+import { countSequences, RecentOffsets, SequenceReader } from './zstd-sequences.ts';
+
+/** Farther back no frame may refer, as in the decoders of Java clients: that much is kept of what has been unpacked. */
+const MAX_WINDOW_BYTES = 128 * 1024 * 1024;
+
+/**
+ * Unpacks zstd frames (RFC 8878) block by block, which neither `node:zlib` nor the WebAssembly program does at once; each
+ * piece is good until the next. Checksums of the content are not looked at: those of Kafka's batches cover what is packed.
+ */
+export function* unzstdChunks(bytes: Buffer): Generator<Buffer, void> {
+  const literals = new ZstdLiterals();
+  for (let at = 0; at < bytes.length; ) {
+    const frame = measureFrame(bytes, at);
+    if (frame.skippable) yield NOTHING;
+    else yield* new FrameReader(bytes, frame, literals).blocks();
+    at = frame.end;
+  }
+}
+
+const NOTHING = Buffer.alloc(0);
+
+class FrameReader {
+  private readonly bytes: Buffer;
+  private readonly frame: FrameMeasure;
+  /** What has been unpacked last, at least a window of it. */
+  private readonly out: Buffer;
+  private outAt = 0;
+  private readonly literals: ZstdLiterals;
+  private readonly sequences = new SequenceReader();
+  private readonly offsets = new RecentOffsets();
+
+  constructor(bytes: Buffer, frame: FrameMeasure, literals: ZstdLiterals) {
+    const { windowBytes, boundBytes } = frame;
+    const window = Math.min(windowBytes, boundBytes);
+    if (window > MAX_WINDOW_BYTES)
+      throw new DecompressionError(`zstd frame with a window of ${window} bytes`);
+    this.bytes = bytes;
+    this.frame = frame;
+    this.literals = literals;
+    literals.begin();
+    // With room for as much again the window is moved once in a while, not for each block.
+    this.out = Buffer.allocUnsafeSlow(Math.min(boundBytes, 2 * window + MAX_BLOCK_BYTES));
+  }
+
+  *blocks(): Generator<Buffer, void> {
+    const { bytes, frame } = this;
+    let total = 0;
+    for (let at = frame.blocksAt, isLast = false; !isLast; ) {
+      const block = readBlockHeader(bytes, at);
+      let left = block.size;
+      do {
+        this.makeRoom();
+        const start = this.outAt;
+        left -= this.decodeBlock(block.type, bytes.subarray(block.start, block.end), left);
+        total += this.outAt - start;
+        yield this.out.subarray(start, this.outAt);
+      } while (left > 0);
+      at = block.end;
+      isLast = block.isLast;
+    }
+    if (frame.contentBytes !== undefined && frame.contentBytes !== total) {
+      throw new DecompressionError(`zstd frame of ${total} bytes announces ${frame.contentBytes}`);
+    }
+  }
+
+  private makeRoom(): void {
+    const { out, outAt } = this;
+    if (out.length - outAt >= MAX_BLOCK_BYTES || out.length === this.frame.boundBytes) return;
+    const kept = Math.min(outAt, this.frame.windowBytes);
+    out.copyWithin(0, outAt - kept, outAt);
+    this.outAt = kept;
+  }
+
+  /** Gives how much of the block's size it has dealt with: a repeated byte may stand for much. */
+  private decodeBlock(type: number, block: Buffer, size: number): number {
+    if (type === BlockType.compressed) {
+      this.decompress(block);
+      return size;
+    }
+    const count = Math.min(size, MAX_BLOCK_BYTES);
+    if (type === BlockType.raw) block.copy(this.out, this.outAt);
+    else this.out.fill(block[0] ?? 0, this.outAt, this.outAt + count);
+    this.outAt += count;
+    return count;
+  }
+
+  private decompress(block: Buffer): void {
+    const { count, modesAt } = countSequences(block, this.literals.read(block));
+    let literalsAt = 0;
+    if (count > 0) literalsAt = this.runSequences(count, block.subarray(modesAt));
+    else if (modesAt !== block.length) throw new DecompressionError('zstd block with bytes behind its end');
+    this.copyLiterals(literalsAt, this.literals.length - literalsAt, this.outAt + MAX_BLOCK_BYTES);
+  }
+
+  /** Each copies literals and then what lies some way back. Gives how many literals have been used. */
+  private runSequences(count: number, section: Buffer): number {
+    const { out } = this;
+    const end = this.outAt + MAX_BLOCK_BYTES;
+    let literalsAt = 0;
+    this.sequences.read(section, count, (literalLength, offsetValue, matchLength) => {
+      this.copyLiterals(literalsAt, literalLength, end);
+      literalsAt += literalLength;
+      const offset = this.offsets.offsetOf(offsetValue, literalLength);
+      if (offset === 0 || offset > this.outAt || matchLength > end - this.outAt) {
+        throw new DecompressionError('zstd match from nowhere');
+      }
+      copyMatch(out, this.outAt, offset, matchLength);
+      this.outAt += matchLength;
+    });
+    return literalsAt;
+  }
+
+  private copyLiterals(from: number, length: number, end: number): void {
+    const { literals, out } = this;
+    if (length > literals.length - from || length > end - this.outAt) {
+      throw new DecompressionError('zstd block with too many literals');
+    }
+    if (length < 16)
+      for (let at = 0; at < length; at++) out[this.outAt + at] = literals.bytes[from + at] ?? 0;
+    else literals.bytes.copy(out, this.outAt, from, from + length);
+    this.outAt += length;
+  }
+}

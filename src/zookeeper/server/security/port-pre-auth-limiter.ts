@@ -1,0 +1,53 @@
+import type { Env } from '../../../env/env.ts';
+import type { Connection } from '../../../env/net.ts';
+import {
+  PreAuthLimiter,
+  type UnauthenticatedConnection,
+} from '../../../security/pre-auth/pre-auth-limiter.ts';
+
+/** Makes a connection ready for use, and rejects when it is destroyed. `turn` is for `TlsContext.accept`. */
+export type Opening = (socket: Connection, turn: () => Promise<void>) => Promise<Connection>;
+
+/** The connections of one port whose handshake or login is under way, within the bounds of a {@link PreAuthLimiter}. */
+export class PortPreAuthLimiter {
+  private readonly limiter: PreAuthLimiter;
+
+  constructor(env: Pick<Env, 'clock' | 'timers'>, capacity: number) {
+    this.limiter = new PreAuthLimiter(env, capacity, 'too many wait');
+  }
+
+  get size(): number {
+    return this.limiter.size;
+  }
+
+  /** What `open` comes to. */
+  async hold(socket: Connection, open: Opening): Promise<Connection> {
+    const { limiter: lobby } = this;
+    let evictionReason: string | undefined;
+    const pending: UnauthenticatedConnection = {
+      host: socket.remoteHost,
+      evict(reason) {
+        evictionReason = reason;
+        socket.destroy();
+        lobby.leave(pending);
+      },
+    };
+    lobby.enter(pending);
+    try {
+      const opened = await open(socket, () => lobby.turnForHandshake(pending));
+      if (evictionReason !== undefined) {
+        opened.destroy();
+        throw new Error(evictionReason);
+      }
+      // Where a port serves both, one byte makes a plain connection: that pays for no handshake.
+      if (opened.tls !== undefined) lobby.loggedIn(pending);
+      return opened;
+    } finally {
+      lobby.leave(pending);
+    }
+  }
+
+  clear(): void {
+    this.limiter.clear('the port is closed');
+  }
+}
