@@ -4,12 +4,13 @@ import type { ConsumerRecord } from './consumer/state/consumer-record.ts';
 import type { DeadLetters } from './handlers/handler-types.ts';
 import { Producer } from './producer/producer.ts';
 
-/** Whatever could be read is to be written: the topic has the last word on sizes. */
+/** High enough for any record that was read, so that only the topic's own size limit applies. */
 const MAX_BYTES = 100 * 1024 * 1024;
 
 /**
- * For the option `then`: records that have failed for good are written to another topic of the same cluster, as they
- * were and with the reason in a header. Default: the name of their own topic and `.dead`.
+ * Creates a dead letter topic (DLQ) policy for the option `then`. Records that fail their last attempt are
+ * written unchanged to another topic of the same cluster, with the reason in a header. The default topic is
+ * the record's topic plus `.dead`.
  */
 export function deadLetters(
   topic: string | ((record: ConsumerRecord<unknown, unknown>) => string) = (record) => `${record.topic}.dead`,

@@ -1,4 +1,4 @@
-/** The clients of a Kafka cluster. What runs in this process without further ado is made by the `create` functions. */
+/** The Kafka clients. Use the `create` functions to get a client that runs on Node's clock and network. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { Admin, type AdminOptions } from './admin/admin.ts';
 import { Consumer } from './consumer/consumer.ts';
@@ -280,32 +280,34 @@ export type {
 export { ZooKeeperProducer } from './zookeeper-based/zookeeper-producer.ts';
 export type { ClassicSessionOptions } from './zookeeper-based/zookeeper-session.ts';
 
-/** An admin client of this process. It connects with its first call. */
+/** Creates an admin client. It connects on its first call. */
 export function createAdmin(options: AdminOptions): Admin {
   return new Admin(createNodeEnv({ logLevel: 'warn' }), options);
 }
 
-/** A consumer of this process that registers in ZooKeeper, as those of Kafka 0.8 did. */
+/** Connects a consumer that coordinates through ZooKeeper, like the consumer of Kafka 0.8. */
 export function connectZooKeeperConsumer(options: ZooKeeperConsumerOptions): Promise<ZooKeeperConsumer> {
   return ZooKeeperConsumer.connect(createNodeEnv({ logLevel: 'warn' }), options);
 }
 
-/** A producer of this process that finds its brokers in ZooKeeper, as those of Kafka's first years did. */
+/**
+ * Connects a producer that discovers brokers through ZooKeeper, like the producers of early Kafka versions.
+ */
 export function connectZooKeeperProducer(options: ZooKeeperProducerOptions): Promise<ZooKeeperProducer> {
   return ZooKeeperProducer.connect(createNodeEnv({ logLevel: 'warn' }), options);
 }
 
-/** A producer of this process. It connects with the first record. */
+/** Creates a producer. It connects when the first record is sent. */
 export function createProducer<K = Sendable, V = Sendable>(options: ProducerOptions<K, V>): Producer<K, V> {
   return new Producer(createNodeEnv({ logLevel: 'warn' }), options);
 }
 
-/** A consumer of this process. It connects when it is first needed. */
+/** Creates a consumer. It connects on first use. */
 export function createConsumer<K = Buffer, V = Buffer>(options: ConsumerOptions<K, V>): Consumer<K, V> {
   return new Consumer(createNodeEnv({ logLevel: 'warn' }), options);
 }
 
-/** A member of a share group in this process. It connects when it subscribes. */
+/** Creates a member of a share group. It connects when it subscribes. */
 export function createShareConsumer<K = Buffer, V = Buffer>(
   options: ShareConsumerOptions<K, V>,
 ): ShareConsumer<K, V> {

@@ -1,8 +1,6 @@
-/**
- * `streamkeeper/kafkajs`: what kafkajs 2.2.4 exports, upon the clients of this package. A program changes one import.
- */
+/** `streamkeeper/kafkajs`: a drop-in replacement for kafkajs 2.2.4, built on this package's clients. */
 import * as everything from './kafkajs.ts';
 
 export * from './kafkajs.ts';
-/** kafkajs is CommonJS, whose exports come as a default as well. */
+/** kafkajs is CommonJS, so its exports are also available as the default export. */
 export default everything;

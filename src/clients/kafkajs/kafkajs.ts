@@ -1,4 +1,4 @@
-/** What kafkajs 2.2.4 exports, upon the clients of this package, in this process. */
+/** The exports of kafkajs 2.2.4, implemented with this package's clients. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { connectForeignSocket } from '../../env/node/foreign-socket.ts';
 import { environmentVariable, nodeConsole } from '../../env/node/node-console.ts';
@@ -32,7 +32,7 @@ export type * from './types/logging.ts';
 export type * from './types/producer.ts';
 export type * from './types/sasl.ts';
 
-/** Makes producers, consumers and admin clients of one configuration. */
+/** Creates producers, consumers and admin clients that share one configuration. */
 export class Kafka extends CompatKafka {
   constructor(config: KafkaConfig) {
     super(createNodeEnv({ logLevel: 'silent' }), config, jsonLines(nodeConsole), {
@@ -46,6 +46,9 @@ export const Partitioners = createPartitioners(nodeRandom);
 
 export const PartitionAssigners: {
   roundRobin: PartitionAssigner;
-  /** Not in kafkajs. As a consumer's only assigner, rebalances leave the partitions at work that stay with it. */
+  /**
+   * Not in kafkajs. When it is a consumer's only assigner, partitions that do not move keep being processed
+   * during a rebalance.
+   */
   cooperativeSticky: PartitionAssigner;
 } = { roundRobin, cooperativeSticky };

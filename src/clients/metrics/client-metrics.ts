@@ -17,12 +17,12 @@ import {
 /** A producer, a consumer, a share consumer or a client of ZooKeeper. */
 export type MeasuredClient = Pick<Producer | Consumer | ShareConsumer | ZooKeeperClient, 'metrics'>;
 
-/** A producer or a consumer of `streamkeeper/kafkajs`, whether it has the types of that or of kafkajs. */
+/** A producer or consumer from `streamkeeper/kafkajs`, with either its types or those of kafkajs. */
 interface KafkaJSClient {
   readonly events: { readonly CONNECT: 'producer.connect' | 'consumer.connect' };
 }
 
-/** What is needed of a `Registry` of prom-client, of whichever copy of that package. */
+/** The required part of a prom-client `Registry`, from any copy of that package. */
 export interface MetricsRegistry {
   registerMetric(metric: never): void;
 }
@@ -31,7 +31,7 @@ interface Client<M> {
   metrics(): M;
 }
 
-/** The open clients of one kind, by the label that tells them apart. */
+/** The open clients of one kind, by their `client_id` label. */
 class Kind<M extends { readonly isClosed: boolean; readonly clientId?: string }> {
   readonly #families: readonly ClientFamily<M>[];
   readonly #clients = new Map<string, Client<M>>();
@@ -41,7 +41,7 @@ class Kind<M extends { readonly isClosed: boolean; readonly clientId?: string }>
   }
 
   add(client: Client<M>, clientId: string | undefined): void {
-    // Also where nobody scrapes, closed clients are let go of.
+    // Drops closed clients, even if metrics are never scraped.
     this.#open();
     if ([...this.#clients.values()].includes(client)) return;
     const name = clientId ?? client.metrics().clientId ?? 'zookeeper';
@@ -50,7 +50,7 @@ class Kind<M extends { readonly isClosed: boolean; readonly clientId?: string }>
     this.#clients.set(id, client);
   }
 
-  /** All, also those that have no series now. */
+  /** All metric families, including those without series. */
   families(): MetricFamily[] {
     const open = this.#open();
     return this.#families.map(([name, help, read]) => {
@@ -74,7 +74,7 @@ class Kind<M extends { readonly isClosed: boolean; readonly clientId?: string }>
   }
 }
 
-/** The metrics of some clients, for Prometheus. Clients are asked when it scrapes, and leave when they are closed. */
+/** Exposes client metrics to Prometheus. Values are read at each scrape, and closed clients are removed. */
 export class ClientMetrics implements MetricSource {
   readonly #timers: Pick<Timers, 'soon'>;
   readonly #producers = new Kind(OF_PRODUCERS);
@@ -86,7 +86,10 @@ export class ClientMetrics implements MetricSource {
     this.#timers = env.timers;
   }
 
-  /** Gives the client back. Its label `client_id` is `clientId` or its own, with `-2`, `-3` ... where that is taken. */
+  /**
+   * Adds a client and returns it. Its `client_id` label is `clientId` or the client's own id, with the suffix
+   * `-2`, `-3` ... for duplicates.
+   */
   add<C extends MeasuredClient | KafkaJSClient>(
     client: C,
     { clientId }: { readonly clientId?: string } = {},
@@ -107,12 +110,12 @@ export class ClientMetrics implements MetricSource {
     return client;
   }
 
-  /** In Prometheus' text format. */
+  /** Renders the metrics in the Prometheus text format. */
   async text(): Promise<string> {
     return Buffer.concat(await renderMetrics(this.#timers, [this])).toString();
   }
 
-  /** Makes them part of what a registry of prom-client gives, with the clients that are added later. */
+  /** Adds the metrics to a prom-client registry, including those of clients added later. */
   register(registry: MetricsRegistry): void {
     for (const kind of this.#kinds()) {
       for (const [index, { name, help, type }] of kind.families().entries()) {
@@ -124,7 +127,7 @@ export class ClientMetrics implements MetricSource {
             const values = [...(kind.families()[index]?.samples ?? [])];
             return { name: metric.name, help, type, values, aggregator: 'sum' };
           },
-          // The counts are the clients' own.
+          // The counters belong to the clients and cannot be reset.
           reset: () => {},
         };
         registry.registerMetric(metric as never);

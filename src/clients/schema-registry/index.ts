@@ -15,7 +15,9 @@ export type { RegistrySerdeOptions, SubjectStrategy } from './serdes.ts';
 export { avroSerde, jsonSchemaSerde, protobufSerde } from './serdes.ts';
 export { schemaIdOf } from './wire-format.ts';
 
-/** A client of this process; the constructor of {@link SchemaRegistry} takes another environment. */
+/**
+ * Creates a schema registry client. To use another environment, call the {@link SchemaRegistry} constructor.
+ */
 export function createSchemaRegistry(options: SchemaRegistryOptions): SchemaRegistry {
   return new SchemaRegistry(createNodeEnv({ logLevel: 'warn' }), options);
 }

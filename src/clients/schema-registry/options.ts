@@ -6,30 +6,30 @@ import { SchemaRegistryError } from './common/registry-error.ts';
 export interface SchemaRegistryOptions {
   /** Such as `http://localhost:8081` or `https://user:password@host/apis/ccompat/v7`. */
   url: string;
-  /** A function is asked for the token before every request. */
+  /** Basic or bearer authentication. A token function is called before every request. */
   auth?:
     | { username: string; password: string }
     | { token: string | (() => string | Promise<string>) }
     | undefined;
   /** Sent with every request. */
   headers?: Readonly<Record<string, string>> | undefined;
-  /** For `https`. */
+  /** TLS options for an `https` URL. */
   ssl?: SslOptions | undefined;
-  /** For a token, for a connection and for an answer, each. Default 10,000. */
+  /** Timeout for getting a token, for connecting and for the response, each. Default 10,000. */
   timeoutMs?: number | undefined;
-  /** Further tries after no answer, 408, 429 or 5xx. Default 2. */
+  /** Retries after no response or status 408, 429 or 5xx. Default 2. */
   retries?: number | undefined;
-  /** Before the first of them; doubles. Default 200. */
+  /** Backoff before the first retry. Doubles each time. Default 200. */
   retryBackoffMs?: number | undefined;
-  /** Of an answer, and of a schema with all that it refers to. Default 8 MiB. */
+  /** Maximum size of a response, and of a schema with all its references. Default 8 MiB. */
   maxAnswerBytes?: number | undefined;
-  /** Schemas that are kept. Default 1,000. */
+  /** Maximum number of cached schemas. Default 1,000. */
   cacheSize?: number | undefined;
-  /** How long the latest version of a subject is taken to be the latest. Default 60,000. */
+  /** How long a subject's latest version is cached. Default 60,000. */
   latestTtlMs?: number | undefined;
-  /** How long a failure to get a schema is repeated without asking. Default 5,000. */
+  /** How long a failed schema lookup is cached. Default 5,000. */
   failureTtlMs?: number | undefined;
-  /** Fields and elements that one record may hold. Default 1,000,000. */
+  /** Maximum number of fields and elements in one record. Default 1,000,000. */
   maxValues?: number | undefined;
 }
 
@@ -62,7 +62,7 @@ const NAMES: OptionNames<SchemaRegistryOptions> = {
 };
 
 export interface Settings extends Readonly<typeof DEFAULTS> {
-  /** Without credentials, and without a slash at its end. */
+  /** The URL without credentials or a trailing slash. */
   readonly url: string;
   readonly auth: SchemaRegistryOptions['auth'];
   readonly headers: Readonly<Record<string, string>>;
@@ -74,7 +74,7 @@ export const invalid = (text: string) => new SchemaRegistryError('INVALID_ARGUME
 export const fitsHeader = (value: unknown): value is string =>
   typeof value === 'string' && /^[ -~]+$/.test(value);
 
-/** No mistake is told with its value, which may be a secret. */
+/** Validates the options. Errors never quote a value, which may be a secret. */
 export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
   warnOfUnknown(log, 'SchemaRegistry', options, NAMES);
   const url = URL.canParse(options.url) ? new URL(options.url) : undefined;

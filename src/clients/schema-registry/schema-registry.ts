@@ -20,14 +20,14 @@ import { Rest } from './rest.ts';
 import { type Decoded, type DecodedJson, type DecodeOptions, type EncodeOptions, Schema } from './schema.ts';
 import { idNamedBy } from './wire-format.ts';
 
-/** A schema by its id, or by its subject; without a version, the latest. */
+/** Selects a schema by id, or by subject and version (default: the latest). */
 export type SchemaChoice =
   | { readonly id: number }
   | { readonly subject: string; readonly version?: number | 'latest' | undefined };
 
 const MAX_REFERENCES = 500;
 
-/** Each with its library, when the first schema of its kind comes. */
+/** Each format's library is loaded with the first schema of that type. */
 const COMPILERS: Readonly<Record<SchemaType, () => Promise<Compile>>> = {
   AVRO: lazyImport(async () => (await import('./avro/avro-format.ts')).compileAvro),
   PROTOBUF: lazyImport(async () => (await import('./protobuf/protobuf-format.ts')).compileProtobuf),
@@ -35,7 +35,7 @@ const COMPILERS: Readonly<Record<SchemaType, () => Promise<Compile>>> = {
 };
 
 function subjectPath(subject: string): string {
-  // A URL takes dots for steps, however they are written; half a surrogate pair it cannot have at all.
+  // URLs treat `.` and `..` as path segments even when escaped, and cannot contain a lone surrogate.
   if (typeof subject !== 'string' || /^\.{0,2}$|\p{Surrogate}/u.test(subject))
     throw invalid('a subject is a text other than "", "." and ".."');
   return `/subjects/${encodeURIComponent(subject)}`;
@@ -53,15 +53,15 @@ function bodyOf({ type, schema, references = [] }: SchemaDefinition): object {
   if (!isSchemaType(type)) throw invalid("the type of a schema is 'AVRO', 'PROTOBUF' or 'JSON'");
   return {
     schema: textOf(schema),
-    // Registries that know Avro alone know neither key.
+    // Avro-only registries accept neither key.
     ...(type === 'AVRO' ? {} : { schemaType: type }),
     ...(references.length === 0 ? {} : { references }),
   };
 }
 
-/** A client of any registry with Confluent's REST API. It holds no connection and no timer between requests. */
+/** A client for any registry with Confluent's REST API. It keeps no connection or timer between requests. */
 export class SchemaRegistry {
-  /** Without credentials. */
+  /** The registry's URL, without credentials. */
   readonly url: string;
   private readonly limits: { latestTtlMs: number; maxAnswerBytes: number; maxValues: number };
   private readonly rest: Rest;
@@ -80,12 +80,12 @@ export class SchemaRegistry {
     this.registered = new ResponseCache(env.clock, { cacheSize, failureTtlMs: 0 }, () => 0);
   }
 
-  /** A key or value in Confluent's wire format, by the schema that it names. */
+  /** Decodes a key or value in Confluent's wire format, using the schema whose id it carries. */
   async decode<T = unknown>(bytes: Uint8Array, options?: DecodeOptions): Promise<Decoded<T>> {
     return (await this.schemaOf(bytes)).decode<T>(bytes, options);
   }
 
-  /** As {@link decode}, to JSON text. */
+  /** Like {@link decode}, but returns JSON text. */
   async decodeJson(bytes: Uint8Array, options?: DecodeOptions): Promise<DecodedJson> {
     return (await this.schemaOf(bytes)).decodeJson(bytes, options);
   }
@@ -94,12 +94,12 @@ export class SchemaRegistry {
     return (await this.schema(choice)).encode(value, options);
   }
 
-  /** As {@link encode}, from such text as {@link decodeJson} gives. */
+  /** Like {@link encode}, but takes JSON text in the form that {@link decodeJson} returns. */
   async encodeJson(choice: SchemaChoice, json: string, options?: EncodeOptions): Promise<Buffer> {
     return (await this.schema(choice)).encodeJson(json, options);
   }
 
-  /** Fetched once, with all that it refers to. */
+  /** Fetches a schema with its references, and caches it. */
   async schema(choice: SchemaChoice): Promise<Schema> {
     if (!isObject(choice)) throw invalid('a schema is chosen by { id } or by { subject, version }');
     const found = 'id' in choice ? undefined : await this.version(choice.subject, choice.version);
@@ -130,7 +130,10 @@ export class SchemaRegistry {
     return this.versionAt(versionPath(subject, version), ttlMs);
   }
 
-  /** Makes the schema the subject's next version unless it is one already; resolves to its id. Asks once for each. */
+  /**
+   * Registers the schema as the subject's next version, unless it is already registered. Resolves to its id,
+   * which is cached.
+   */
   async register(subject: string, definition: SchemaDefinition): Promise<number> {
     const [path, body] = [`${subjectPath(subject)}/versions`, bodyOf(definition)];
     return this.registered.get(`${path} ${JSON.stringify(body)}`, async () => {
@@ -144,7 +147,7 @@ export class SchemaRegistry {
     });
   }
 
-  /** The version of the subject that is this schema, for who may not register. */
+  /** Finds the subject's version that equals this schema. For clients that may not register schemas. */
   async lookUp(subject: string, definition: SchemaDefinition): Promise<SubjectVersion> {
     const [path, body] = [subjectPath(subject), bodyOf(definition)];
     return this.subjectVersions.get(`${path} ${JSON.stringify(body)}`, () =>
@@ -152,20 +155,20 @@ export class SchemaRegistry {
     );
   }
 
-  /** Whether the schema may follow the latest version, by the subject's rule. */
+  /** Whether the schema is compatible with the latest version, under the subject's compatibility level. */
   async isCompatible(subject: string, definition: SchemaDefinition): Promise<boolean> {
     const read = (said: unknown) =>
       isObject(said) && typeof said.is_compatible === 'boolean' ? said.is_compatible : undefined;
     return this.rest.request(`/compatibility${versionPath(subject, 'latest')}`, read, bodyOf(definition));
   }
 
-  /** @internal As `names` of a {@link Schema}, for one that need not be registered. */
+  /** @internal Like `names` of a {@link Schema}, for a schema that need not be registered. */
   async namesIn({ type, schema, references = [] }: SchemaDefinition): Promise<readonly string[]> {
     const stored = { type, schema: textOf(schema), references };
     return (await this.compile(stored, 'the schema cannot be used')).format.names;
   }
 
-  /** Gives up the requests under way, and makes no more. */
+  /** Aborts requests in flight and rejects new ones. */
   close(): void {
     this.rest.close();
   }
@@ -188,7 +191,7 @@ export class SchemaRegistry {
         if (seen.has(name)) continue;
         if (seen.add(name).size > MAX_REFERENCES)
           throw failure('INVALID_SCHEMA', what, `it refers to more than ${MAX_REFERENCES} others`);
-        // Records outlive the versions that their schemas refer to.
+        // Include soft-deleted versions: records outlive the versions that their schemas reference.
         const next = await (version === -1
           ? this.version(subject)
           : this.versionAt(`${versionPath(subject, version)}?deleted=true`, Infinity));

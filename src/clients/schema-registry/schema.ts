@@ -8,12 +8,12 @@ import { readerBehindHead, schemaIdOf, writerBehindHead } from './wire-format.ts
 export interface EncodeOptions {
   /** Protobuf: the name of the message, with or without its package. Default: the first of the file. */
   readonly message?: string | undefined;
-  /** JSON Schema: whether the value is checked. Default true. */
+  /** JSON Schema only: whether to validate the value. Default true. */
   readonly validate?: boolean | undefined;
 }
 
 export interface DecodeOptions {
-  /** JSON Schema: whether the value is checked. Default false. */
+  /** JSON Schema only: whether to validate the value. Default false. */
   readonly validate?: boolean | undefined;
 }
 
@@ -29,17 +29,20 @@ export interface Decoded<T = unknown> extends Origin {
 }
 
 export interface DecodedJson extends Origin {
-  /** JSON text that has lost nothing: `encodeJson` makes the same value of it. */
+  /** Lossless JSON text: `encodeJson` converts it back to the same value. */
   readonly json: string;
 }
 
-/** A schema of a registry with all that it refers to: encodes and decodes without waiting. */
+/** A registered schema with its references resolved. Encodes and decodes synchronously. */
 export class Schema {
   readonly id: number;
   readonly type: SchemaType;
   readonly text: string;
   readonly references: readonly SchemaReference[];
-  /** Full names: of every message of a Protobuf file, of an Avro type that has one, or the title of a JSON Schema. */
+  /**
+   * The full names of all messages in a Protobuf file, the name of a named Avro type, or the title of a JSON
+   * Schema.
+   */
   readonly names: readonly string[];
   private readonly format: Format;
 

@@ -9,27 +9,43 @@ import type { SchemaRegistry } from './schema-registry.ts';
 import { idNamedBy } from './wire-format.ts';
 
 /**
- * The subject of a key or value: `orders-value` (`topic`), `shop.Order` (`record`), `orders-shop.Order` (`topicRecord`),
- * or what a function says.
+ * How the subject is named: `orders-value` (`topic`), `shop.Order` (`record`), `orders-shop.Order`
+ * (`topicRecord`), or by a function.
  */
 export type SubjectStrategy = 'topic' | 'record' | 'topicRecord' | ((context: SerdeContext) => string);
 
-/** Names in brackets are those of Confluent's serializers. Reading needs none of the options but `check` and `validate`. */
+/**
+ * The names in parentheses are the settings of Confluent's serializers. Deserializing uses only `check` and
+ * `validate`.
+ */
 export interface RegistrySerdeOptions<T> {
-  /** What values are written by; that of Avro and JSON Schema may be given parsed. Default: the subject's latest. */
+  /**
+   * The writer schema. Avro and JSON schemas may be passed as objects. Default: the subject's latest version.
+   */
   readonly schema?: string | object | undefined;
   readonly references?: readonly SchemaReference[] | undefined;
-  /** Whether `schema` is registered where the subject lacks it; otherwise it is looked up. Default true. (`auto.register.schemas`) */
+  /**
+   * Whether to register `schema` if the subject lacks it. If false, it is only looked up. Default true.
+   * (`auto.register.schemas`)
+   */
   readonly autoRegister?: boolean | undefined;
-  /** Writes by the subject's latest version, and registers nothing. Default: where there is no `schema`. (`use.latest.version`) */
+  /**
+   * Writes with the subject's latest version and registers nothing. Default: true without `schema`.
+   * (`use.latest.version`)
+   */
   readonly useLatest?: boolean | undefined;
   /** Default `topic`. (`key.subject.name.strategy`, `value.subject.name.strategy`) */
   readonly subject?: SubjectStrategy | undefined;
-  /** The record's full name, for subjects; in Protobuf the message that is written. Default: the first that `schema` has. */
+  /**
+   * The record's full name, used in subjects and as the Protobuf message to write. Default: the first name in
+   * `schema`.
+   */
   readonly name?: string | undefined;
-  /** JSON Schema: whether values are checked against it. Default: when they are written, not when they are read. */
+  /** JSON Schema only: whether to validate values. Default: on write, but not on read. */
   readonly validate?: boolean | undefined;
-  /** What is read is taken to be a `T`, unless this says otherwise by throwing. */
+  /**
+   * Validates a decoded value and throws if it is invalid. Without it, values are assumed to be of type `T`.
+   */
   readonly check?: ((value: unknown) => T) | undefined;
 }
 
@@ -44,7 +60,7 @@ const OPTIONS: OptionNames<RegistrySerdeOptions<unknown>> = {
   check: true,
 };
 const STRATEGIES: readonly unknown[] = ['topic', 'record', 'topicRecord'];
-/** Schemas that a serde has at hand, for each direction; the client keeps more. */
+/** Maximum schemas that a serde caches per direction. The client has a larger cache. */
 const MAX_CACHED_SCHEMAS = 100;
 
 /** Keys or values in Avro, in Confluent's wire format. Throws a {@link SchemaRegistryError} of code INVALID_ARGUMENT. */
@@ -55,7 +71,7 @@ export function avroSerde<T = unknown>(
   return new RegistrySerde(registry, 'AVRO', options);
 }
 
-/** As {@link avroSerde}, in JSON under a JSON Schema. */
+/** Like {@link avroSerde}, for JSON with a JSON Schema. */
 export function jsonSchemaSerde<T = unknown>(
   registry: SchemaRegistry,
   options: RegistrySerdeOptions<T> = {},
@@ -63,7 +79,7 @@ export function jsonSchemaSerde<T = unknown>(
   return new RegistrySerde(registry, 'JSON', options);
 }
 
-/** As {@link avroSerde}, in Protobuf. */
+/** Like {@link avroSerde}, for Protobuf. */
 export function protobufSerde<T = unknown>(
   registry: SchemaRegistry,
   options: RegistrySerdeOptions<T> = {},
@@ -71,7 +87,7 @@ export function protobufSerde<T = unknown>(
   return new RegistrySerde(registry, 'PROTOBUF', options);
 }
 
-/** Gives promises only while a schema is not at hand. */
+/** Returns a promise only when the schema is not cached. */
 class RegistrySerde<T> implements AsyncSerde<T> {
   private readonly registry: SchemaRegistry;
   private readonly type: SchemaType;
@@ -125,7 +141,7 @@ class RegistrySerde<T> implements AsyncSerde<T> {
     );
   }
 
-  /** Undefined while the record's name is needed and not known. */
+  /** Returns undefined if the subject needs the record's name and that is not known yet. */
   private subjectOf({ topic, part }: SerdeContext): string | undefined {
     const { subject = 'topic' } = this.options;
     if (subject === 'topic') return `${topic}-${part}`;
@@ -157,7 +173,7 @@ class RegistrySerde<T> implements AsyncSerde<T> {
 
   private async writersSchema(subject: string): Promise<Schema> {
     const { registry, definition, options } = this;
-    // Not kept here: the client knows for how long it is the latest.
+    // Not cached here: the client expires the latest version itself.
     if (definition === undefined || options.useLatest === true) {
       return this.ofOwnType(await registry.schema({ subject }), 'INVALID_SCHEMA');
     }
@@ -176,8 +192,8 @@ function keep<K>(cache: Map<K, Schema>, key: K, schema: Schema): Schema {
 }
 
 /**
- * A record is to blame only where a registry itself says that it has no such schema, or the schema cannot be read.
- * With a wrong password or path every record would be passed over otherwise.
+ * Makes a lookup error retriable, unless the registry reports that the schema does not exist or the schema is
+ * invalid. Otherwise a wrong password or path could cause every record to be skipped.
  */
 function toReaders(error: unknown): unknown {
   if (!(error instanceof SchemaRegistryError) || error.retriable || error.code === 'INVALID_SCHEMA')
@@ -186,7 +202,7 @@ function toReaders(error: unknown): unknown {
   return new SchemaRegistryError('UNAVAILABLE', error.message, error.status, error.errorCode);
 }
 
-/** A mistyped `autoRegister: false` would register schemas: none is passed over. */
+/** Rejects unknown options: a misspelled `autoRegister: false` would register schemas. */
 function checkOptions<T>(options: RegistrySerdeOptions<T>): void {
   const unknown = Object.keys(options).find((key) => !Object.hasOwn(OPTIONS, key));
   if (unknown !== undefined) {

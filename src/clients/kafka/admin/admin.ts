@@ -41,13 +41,13 @@ import * as transactions from './transactions.ts';
 export type AdminOptions = ClusterOptions;
 
 /**
- * Looks after a cluster: topics, configurations, groups and what else its brokers let be administered. As
- * `org.apache.kafka.clients.admin.Admin`; docs/clients/admin.md has the table of methods and APIs.
+ * Manages topics, configurations, groups, ACLs and other cluster resources. Corresponds to
+ * `org.apache.kafka.clients.admin.Admin`; docs/clients/admin.md lists the methods and their APIs.
  *
- * A method about several things gives {@link ItemResults}: awaited, the values of all or the first error; by
- * `settled()`, the outcome of each. Errors are {@link KafkaError}s: {@link BrokerError}s are what brokers answered,
- * UNSUPPORTED names an API that the broker does not serve. Failures that pass (a new controller, leader or
- * coordinator, a lost connection, a quota) are tried again until `timeoutMs`.
+ * Methods on several items return {@link ItemResults}: await it for all values or the first error, or call
+ * `settled()` for each item's outcome. Errors are {@link KafkaError}s: a {@link BrokerError} comes from a
+ * broker, and UNSUPPORTED names an API that the broker lacks. Transient failures (a new controller, leader or
+ * coordinator, a lost connection, a quota) are retried until `timeoutMs`.
  */
 export class Admin implements AsyncDisposable {
   private readonly cluster: Cluster;
@@ -57,7 +57,7 @@ export class Admin implements AsyncDisposable {
     this.cluster = new Cluster(env, options);
   }
 
-  /** Creates topics, or with `validateOnly` says whether they could be. */
+  /** Creates topics. With `validateOnly`, only checks the request. */
   createTopics(
     newTopics: readonly topics.NewTopic[],
     options: topics.CreateTopicsOptions = {},
@@ -86,7 +86,7 @@ export class Admin implements AsyncDisposable {
     return describeTopics(this.call(options), selection, options);
   }
 
-  /** Raises the number of partitions of topics. */
+  /** Increases the partition count of topics. */
   createPartitions(
     newPartitions: readonly topics.NewPartitions[],
     options: topics.CreatePartitionsOptions = {},
@@ -102,7 +102,7 @@ export class Admin implements AsyncDisposable {
     return topics.deleteRecords(this.call(options), records);
   }
 
-  /** Brokers and controller, and what the asker may do to the cluster. */
+  /** Describes the brokers, the controller and the caller's authorized operations on the cluster. */
   describeCluster(options: description.DescribeClusterOptions = {}): Promise<description.ClusterDescription> {
     return description.describeCluster(this.call(options), options);
   }
@@ -115,7 +115,7 @@ export class Admin implements AsyncDisposable {
     return configs.describeConfigs(this.call(options), resources, options);
   }
 
-  /** Changes single configurations and leaves the others of the resource as they are. */
+  /** Changes individual configuration entries and leaves the resource's other entries unchanged. */
   incrementalAlterConfigs(
     resources: readonly configs.ConfigChanges[],
     options: configs.AlterConfigsOptions = {},
@@ -123,7 +123,7 @@ export class Admin implements AsyncDisposable {
     return configs.incrementalAlterConfigs(this.call(options), resources, options);
   }
 
-  /** Replaces all that is set of a resource. For brokers before 2.3, and for who wants just that. */
+  /** Replaces all dynamic configuration of a resource. Brokers before 2.3 support only this method. */
   alterConfigs(
     resources: readonly configs.ConfigReplacement[],
     options: configs.AlterConfigsOptions = {},
@@ -131,14 +131,14 @@ export class Admin implements AsyncDisposable {
     return configs.alterConfigs(this.call(options), resources, options);
   }
 
-  /** Resources that have configurations; brokers before 4.1 list client metrics alone. */
+  /** Lists the resources that have configurations. Brokers before 4.1 list only client metrics. */
   listConfigResources(
     options: configs.ListConfigResourcesOptions = {},
   ): Promise<readonly configs.ConfigResource[]> {
     return configs.listConfigResources(this.call(options), options);
   }
 
-  /** Offsets at points of partitions: their ends, or what was written first after a time. */
+  /** Looks up offsets of partitions: the start, the end, or the first record at or after a timestamp. */
   listOffsets(
     queries: readonly OffsetQuery[],
     options: ListOffsetsOptions = {},
@@ -146,14 +146,14 @@ export class Admin implements AsyncDisposable {
     return listOffsets(this.call(options), queries, options);
   }
 
-  /** The groups of all brokers: awaited, one list; settled, that of each broker by its id. */
+  /** Lists the groups of all brokers. Awaiting gives one list; `settled()` gives a result per broker id. */
   listGroups(
     options: groups.ListGroupsOptions = {},
   ): ItemResults<number, readonly GroupListing[], readonly GroupListing[]> {
     return groups.listGroups(this.call(options), options);
   }
 
-  /** Members and assignments of groups of consumers, of the old protocol and of the new. */
+  /** Describes the members and assignments of consumer groups, of either protocol. */
   describeConsumerGroups(
     groupIds: readonly string[],
     options: DescribeGroupsOptions = {},
@@ -161,7 +161,7 @@ export class Admin implements AsyncDisposable {
     return describeConsumerGroups(this.call(options), groupIds, options);
   }
 
-  /** Groups of the classic protocol, whatever their members are: consumers, Connect workers, schema registries. */
+  /** Describes classic groups of any protocol type: consumers, Connect workers, schema registries. */
   describeClassicGroups(
     groupIds: readonly string[],
     options: DescribeGroupsOptions = {},
@@ -190,7 +190,9 @@ export class Admin implements AsyncDisposable {
     return groups.deleteGroups(this.call(options), groupIds);
   }
 
-  /** Has members leave a group; keys are their ids, of static members those of their configuration. */
+  /**
+   * Removes members from a group. Results are keyed by member id, or by group instance id for static members.
+   */
   removeMembersFromConsumerGroup(
     groupId: string,
     options: groups.RemoveMembersOptions = {},
@@ -198,7 +200,7 @@ export class Admin implements AsyncDisposable {
     return groups.removeMembers(this.call(options), groupId, options);
   }
 
-  /** What groups have committed; partitions without an offset are left out. */
+  /** Lists the committed offsets of groups. Partitions without an offset are omitted. */
   listConsumerGroupOffsets(
     queries: readonly (string | offsets.GroupOffsetsQuery)[],
     options: offsets.ListGroupOffsetsOptions = {},
@@ -206,7 +208,7 @@ export class Admin implements AsyncDisposable {
     return offsets.listGroupOffsets(this.call(options), queries, options);
   }
 
-  /** Commits offsets for a group, which may not have members that read the topics. */
+  /** Commits offsets for a group. The group must have no members that read the topics. */
   alterConsumerGroupOffsets(
     groupId: string,
     committed: readonly offsets.CommittedOffset[],
@@ -215,7 +217,7 @@ export class Admin implements AsyncDisposable {
     return offsets.alterGroupOffsets(this.call(options), groupId, committed);
   }
 
-  /** Deletes offsets of a group, which may not have members that read the topics. */
+  /** Deletes a group's offsets. The group must have no members that read the topics. */
   deleteConsumerGroupOffsets(
     groupId: string,
     partitions: readonly TopicPartition[],
@@ -224,7 +226,7 @@ export class Admin implements AsyncDisposable {
     return offsets.deleteGroupOffsets(this.call(options), groupId, partitions);
   }
 
-  /** Where share groups start to read. */
+  /** Lists the start offsets of share groups. */
   listShareGroupOffsets(
     queries: readonly (string | offsets.GroupOffsetsQuery)[],
     options: shareOffsets.ListShareGroupOffsetsOptions = {},
@@ -232,7 +234,7 @@ export class Admin implements AsyncDisposable {
     return shareOffsets.listShareGroupOffsets(this.call(options), queries, options);
   }
 
-  /** Sets where a share group without members starts to read. */
+  /** Sets the start offsets of a share group that has no members. */
   alterShareGroupOffsets(
     groupId: string,
     starts: readonly shareOffsets.ShareGroupOffsetToSet[],
@@ -241,7 +243,7 @@ export class Admin implements AsyncDisposable {
     return shareOffsets.alterShareGroupOffsets(this.call(options), groupId, starts);
   }
 
-  /** Has a share group without members forget topics. */
+  /** Deletes the offsets of topics from a share group that has no members. */
   deleteShareGroupOffsets(
     groupId: string,
     topicNames: readonly string[],
@@ -250,7 +252,7 @@ export class Admin implements AsyncDisposable {
     return shareOffsets.deleteShareGroupOffsets(this.call(options), groupId, topicNames);
   }
 
-  /** Has other replicas lead partitions: the preferred ones, or any that live. */
+  /** Triggers a preferred or unclean leader election. */
   electLeaders(
     type: reassignments.ElectionType,
     options: reassignments.ElectLeadersOptions = {},
@@ -258,7 +260,7 @@ export class Admin implements AsyncDisposable {
     return reassignments.electLeaders(this.call(options), type, options);
   }
 
-  /** Starts to move partitions to other brokers, or gives it up. */
+  /** Starts or cancels partition reassignments. */
   alterPartitionReassignments(
     moves: readonly reassignments.Reassignment[],
     options: reassignments.AlterReassignmentsOptions = {},
@@ -266,14 +268,14 @@ export class Admin implements AsyncDisposable {
     return reassignments.alterReassignments(this.call(options), moves, options);
   }
 
-  /** The reassignments under way, by {@link partitionKey}. */
+  /** Lists the reassignments in progress, by {@link partitionKey}. */
   listPartitionReassignments(
     options: reassignments.ListReassignmentsOptions = {},
   ): Promise<ReadonlyMap<string, reassignments.OngoingReassignment>> {
     return reassignments.listReassignments(this.call(options), options);
   }
 
-  /** What is in the log directories of brokers, by broker id. */
+  /** Describes the log directories of brokers, by broker id. */
   describeLogDirs(
     brokerIds: readonly number[],
     options: logDirs.DescribeLogDirsOptions = {},
@@ -281,7 +283,7 @@ export class Admin implements AsyncDisposable {
     return logDirs.describeLogDirs(this.call(options), brokerIds, options);
   }
 
-  /** In which log directories replicas are, by {@link replicaKey}. */
+  /** Finds the log directories of replicas, by {@link replicaKey}. */
   describeReplicaLogDirs(
     replicas: readonly logDirs.Replica[],
     options: CallOptions = {},
@@ -289,7 +291,7 @@ export class Admin implements AsyncDisposable {
     return logDirs.describeReplicaLogDirs(this.call(options), replicas);
   }
 
-  /** Has brokers move replicas to other log directories of theirs, by {@link replicaKey}. */
+  /** Moves replicas to other log directories on the same broker. Results are keyed by {@link replicaKey}. */
   alterReplicaLogDirs(
     moves: readonly logDirs.ReplicaMove[],
     options: CallOptions = {},
@@ -305,7 +307,7 @@ export class Admin implements AsyncDisposable {
     return acls.describeAcls(this.call(options), filter);
   }
 
-  /** Adds ACLs; keys are their places in the list. */
+  /** Creates ACLs. Results are keyed by index in `bindings`. */
   createAcls(
     bindings: readonly acls.AclBinding[],
     options: CallOptions = {},
@@ -313,7 +315,7 @@ export class Admin implements AsyncDisposable {
     return acls.createAcls(this.call(options), bindings);
   }
 
-  /** Removes the ACLs that filters match, and tells which; keys are the places of the filters in the list. */
+  /** Deletes and returns the ACLs that match the filters. Results are keyed by index in `filters`. */
   deleteAcls(
     filters: readonly acls.AclBindingFilter[],
     options: CallOptions = {},
@@ -326,7 +328,7 @@ export class Admin implements AsyncDisposable {
     return quotas.describeClientQuotas(this.call(options), options);
   }
 
-  /** Sets and removes quotas; keys are the places of the alterations in the list. */
+  /** Sets and removes quotas. Results are keyed by index in `alterations`. */
   alterClientQuotas(
     alterations: readonly quotas.ClientQuotaAlteration[],
     options: quotas.AlterQuotasOptions = {},
@@ -341,7 +343,9 @@ export class Admin implements AsyncDisposable {
     return scram.describeScramCredentials(this.call(options), options);
   }
 
-  /** Gives and takes SCRAM credentials, by user. Passwords do not leave this process. */
+  /**
+   * Sets and deletes SCRAM credentials. Results are keyed by user. Passwords are never sent to the broker.
+   */
   alterUserScramCredentials(
     alterations: readonly scram.ScramAlteration[],
     options: CallOptions = {},
@@ -349,17 +353,17 @@ export class Admin implements AsyncDisposable {
     return scram.alterScramCredentials(this.call(options), alterations);
   }
 
-  /** Makes a delegation token, with which its owner's clients can log in. */
+  /** Creates a delegation token, with which clients can authenticate as its owner. */
   createDelegationToken(options: tokens.CreateTokenOptions = {}): Promise<tokens.DelegationToken> {
     return tokens.createToken(this.call(options), options);
   }
 
-  /** Puts off the expiry of a token, and gives the new one in ms since 1970. */
+  /** Extends a token's lifetime. Resolves to the new expiry time in ms since the epoch. */
   renewDelegationToken(hmac: Buffer, options: tokens.RenewTokenOptions = {}): Promise<number> {
     return tokens.renewToken(this.call(options), hmac, options);
   }
 
-  /** Brings forward the expiry of a token, and gives the new one in ms since 1970. */
+  /** Shortens a token's lifetime. Resolves to the new expiry time in ms since the epoch. */
   expireDelegationToken(hmac: Buffer, options: tokens.ExpireTokenOptions = {}): Promise<number> {
     return tokens.expireToken(this.call(options), hmac, options);
   }
@@ -370,7 +374,7 @@ export class Admin implements AsyncDisposable {
     return tokens.describeTokens(this.call(options), options);
   }
 
-  /** The producers that partitions know of. */
+  /** Describes the active producers of partitions. */
   describeProducers(
     partitions: readonly TopicPartition[],
     options: transactions.DescribeProducersOptions = {},
@@ -386,7 +390,10 @@ export class Admin implements AsyncDisposable {
     return transactions.describeTransactions(this.call(options), transactionalIds);
   }
 
-  /** The transactional ids of all brokers: awaited, one list; settled, that of each broker by its id. */
+  /**
+   * Lists the transactional ids of all brokers. Awaiting gives one list; `settled()` gives a result per
+   * broker id.
+   */
   listTransactions(
     options: transactions.ListTransactionsOptions = {},
   ): ItemResults<
@@ -397,12 +404,15 @@ export class Admin implements AsyncDisposable {
     return transactions.listTransactions(this.call(options), options);
   }
 
-  /** Ends, by an abort marker, a transaction that hangs in one partition and that its coordinator does not know. */
+  /**
+   * Writes an abort marker for a hanging transaction: one that is open in a partition but unknown to its
+   * coordinator.
+   */
   abortTransaction(transaction: transactions.HangingTransaction, options: CallOptions = {}): Promise<void> {
     return transactions.abortTransaction(this.call(options), transaction);
   }
 
-  /** Shuts out the producers of transactional ids and aborts what they have open; gives the epochs that do so. */
+  /** Fences the producers of transactional ids and aborts their open transactions. Returns the new epochs. */
   fenceProducers(
     transactionalIds: readonly string[],
     options: CallOptions = {},
@@ -415,12 +425,12 @@ export class Admin implements AsyncDisposable {
     return features.apiVersions(this.call(options));
   }
 
-  /** The features of the cluster, and those that a broker could do. */
+  /** Describes the cluster's finalized features and the features that a broker supports. */
   describeFeatures(options: features.DescribeFeaturesOptions = {}): Promise<features.FeatureMetadata> {
     return features.describeFeatures(this.call(options), options);
   }
 
-  /** Changes feature levels; from 4.0 on all of them or none. */
+  /** Changes feature levels. From Kafka 4.0 the updates are atomic. */
   updateFeatures(
     updates: readonly features.FeatureUpdate[],
     options: features.UpdateFeaturesOptions = {},
@@ -428,17 +438,17 @@ export class Admin implements AsyncDisposable {
     return features.updateFeatures(this.call(options), updates, options);
   }
 
-  /** The controllers of a cluster without ZooKeeper. */
+  /** Describes the controller quorum of a KRaft cluster. */
   describeMetadataQuorum(options: CallOptions = {}): Promise<quorum.MetadataQuorum> {
     return quorum.describeQuorum(this.call(options));
   }
 
-  /** Has a cluster without ZooKeeper forget a broker. */
+  /** Unregisters a broker from a KRaft cluster. */
   unregisterBroker(brokerId: number, options: CallOptions = {}): Promise<void> {
     return quorum.unregisterBroker(this.call(options), brokerId);
   }
 
-  /** Adds a controller to the voters of a cluster without ZooKeeper. */
+  /** Adds a controller to the voters of a KRaft cluster. */
   addRaftVoter(voter: quorum.NewRaftVoter, options: quorum.RaftVoterOptions = {}): Promise<void> {
     return quorum.addRaftVoter(this.call(options), voter, options);
   }
@@ -447,7 +457,7 @@ export class Admin implements AsyncDisposable {
     return quorum.removeRaftVoter(this.call(options), voter, options);
   }
 
-  /** Ends all connections; what is under way rejects with CLOSED. */
+  /** Closes all connections. Calls in progress reject with CLOSED. */
   async close(): Promise<void> {
     this.cluster.close();
   }

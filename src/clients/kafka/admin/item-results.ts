@@ -2,36 +2,36 @@ import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { KafkaError } from '../common/kafka-error.ts';
 
 /**
- * What a call about several things gives, thing by thing. Awaited, it is the values of all of them, or rejects with
- * the first error; {@link settled} tells the error of each that failed beside the values of the others.
+ * The result of a call on several items. Awaiting it gives all values or rejects with the first error. {@link
+ * settled} gives each item's value or error.
  *
  * ```ts
- * await admin.deleteTopics(['a', 'b']); // rejects when either could not be deleted
+ * await admin.deleteTopics(['a', 'b']); // rejects if either fails
  * for (const [name, outcome] of await admin.deleteTopics(['a', 'b']).settled()) {
  *   console.log(name, outcome instanceof KafkaError ? outcome.message : 'deleted');
  * }
  * ```
  *
- * Keys are what the caller names the things by: topics, groups, transactional ids and users by their names, brokers
- * by their ids, partitions by {@link partitionKey}, configurations by {@link configResourceKey}, and what has no
- * name (ACLs, quotas) by its place in the list that was given.
+ * The key is the name for topics, groups, transactional ids and users, the id for brokers, {@link
+ * partitionKey} for partitions, {@link configResourceKey} for configurations, and the index in the input for
+ * ACLs and quotas.
  */
 export interface ItemResults<K, V, All = ReadonlyMap<K, V>> extends Promise<All> {
   /**
-   * An outcome for every key. Rejects with the reason of the signal, and when it could not be found out which things
-   * it is about: the brokers of the cluster, the members of a group.
+   * Resolves to an outcome for every key. Rejects only if the signal is aborted or the items themselves (the
+   * cluster's brokers, a group's members) cannot be listed.
    */
   settled(): Promise<ReadonlyMap<K, V | KafkaError>>;
 }
 
-/** A partition as results are keyed by, and as Kafka writes it: `topic-partition`. */
+/** The key of a partition in results, in Kafka's notation: `topic-partition`. */
 export function partitionKey({ topic, partition }: TopicPartition): string {
   if (topic !== undefined && partition !== undefined) return `${topic}-${partition}`;
-  // Callers without types may have left one out, and nobody would ever lead that.
+  // JavaScript callers may omit a field, and the call would wait in vain for that partition's leader.
   throw new KafkaError('INVALID_ARGUMENT', "a partition is named by { topic: 'orders', partition: 0 }");
 }
 
-/** Results of which `gather` makes what the caller awaits, once it is known that none failed. */
+/** Creates results whose awaited value `gather` builds, provided that no item has failed. */
 export function gatheredResults<K, V, All>(
   settling: Promise<ReadonlyMap<K, V | KafkaError>>,
   gather: (values: ReadonlyMap<K, V>) => All,
@@ -39,7 +39,7 @@ export function gatheredResults<K, V, All>(
   const all = settling.then((outcomes) => gather(valuesOf(outcomes)));
   return Object.assign(all, {
     settled: () => {
-      // Whoever asks for the outcomes hears of the errors there.
+      // The caller gets the errors through `settled()`, so avoid an unhandled rejection.
       all.catch(() => undefined);
       return settling;
     },

@@ -12,9 +12,9 @@ export interface BrokerNode {
 
 export interface PartitionInfo {
   readonly partition: number;
-  /** -1 while it has none. */
+  /** -1 if the partition has no leader. */
   readonly leader: number;
-  /** -1 where the broker does not tell. */
+  /** -1 if the broker does not report it. */
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
@@ -23,12 +23,12 @@ export interface PartitionInfo {
 
 export interface TopicInfo {
   readonly name: string;
-  /** All zeros (`AAAAAAAAAAAAAAAAAAAAAA`) where the broker does not tell. */
+  /** All zeros (`AAAAAAAAAAAAAAAAAAAAAA`) if the broker does not report it. */
   readonly topicId: string;
   readonly isInternal: boolean;
-  /** By partition number, without holes. */
+  /** Indexed by partition number, without gaps. */
   readonly partitions: readonly PartitionInfo[];
-  /** Bits of the operations that the asker may do; undefined where it was not asked for. */
+  /** Bit set of the operations that the caller is authorized for; undefined unless requested. */
   readonly authorizedOperations: number | undefined;
 }
 
@@ -37,16 +37,16 @@ export interface NewLeader extends TopicPartition {
   readonly leaderEpoch: number;
 }
 
-/** What is known of a cluster: brokers, controller, and those topics that were asked about. Never changes. */
+/** An immutable snapshot of the brokers, the controller and the requested topics. */
 export class ClusterMetadata {
   static readonly EMPTY = new ClusterMetadata(null, -1, new Map(), new Map(), new Map());
 
   readonly clusterId: string | null;
-  /** -1 while there is none. */
+  /** -1 if there is no controller. */
   readonly controllerId: number;
   readonly brokers: ReadonlyMap<number, BrokerNode>;
   readonly topics: ReadonlyMap<string, TopicInfo>;
-  /** The error code of each topic that was asked about and could not be told. */
+  /** The error code of each requested topic that the broker could not describe. */
   readonly topicErrors: ReadonlyMap<string, number>;
 
   constructor(
@@ -67,7 +67,7 @@ export class ClusterMetadata {
     return this.topics.get(topic)?.partitions[partition];
   }
 
-  /** The leader of a partition, when one is known that can be connected to. */
+  /** The partition's leader, if its address is known. */
   leaderOf(topic: string, partition: number): BrokerNode | undefined {
     return this.brokers.get(this.partition(topic, partition)?.leader ?? -1);
   }
@@ -77,13 +77,15 @@ export class ClusterMetadata {
     return undefined;
   }
 
-  /** With a broker that was learnt of otherwise. */
+  /** Returns a copy with a broker that was discovered outside a Metadata response. */
   withBroker(node: BrokerNode): ClusterMetadata {
     const brokers = new Map(this.brokers).set(node.id, node);
     return new ClusterMetadata(this.clusterId, this.controllerId, brokers, this.topics, this.topicErrors);
   }
 
-  /** With leaders that brokers have told of in passing (KIP-951), where they are newer than those known. */
+  /**
+   * Returns a copy with the leader hints of a response (KIP-951). Hints with an outdated epoch are ignored.
+   */
   withLeaders(leaders: readonly NewLeader[], nodes: readonly BrokerNode[]): ClusterMetadata {
     const brokers = new Map(this.brokers);
     for (const node of nodes) brokers.set(node.id, node);

@@ -5,39 +5,51 @@ import type { RequestObserver } from '../network/request-observer.ts';
 import type { SecurityConfig } from '../security/security-config.ts';
 import type { ClientSecurity } from '../security/security-options.ts';
 
-/** What all clients of Kafka have in common. Names in brackets are those of Apache's clients. */
+/** Options of all Kafka clients. The names in parentheses are the equivalent settings of Apache's clients. */
 export interface ClusterOptions extends ClientSecurity {
-  /** Some brokers of the cluster, `host:port,host:port` or a list; the others are learnt from them. (`bootstrap.servers`) */
+  /** Brokers to discover the cluster from: `host:port,host:port` or an array. (`bootstrap.servers`) */
   bootstrapServers: string | readonly string[];
-  /** What the brokers call this client in logs, metrics and quotas. (`client.id`) */
+  /** Identifies this client in the brokers' logs, metrics and quotas. (`client.id`) */
   clientId?: string;
-  /** How long an answer may take. Default 30 s. (`request.timeout.ms`) */
+  /** Maximum time to wait for a response. Default 30 s. (`request.timeout.ms`) */
   requestTimeoutMs?: number;
-  /** How long connecting may take. Default 10 s. (`socket.connection.setup.timeout.ms`) */
+  /** Maximum time to establish a connection. Default 10 s. (`socket.connection.setup.timeout.ms`) */
   connectTimeoutMs?: number;
-  /** How long a call is tried again after failures that pass. Default 60 s. (`default.api.timeout.ms`, `max.block.ms`) */
+  /**
+   * How long a call keeps retrying after retriable errors. Default 60 s. (`default.api.timeout.ms`,
+   * `max.block.ms`)
+   */
   apiTimeoutMs?: number;
-  /** The pause before the first repetition; it doubles. Default 100 ms. (`retry.backoff.ms`) */
+  /** Backoff before the first retry. Doubles with each failure. Default 100 ms. (`retry.backoff.ms`) */
   retryBackoffMs?: number;
-  /** The longest pause. Default 1 s. (`retry.backoff.max.ms`) */
+  /** Maximum retry backoff. Default 1 s. (`retry.backoff.max.ms`) */
   retryBackoffMaxMs?: number;
-  /** The pause after a failure to connect to a broker; it doubles. Default 50 ms. (`reconnect.backoff.ms`) */
+  /**
+   * Backoff after a failed connection attempt. Doubles with each failure. Default 50 ms.
+   * (`reconnect.backoff.ms`)
+   */
   reconnectBackoffMs?: number;
-  /** Its longest. Default 1 s. (`reconnect.backoff.max.ms`) */
+  /** Maximum reconnect backoff. Default 1 s. (`reconnect.backoff.max.ms`) */
   reconnectBackoffMaxMs?: number;
-  /** Metadata older than this is asked for anew. Default 5 min. (`metadata.max.age.ms`) */
+  /** Metadata is refreshed when it is older than this. Default 5 min. (`metadata.max.age.ms`) */
   metadataMaxAgeMs?: number;
-  /** Connections that were not used for so long are closed. Default 9 min. (`connections.max.idle.ms`) */
+  /** Connections are closed after being idle this long. Default 9 min. (`connections.max.idle.ms`) */
   connectionsMaxIdleMs?: number;
-  /** What `parseAdminConfig` and its like make of `security.protocol`, `ssl.*` and `sasl.*`. */
+  /**
+   * `security.protocol`, `ssl.*` and `sasl.*`, as parsed by `parseAdminConfig` and the other `parse...Config`
+   * functions.
+   */
   securityConfig?: SecurityConfig | undefined;
-  /** @internal Hears of every request. */
+  /** @internal Notified of every request. */
   observer?: RequestObserver | undefined;
-  /** @internal Hears, in the place of the log, of brokers that refuse this client or seem to speak another security protocol. */
+  /**
+   * @internal Replaces the log warning for a broker that rejects this client or seems to use another security
+   * protocol.
+   */
   onConnectionTrouble?: ((error: NetworkError) => void) | undefined;
   /**
-   * @internal For who has a person waiting. What any broker can answer goes to the first that gives a sign of life, at the price
-   * of a round trip and of further logins; and the time of a request to one broker also bounds the wait for its connection.
+   * @internal For interactive use. Requests for any broker go to the first that responds, at the cost of a
+   * round trip and extra authentications. A request's timeout also covers connecting.
    */
   isImpatient?: boolean | undefined;
 }
@@ -75,13 +87,13 @@ type NoSetting =
   | 'securityConfig'
   | keyof ClientSecurity;
 
-/** {@link ClusterOptions} with the defaults filled in, and without secrets. */
+/** {@link ClusterOptions} with defaults applied, without secrets. */
 export interface ClusterSettings extends Required<Omit<ClusterOptions, NoSetting>> {
   readonly bootstrap: readonly Address[];
   readonly observer?: RequestObserver | undefined;
 }
 
-/** What connections are made by. */
+/** The settings that apply to connections. */
 export type ConnectionSettings = Pick<
   ClusterSettings,
   | 'clientId'
@@ -113,13 +125,16 @@ export function clusterSettings(options: ClusterOptions): ClusterSettings {
   };
 }
 
-/** A number of the options, checked against its least value. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+/**
+ * Returns `value` if it is finite and not below the minimum. Otherwise throws a {@link KafkaError} of code
+ * INVALID_ARGUMENT.
+ */
 export function atLeast(name: string, min: number, value: number): number {
   if (Number.isFinite(value) && value >= min) return value;
   throw new KafkaError('INVALID_ARGUMENT', `${name} is ${value}: give a number from ${min} on`);
 }
 
-/** `host:port`, `PLAINTEXT://host:port`, `[::1]:9092`; several with commas between them, or in a list. */
+/** Accepts `host:port`, `PLAINTEXT://host:port` and `[::1]:9092`, comma-separated or in an array. */
 function parseBootstrapServers(servers: string | readonly string[]): Address[] {
   if (typeof servers !== 'string' && !Array.isArray(servers)) {
     throw new KafkaError(

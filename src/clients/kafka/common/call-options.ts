@@ -1,6 +1,6 @@
-/** What every call of an admin client takes. */
+/** Options of every admin call. */
 export interface CallOptions {
-  /** How long the call may take, repetitions included. Default `apiTimeoutMs`. */
+  /** Maximum duration of the call, including retries. Default `apiTimeoutMs`. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }

@@ -1,36 +1,39 @@
 import { ErrorCode, type ErrorName, errorOf } from '../../../wire/kafka/errors.ts';
 
-/** Failures that no broker told: what went wrong on this side or on the way. */
+/** Codes of client-side and network errors, which do not come from a broker. */
 export type ClientErrorCode =
-  /** No address of the cluster, or of the broker, can be connected to. */
+  /** No connection to the cluster or broker could be established. */
   | 'UNREACHABLE'
-  /** The connection went away before the answer came: whether the request was carried out is open. */
+  /** The connection closed before the response arrived. The request may or may not have taken effect. */
   | 'DISCONNECTED'
-  /** Nothing came in the time allowed. */
+  /** The operation timed out. */
   | 'TIMED_OUT'
-  /** The TLS handshake has failed: a certificate is not taken, or no version or cipher is common. */
+  /** The TLS handshake failed: a certificate was rejected, or there is no common version or cipher. */
   | 'SSL_AUTHENTICATION_FAILED'
-  /** What the broker sent cannot be read. */
+  /** The broker's response cannot be parsed. */
   | 'MALFORMED'
-  /** The broker does not serve the API, or no version of it that says what was asked. */
+  /** The broker does not support the API, or no version of it that can express the request. */
   | 'UNSUPPORTED'
   /** The client was closed. */
   | 'CLOSED'
-  /** What the caller gave cannot be used: the message names it and the remedy. */
+  /** An argument is invalid. The message names it and the remedy. */
   | 'INVALID_ARGUMENT'
-  /** The call does not fit the state that the client is in, such as a send outside a transaction. */
+  /** The call is not allowed in the client's current state, such as a send outside a transaction. */
   | 'INVALID_STATE'
   /** The transaction was aborted before the record or the offsets were acknowledged. */
   | 'TRANSACTION_ABORTED'
-  /** A key, value or header could not be turned into bytes, or back. */
+  /** A key, value or header could not be serialized or deserialized. */
   | 'SERIALIZATION';
 
-/** What a client of Kafka rejects with. Protocol errors are {@link BrokerError}s. */
+/** The base class of all Kafka client errors. Errors returned by a broker are {@link BrokerError}s. */
 export class KafkaError extends Error {
   override name = 'KafkaError';
-  /** Name of the protocol's error, or what failed on this side. */
+  /** The name of the protocol error, or a client-side code. */
   readonly code: ErrorName | ClientErrorCode;
-  /** Whether the same call may succeed later. A write that failed so may have happened all the same. */
+  /**
+   * Whether the same call may succeed later. A write that failed with a retriable error may still have taken
+   * effect.
+   */
   readonly retriable: boolean;
 
   constructor(
@@ -44,27 +47,27 @@ export class KafkaError extends Error {
   }
 }
 
-/** A record found no room in the producer's buffer in time (Apache's `BufferExhaustedException`). */
+/** The producer's buffer stayed full for too long (Apache's `BufferExhaustedException`). */
 export class BufferFullError extends KafkaError {
   constructor(message: string) {
     super('TIMED_OUT', message, { retriable: true });
   }
 }
 
-/** An error of the protocol, as a broker answered it. */
+/** A protocol error returned by a broker. */
 export class BrokerError extends KafkaError {
   override name = 'BrokerError';
   declare readonly code: ErrorName;
-  /** The protocol's number of it. */
+  /** The numeric protocol error code. */
   readonly errorCode: number;
-  /** What was asked for, such as `topic orders`. */
+  /** The subject of the request, such as `topic orders`. */
   readonly subject: string;
-  /** The broker's own message; undefined where it sent none. */
+  /** The broker's error message, if it sent one. */
   readonly brokerMessage: string | undefined;
 
   /**
-   * `what` is what was asked for, such as `topic orders`; `text` the broker's own message, where it sent one; `reason` why
-   * it happened, where this side knows better.
+   * `what` is the subject of the request, such as `topic orders`. `text` is the broker's message. `reason`
+   * overrides it when the client knows the cause.
    */
   constructor(errorCode: number, what: string, text?: string | null, reason?: string) {
     const error = errorOf(errorCode);

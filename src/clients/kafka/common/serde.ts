@@ -1,50 +1,62 @@
 import { parseJson } from '../../../base/json.ts';
 import { KafkaError } from './kafka-error.ts';
 
-/** Where the bytes belong. */
+/** The topic and record part being serialized or deserialized. */
 export interface SerdeContext {
   readonly topic: string;
   readonly part: 'key' | 'value';
 }
 
-/** Values to bytes. Never called with null or undefined, which become a record's null. */
+/** Converts values to bytes. Never called with null or undefined, which are sent as null. */
 export interface Serializer<T> {
-  /** Throws when it cannot; the send rejects with a {@link KafkaError} of code SERIALIZATION then. */
+  /** If this throws, the send rejects with a {@link KafkaError} of code SERIALIZATION. */
   serialize(value: T, context: SerdeContext): Uint8Array;
 }
 
-/** Bytes to values. Never called for a record's null, which stays null. */
+/** Converts bytes to values. Never called for a null key or value, which stays null. */
 export interface Deserializer<T> {
-  /** Throws when it cannot; what happens then is the consumer's policy. `bytes` may be kept. */
+  /**
+   * If this throws, the consumer's `onUnparsable` policy applies. It is safe to keep a reference to `bytes`.
+   */
   deserialize(bytes: Buffer, context: SerdeContext): T;
 }
 
 export interface Serde<T> extends Serializer<T>, Deserializer<T> {}
 
 export interface SerializeContext extends SerdeContext {
-  /** Those of the record, in order. What is in this list when both parts are serialized is sent. */
+  /**
+   * The record's headers. The list may be changed, and is sent as it is after key and value are serialized.
+   */
   readonly headers: { readonly key: string; readonly value: Uint8Array | string | null }[];
 }
 
 export interface DeserializeContext extends SerdeContext {
-  /** Those of the record, in order. */
+  /** The record's headers, in order. */
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[];
 }
 
-/** A {@link Serializer} that sees the headers, may change them, and may take its time. Records keep their order. */
+/** A serializer that can read and change headers and may return a promise. Records keep their order. */
 export interface AsyncSerializer<T> {
   serializeAsync(value: T, context: SerializeContext): Uint8Array | PromiseLike<Uint8Array>;
 }
 
-/** A {@link Deserializer} that sees the headers and may take its time. It may be called again for the same record. */
+/**
+ * A deserializer that can read headers and may return a promise. It may be called more than once for a
+ * record.
+ */
 export interface AsyncDeserializer<T> {
-  /** An error with `retriable: true` says that the record is not to blame: it is tried again, whatever the policy. */
+  /**
+   * An error with `retriable: true` marks a transient failure. The call is retried, whatever the
+   * `onUnparsable` policy.
+   */
   deserializeAsync(bytes: Buffer, context: DeserializeContext): T | PromiseLike<T>;
 }
 
 export interface AsyncSerde<T> extends AsyncSerializer<T>, AsyncDeserializer<T> {}
 
-/** One that has `serialize` as well is called by that: its other method may be for anything. */
+/**
+ * An object that also has `serialize` counts as synchronous: its `serializeAsync` may have another purpose.
+ */
 export function isAsyncSerializer<T>(
   serializer: Serializer<T> | AsyncSerializer<T> | undefined,
 ): serializer is AsyncSerializer<T> {
@@ -62,7 +74,7 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
 }
 
-/** Whether a serde says by this error that the same call may succeed later. */
+/** Whether a serde's error is marked as retriable. */
 export function isRetriableSerdeError(error: unknown): boolean {
   return (error as { retriable?: unknown } | null | undefined)?.retriable === true;
 }
@@ -73,13 +85,13 @@ export const stringSerde: Serde<string> = {
   deserialize: (bytes) => bytes.toString('utf8'),
 };
 
-/** Bytes as they are. */
+/** Passes bytes through unchanged. */
 export const bytesSerde: Serde<Buffer> = {
   serialize: (value) => value,
   deserialize: (bytes) => bytes,
 };
 
-/** JSON in UTF-8. What is read is taken to be a `T`, unless `check` says otherwise by throwing. */
+/** JSON in UTF-8. Parsed values are assumed to be of type `T`; `check` can validate them and throw. */
 export function jsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
   return {
     serialize(value) {

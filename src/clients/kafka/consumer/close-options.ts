@@ -1,9 +1,12 @@
 export interface CloseOptions {
-  /** How long committing and leaving may take. Default 30 s. */
+  /** Maximum time for committing and leaving the group. Default 30 s. */
   readonly timeoutMs?: number;
-  /** Whether a member leaves its group. Default: static members stay (KIP-1092). */
+  /** Whether to leave the group. Default: dynamic members leave and static members stay (KIP-1092). */
   readonly leaveGroup?: boolean;
-  /** False leaves out the last automatic commit: what was read since the one before comes again. Default true. */
+  /**
+   * False skips the final auto-commit, so records read since the previous commit are redelivered. Default
+   * true.
+   */
   readonly commit?: boolean;
 }
 

@@ -53,7 +53,7 @@ import { Subscription } from './state/subscription.ts';
 import { SubscriptionPattern } from './state/subscription-pattern.ts';
 
 export interface PollOptions {
-  /** How long to wait for a first record. Default: until there is one. */
+  /** Maximum time to wait for the first record. Default: no limit. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
@@ -61,11 +61,12 @@ export interface PollOptions {
 const POLL_OPTIONS: OptionNames<PollOptions> = { timeoutMs: true, signal: true };
 
 /**
- * Reads records, alone or as a member of a group. As `org.apache.kafka.clients.consumer.KafkaConsumer`.
+ * Reads records, standalone or as a member of a consumer group. Corresponds to
+ * `org.apache.kafka.clients.consumer.KafkaConsumer`.
  *
- * Records are fetched ahead in the background, bounded, and handed out by one of `records()`, `batches()` and `poll()`:
- * asking for the next says that those before have been dealt with. Only then are their offsets committed by
- * themselves: at least once. Partitions change hands only while records are waited for.
+ * Records are prefetched into a bounded buffer and returned by `records()`, `batches()` or `poll()`.
+ * Requesting the next record marks the previous ones as processed. Auto-commit covers only processed records,
+ * which gives at-least-once delivery. Partitions are reassigned only while a read is waiting for records.
  */
 export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly env: Env;
@@ -79,19 +80,19 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly group: ConsumerGroup | undefined;
   private readonly found: Positions;
   private readonly pauses: Pauses;
-  /** Those who wait for something to change. */
+  /** Calls that wait for a state change. */
   private readonly sleepers: Sleepers;
   private readonly driver: Driver;
   private readonly reader: Reader;
   private readonly handlers: Handlers<K, V>;
   private closing: Promise<void> | undefined;
   private unsubscribing: Promise<void> | undefined;
-  /** Of a `subscribe` that was called while `unsubscribe` was in progress. */
+  /** The topics of a `subscribe` that was called while `unsubscribe` was in progress. */
   private nextTopics: ReadonlySet<string> | RegExp | SubscriptionPattern | undefined;
-  /** The goodbye has been said: brokers cannot be asked any more. */
+  /** Shutdown has finished, so no more requests can be sent. */
   private isGone = false;
 
-  /** Connects when it is first needed. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+  /** Connects on first use. Throws a {@link KafkaError} of code INVALID_ARGUMENT for invalid options. */
   constructor(env: Env, options: ConsumerOptions<K, V>) {
     this.env = env;
     warnOfUnknown(env.log, 'a consumer', options, CONSUMER_OPTIONS);
@@ -129,8 +130,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Reads those partitions of topics that the group gives to this member; a pattern also takes topics that come later.
-   * Replaces the subscription before. Throws INVALID_STATE without a group, or after `assign`.
+   * Subscribes to topics; the group assigns their partitions. A pattern also matches topics created later.
+   * Replaces the previous subscription. Throws INVALID_STATE without a `groupId`, or after `assign`.
    */
   subscribe(topics: string | readonly string[] | RegExp | SubscriptionPattern): void {
     this.checkOpen();
@@ -147,7 +148,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.unsubscribing === undefined) this.applySubscription();
   }
 
-  /** Reads exactly these partitions, whoever else does. Throws INVALID_STATE after `subscribe`, until `unsubscribe` has ended. */
+  /**
+   * Assigns exactly these partitions, without group coordination. Throws INVALID_STATE after `subscribe`,
+   * until `unsubscribe` has finished.
+   */
   assign(partitions: readonly TopicPartition[]): void {
     this.checkOpen();
     if (this.unsubscribing !== undefined)
@@ -164,7 +168,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  /** Gives everything back, and leaves the group. A handler that calls it does not wait. */
+  /** Releases all partitions and leaves the group. Resolves immediately when called from a handler. */
   async unsubscribe(): Promise<void> {
     this.checkOpen();
     this.nextTopics = undefined;
@@ -173,14 +177,14 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     await this.handlers.outside(this.unsubscribing);
   }
 
-  /** What this consumer reads at the moment. */
+  /** The partitions currently assigned to this consumer. */
   assignment(): TopicPartition[] {
     return [...this.subscription.partitions].map(plain);
   }
 
   /**
-   * Up to `maxPollRecords` records, as soon as there is one; none when the time is up. Rejects with what went wrong, and
-   * with the signal's reason; no record is lost by that.
+   * Resolves to up to `maxPollRecords` records as soon as one is available, or to an empty array on timeout.
+   * Rejects on an error or with the signal's reason; a rejection loses no record.
    */
   poll(options: PollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
@@ -196,7 +200,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
             records.push(record);
           }
         } catch (error) {
-          // Those before it go first; it is met again.
+          // Return the earlier records first; the next call hits the error again.
           if (records.length === 0) throw error;
         }
         return records.length === 0 ? undefined : records;
@@ -205,8 +209,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Records without end, one at a time. Ends when the consumer is closed. A loop that is left, by `break` or an error, has
-   * not dealt with its last record: a member of a group is given it again by the next read, unless it commits before.
+   * Iterates over records until the consumer is closed. If the loop exits through `break` or an error, its
+   * last record counts as unprocessed: a group member gets it again on the next read, unless it commits
+   * first.
    */
   records(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ConsumerRecord<K, V>> {
     const { source } = this;
@@ -235,8 +240,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Records as a `Readable` of objects. A record counts as dealt with when it has left the stream and the next has been
-   * asked for; where the stream is piped into one that buffers, commit yourself.
+   * Returns records as a `Readable` in object mode. A record counts as processed once it has left the stream
+   * and the next one is requested. Commit manually if you pipe into a stream that buffers.
    */
   stream(): Readable {
     const { source } = this;
@@ -247,7 +252,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     });
   }
 
-  /** As {@link records}, but what was fetched of a partition together. */
+  /** Like {@link records}, but yields the records fetched together from one partition as a batch. */
   batches(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ConsumerBatch<K, V>> {
     const { source } = this;
     const iterator: AsyncIterableIterator<ConsumerBatch<K, V>> = {
@@ -259,8 +264,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Calls `handler` for every record, and commits up to the oldest that is not finished. Resolves after {@link stop},
-   * {@link close} or the signal; rejects with the error of a record that has failed for good and is not put aside.
+   * Calls `handler` for every record, and commits up to the oldest unfinished one. Resolves after {@link
+   * stop}, {@link close} or an abort of the signal. Rejects with the handler's error if a record fails its
+   * last attempt and no dead letter topic is set.
    */
   run(handler: RecordHandler<K, V>, options: RunOptions = {}): Promise<void> {
     return this.handlers.start(
@@ -268,26 +274,30 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     );
   }
 
-  /** As {@link run}, with up to `size` records of a partition in a call. */
+  /** Like {@link run}, but passes up to `size` records of one partition to each call. */
   runBatches(handler: BatchHandler<K, V>, options: BatchOptions = {}): Promise<void> {
     return this.handlers.start(
       (feed) => new HandlerRun(feed, byBatch(feed, handler), batchSettings(options, this.settings)),
     );
   }
 
-  /** Ends a run or a transform once what is at hand is finished and committed. A handler that calls it does not wait. */
+  /**
+   * Stops a run or transform after the records in progress are finished and committed. Resolves immediately
+   * when called from a handler.
+   */
   stop(): Promise<void> {
     return this.handlers.outside(this.handlers.stop());
   }
 
-  /** How a run or a transform gets on, for health checks. Asks no broker. */
+  /** The state of the current run or transform, for health checks. Sends no request. */
   status(options: StatusOptions = {}): ConsumerStatus {
     return this.handlers.status(options);
   }
 
   /**
-   * Commits offsets: those given, or the positions, which are behind all records that were handed out (in a run: finished).
-   * Resolves when the coordinator has them. `onRevoked` may do so while the consumer is closed.
+   * Commits the given offsets, or by default the positions after all returned records (during a run: all
+   * finished records). Resolves when the coordinator has stored them. `onRevoked` may call this during
+   * `close`.
    */
   async commit(
     offsets?: readonly (TopicPartition & OffsetToCommit)[],
@@ -297,7 +307,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     await unlessAborted(this.groupFor('commit').commit(offsets), options.signal);
   }
 
-  /** What the group has committed of these partitions; those of which it has nothing are left out. */
+  /** The group's committed offsets for these partitions. Partitions without one are omitted. */
   async committed(
     partitions: readonly TopicPartition[],
     options: CallOptions = {},
@@ -310,7 +320,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     });
   }
 
-  /** The next record of an assigned partition will be this one, or the next that is there. */
+  /**
+   * Sets the position of an assigned partition. Reading continues at the first record at or after `offset`.
+   */
   seek(partition: TopicPartition, offset: number): void {
     this.checkOpen();
     if (!Number.isSafeInteger(offset) || offset < 0) {
@@ -320,17 +332,20 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  /** Goes to the first record of assigned partitions (default: of all). */
+  /** Seeks to the first record of the given assigned partitions (default: all). */
   seekToBeginning(partitions: readonly TopicPartition[] = this.assignment()): void {
     this.resetAll(partitions, 'earliest');
   }
 
-  /** Goes behind the last record of assigned partitions (default: of all). */
+  /** Seeks to the end of the given assigned partitions (default: all). */
   seekToEnd(partitions: readonly TopicPartition[] = this.assignment()): void {
     this.resetAll(partitions, 'latest');
   }
 
-  /** Goes to the first record from a point of time on (milliseconds since the epoch); where there is none, to the end. */
+  /**
+   * Seeks to the first record at or after a timestamp (milliseconds since the epoch), or to the end if there
+   * is none.
+   */
   async seekToTime(
     timestampMs: number | bigint,
     partitions: readonly TopicPartition[] = this.assignment(),
@@ -342,7 +357,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const offsets = await this.offsetsForTimes(queries, options);
     this.checkOpen();
     for (const [index, query] of queries.entries()) {
-      // It may have been revoked meanwhile.
+      // The partition may have been revoked during the lookup.
       if (this.subscription.find(query) === undefined) continue;
       const found = offsets[index];
       if (found === undefined) this.subscription.sought(query).reset('latest');
@@ -351,7 +366,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  /** The offset of the next record to be handed out of an assigned partition, once it is known. */
+  /** The offset of the next record to be returned from an assigned partition. Waits until it is known. */
   async position(partition: TopicPartition, options: CallOptions = {}): Promise<number> {
     this.checkReachable();
     const assigned = this.subscription.get(partition);
@@ -370,7 +385,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return assigned.position;
   }
 
-  /** For each, the first record whose timestamp is not earlier; undefined where there is none. */
+  /** For each query, finds the first record at or after the timestamp; undefined if there is none. */
   async offsetsForTimes(
     queries: readonly (TopicPartition & { readonly timestamp: number | bigint })[],
     options: CallOptions = {},
@@ -385,7 +400,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     );
   }
 
-  /** The offsets of the first records that are there. */
+  /** The log start offsets of these partitions. */
   beginningOffsets(
     partitions: readonly TopicPartition[],
     options: CallOptions = {},
@@ -393,7 +408,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.ends(partitions, EARLIEST_TIMESTAMP, options);
   }
 
-  /** The offsets behind the last records that may be read. */
+  /** The offsets after the last readable records of these partitions. */
   endOffsets(
     partitions: readonly TopicPartition[],
     options: CallOptions = {},
@@ -401,7 +416,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.ends(partitions, LATEST_TIMESTAMP, options);
   }
 
-  /** Hands nothing out of these until they are resumed, by {@link resume} or after a time. */
+  /** Stops returning records of these partitions until {@link resume} is called or `resumeAfter` elapses. */
   pause(partitions: readonly TopicPartition[] = this.assignment(), options: PauseOptions = {}): void {
     this.pauses.pause(partitions, options);
   }
@@ -414,13 +429,16 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return [...this.subscription.partitions].filter(({ paused }) => paused).map(plain);
   }
 
-  /** Has the group divide its partitions again. */
+  /** Triggers a rebalance of the group. */
   enforceRebalance(reason = 'the user has asked for it'): void {
     this.checkOpen();
     this.groupFor('enforceRebalance').member?.enforceRebalance(reason);
   }
 
-  /** What a producer needs to commit offsets of this group within a transaction. Fences nothing that {@link stream} reads. */
+  /**
+   * The group metadata that a producer needs to commit offsets in a transaction. It gives no fencing for
+   * records read through {@link stream}.
+   */
   groupMetadata(): GroupMetadata {
     return this.groupFor('groupMetadata').forTransaction();
   }
@@ -431,7 +449,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...counts };
   }
 
-  /** Stops a run, commits what was dealt with where that is automatic, leaves the group, and ends all reading. */
+  /** Stops a run, commits the processed records if auto-commit is on, leaves the group and ends all reads. */
   close(options: CloseOptions = {}): Promise<void> {
     this.closing ??= this.shutDown(options);
     return this.handlers.outside(this.closing);
@@ -464,7 +482,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  /** A loop is left. Without a group nothing would be committed that has failed, and reading goes on behind it. */
+  /**
+   * Called when a loop exits early. Without a group no failed record could be committed, so reading continues
+   * after it.
+   */
   private async breakOff(): Promise<IteratorResult<never, undefined>> {
     if (this.group !== undefined) this.source.breakOff();
     return { value: undefined, done: true };
@@ -527,7 +548,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.closing !== undefined) throw new KafkaError('CLOSED', 'the consumer is closed');
   }
 
-  /** While it closes, listeners have work to finish. */
+  /** Allows calls during shutdown, because rebalance listeners still have work to finish. */
   private checkReachable(): void {
     if (this.isGone) this.checkOpen();
   }
@@ -536,7 +557,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (options.commit === false) this.group?.stopAutoCommits();
     this.reader.close();
     void this.handlers.stop();
-    // Readers see that it is closing, in a turn after this one.
+    // Yield once, so that readers see `closing` set.
     await Promise.resolve();
     this.driver.stop();
     this.sleepers.wake();

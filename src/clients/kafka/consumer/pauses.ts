@@ -7,7 +7,10 @@ import type { AssignedPartition } from './state/assigned-partition.ts';
 import type { ConsumerContext } from './state/consumer-ports.ts';
 
 export interface PauseOptions {
-  /** They are resumed after so long, unless `pause` or `resume` is called for them before. Default: never. */
+  /**
+   * Resumes the partitions after this time, unless `pause` or `resume` is called for them first. Default:
+   * never.
+   */
   readonly resumeAfter?: Duration;
 }
 
@@ -15,13 +18,13 @@ const PAUSE_OPTIONS: OptionNames<PauseOptions> = { resumeAfter: true };
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * Holds partitions back, until further notice or for a time.
+ * Pauses partitions, indefinitely or for a given time.
  * @internal
  */
 export class Pauses {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
-  /** On the monotonic clock. */
+  /** When each timed pause ends, on the monotonic clock. */
   private readonly endsMs = new Map<AssignedPartition, number>();
 
   constructor(context: ConsumerContext, fetcher: Fetcher) {
@@ -40,7 +43,7 @@ export class Pauses {
       else this.endsMs.set(partition, cluster.env.clock.monotonicMs() + forMs);
     }
     if (forMs !== undefined) this.context.drive();
-    // Who waits for a deserializer to be done with one of these goes on to the others.
+    // A read that waits for a deserializer on one of these partitions moves on to the others.
     this.context.wake();
   }
 
@@ -55,7 +58,7 @@ export class Pauses {
     this.context.drive();
   }
 
-  /** Resumes those whose time is over, and asks for a look when the next one's is. */
+  /** Resumes the partitions whose pause has ended, and schedules a check for the next one. */
   advance(): void {
     for (const [partition, endMs] of this.endsMs) {
       const leftMs = endMs - this.context.cluster.env.clock.monotonicMs();

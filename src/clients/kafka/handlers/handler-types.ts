@@ -8,41 +8,44 @@ import type { ProducerRecord } from '../producer/state/producer-record.ts';
 
 export interface HandlerContext {
   /**
-   * Aborted when the partition may be another member's by now (share consumer: when the record's lock is lost), or
-   * `finishWithin` is over. However such a call ends, its record comes again.
+   * Aborted when another member may own the partition (share consumer: when the record's lock is lost), or
+   * when `finishWithin` elapses. The record of an aborted call is redelivered, whatever the call's outcome.
    */
   readonly signal: AbortSignal;
-  /** Counts from 1, and from 1 again at each owner of the partition (share consumer: in each delivery). */
+  /**
+   * The attempt number, from 1. Restarts when the partition changes owner (share consumer: with each
+   * delivery).
+   */
   readonly attempt: number;
 }
 
-/** A record is dealt with when its handler returns, or the promise that it gives is fulfilled. */
+/** A record is processed when the handler returns or its promise resolves. */
 export type RecordHandler<K, V> = (record: ReceivedRecord<K, V>, context: HandlerContext) => unknown;
 export type BatchHandler<K, V> = (batch: ReceivedBatch<K, V>, context: HandlerContext) => unknown;
 
 type Results<K, V> = ProducerRecord<K, V> | readonly ProducerRecord<K, V>[] | undefined;
 
-/** Gives what is to be written for a record: one record, several or none. */
+/** Returns the records to write for an input record: one, several or none. */
 export type TransformHandler<A, B, K, V> = (
   record: ReceivedRecord<A, B>,
   context: HandlerContext,
 ) => Results<K, V> | Promise<Results<K, V>>;
 
 export interface RetryOptions {
-  /** Calls for a record, the first included; may be `Infinity`. Default 5. */
+  /** Maximum calls per record, including the first. May be `Infinity`. Default 5. */
   readonly attempts?: number;
-  /** Before the second call; it doubles with each further one. Default 100 ms. */
+  /** Backoff before the second call. Doubles with each further call. Default 100 ms. */
   readonly backoff?: Duration;
   /** Default 30 s. */
   readonly maxBackoff?: Duration;
-  /** Whether an error is worth another call. Default: every one. */
+  /** Whether to retry after this error. Default: retry after every error. */
   readonly when?: (error: unknown) => boolean;
 }
 
-/** Where records go that have failed for good. Made by `deadLetters`. */
+/** The destination of records that have failed their last attempt. Created by `deadLetters`. */
 export interface DeadLetters {
   topicOf(record: ConsumerRecord<unknown, unknown>): string;
-  /** The producer for a run that has none. */
+  /** Creates the producer for a run that has none. */
   connect(env: Env, options: ClusterOptions): LetterBox;
 }
 
@@ -52,38 +55,56 @@ export interface LetterBox {
 }
 
 export interface HandlingOptions {
-  /** A number says `attempts`. Default: one call. */
+  /** The retry policy. A number sets `attempts`. Default: no retries. */
   readonly retry?: number | RetryOptions;
-  /** What becomes of a record whose last call has failed. Default: the run ends with the error. */
+  /**
+   * The dead letter topic (DLQ) for a record that fails its last attempt. Default: the run rejects with the
+   * error.
+   */
   readonly then?: DeadLetters;
-  /** Does what `stop()` does. */
+  /** Aborting this signal has the effect of `stop()`. */
   readonly signal?: AbortSignal;
-  /** For what is at hand at a stop or a rebalance; then signals are aborted. Default 20 s, or half of `maxPollIntervalMs`. */
+  /**
+   * How long calls in progress get to finish on a stop or rebalance before their signals are aborted. Default
+   * 20 s, or half of `maxPollIntervalMs` if that is less.
+   */
   readonly finishWithin?: Duration;
 }
 
 export interface RunOptions extends HandlingOptions {
-  /** Calls at a time, over all partitions. Default 1. */
+  /** Maximum concurrent calls across all partitions. Default 1. */
   readonly concurrency?: number;
-  /** Which records are handled one after the other: those of a partition (the default), those of a key in it, or none. */
+  /**
+   * Which records are processed in order: those of one partition (default), those with the same key in a
+   * partition, or none.
+   */
   readonly order?: 'partition' | 'key' | 'none';
-  /** Records of a partition that are held from its oldest unfinished one on. Default 1000, or twice what may be in calls. */
+  /**
+   * Maximum records buffered per partition, counted from its oldest unfinished record. Default 1000, or twice
+   * the number that can be in calls if that is more.
+   */
   readonly readAhead?: number;
 }
 
 export interface BatchOptions extends RunOptions {
   readonly order?: 'partition' | 'none';
-  /** The most records in a batch. Default `maxPollRecords`. */
+  /** Maximum records per batch. Default `maxPollRecords`. */
   readonly size?: number;
-  /** How long the first record of a batch waits for it to become full. Default 0: a batch is what is there. */
+  /**
+   * How long a batch waits to fill up after its first record. Default 0: a batch has the records that are
+   * available.
+   */
   readonly wait?: Duration;
 }
 
-/** For a record whose handler has failed. `release`: it is delivered again, to any member. `reject`: it is not. */
+/**
+ * What to do when a handler fails. `release`: the record is redelivered to any member. `reject`: it is not
+ * redelivered.
+ */
 export type ShareErrorAction = 'release' | 'reject';
 
 export interface ShareRunOptions extends HandlingOptions {
-  /** Calls at a time. Default 1. */
+  /** Maximum concurrent calls. Default 1. */
   readonly concurrency?: number;
   /** Records that are acquired in addition to those in calls. Default 0. */
   readonly readAhead?: number;
@@ -94,46 +115,52 @@ export interface ShareRunOptions extends HandlingOptions {
         error: unknown,
         record: ConsumerRecord<unknown, unknown>,
       ) => ShareErrorAction | PromiseLike<ShareErrorAction>);
-  /** Where a record is written before it is rejected. */
+  /** The dead letter topic (DLQ) that a record is written to before it is rejected. */
   readonly then?: DeadLetters;
   /** How long `stop()` waits for calls in progress before it aborts their signals. Default 20 s. */
   readonly finishWithin?: Duration;
 }
 
 export interface TransformOptions extends HandlingOptions {
-  /** The most records that are read for one transaction. Default `maxPollRecords`. */
+  /** Maximum input records per transaction. Default `maxPollRecords`. */
   readonly size?: number;
 }
 
-/** A `Consumer`, as a producer knows it. */
+/** The part of a `Consumer` that `Producer.transform` needs. */
 export interface TransformSource<K, V> {
   records(): AsyncIterableIterator<ConsumerRecord<K, V>>;
   groupMetadata(): GroupMetadata;
 }
 
 export interface StatusOptions {
-  /** How long a record, a fetch or the group may take. Default 60 s. */
+  /** How long a record, a fetch or a group heartbeat may take before the state is `stalled`. Default 60 s. */
   readonly stalledAfter?: Duration;
 }
 
 export interface ConsumerStatus {
-  /** `idle` has nothing to do, and brokers say so; `stalled` cannot know, or does not get on; `stopped` has no run. */
+  /**
+   * `idle`: brokers confirm that there are no new records. `stalled`: no progress, or no response from
+   * brokers. `stopped`: no run is active.
+   */
   readonly state: 'joining' | 'idle' | 'working' | 'paused' | 'stalled' | 'stopping' | 'stopped';
-  /** Neither `stalled` nor `stopped`. */
+  /** True unless the state is `stalled` or `stopped`. */
   readonly isHealthy: boolean;
-  /** Why it is stalled, or which error has ended the last run. */
+  /** Why the consumer is stalled, or the error that ended the last run. */
   readonly reason: string | undefined;
-  /** Calls under way. */
+  /** The number of handler calls in progress. */
   readonly running: number;
-  /** The sum of those that are known. */
+  /** The total lag of the partitions whose lag is known. */
   readonly lag: number;
   readonly partitions: readonly PartitionStatus[];
 }
 
 export interface PartitionStatus extends TopicPartition {
-  /** Of the oldest record that is not finished, or of the next to come. Undefined until it is known. */
+  /** The offset of the oldest unfinished record, or else of the next record. Undefined until known. */
   readonly offset: number | undefined;
-  /** From `offset` to the end of what may be read, as of the last fetch. Undefined before the first. */
+  /**
+   * Records from `offset` to the last readable offset, as of the last fetch. Undefined before the first
+   * fetch.
+   */
   readonly lag: number | undefined;
   readonly isPaused: boolean;
 }

@@ -2,11 +2,14 @@ import type { Log } from '../../../env/log.ts';
 import type { RecordMetadata } from './state/prepared-record.ts';
 import type { ProducerRecord } from './state/producer-record.ts';
 
-/** Sees what a producer sends (`org.apache.kafka.clients.producer.ProducerInterceptor`). What it throws is logged, no more. */
+/**
+ * Intercepts the records that a producer sends (`org.apache.kafka.clients.producer.ProducerInterceptor`).
+ * Errors that it throws are only logged.
+ */
 export interface ProducerInterceptor<K, V> {
-  /** Before the record is serialized; what is returned is sent instead. */
+  /** Called before serialization. The returned record is sent instead. */
   onSend?(record: ProducerRecord<K, V>): ProducerRecord<K, V>;
-  /** Once the record is acknowledged or has failed; one of both is undefined. */
+  /** Called when the record is acknowledged or has failed. Either `metadata` or `error` is undefined. */
   onAcknowledgement?(
     record: ProducerRecord<K, V>,
     metadata: RecordMetadata | undefined,

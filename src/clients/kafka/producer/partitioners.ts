@@ -5,24 +5,24 @@ import { KafkaError } from '../common/kafka-error.ts';
 import type { PartitionQueue } from './state/partition-queue.ts';
 import type { PreparedRecord } from './state/prepared-record.ts';
 
-/** What a partitioner of one's own is asked. */
+/** The argument of a custom partitioner. */
 export interface PartitionChoice {
   readonly topic: string;
-  /** The key in bytes. */
+  /** The serialized key. */
   readonly key: Uint8Array | null;
-  /** The value as it was serialized. */
+  /** The serialized value. */
   readonly value: Uint8Array | string | null;
   readonly partitionCount: number;
   /** Partitions that have a leader at the moment. */
   readonly available: readonly number[];
 }
 
-/** Gives a partition from 0 up to and without `partitionCount`. Called for records that name none themselves. */
+/** Returns a partition from 0 to `partitionCount - 1`. Called for records without an explicit partition. */
 export type Partitioner = (choice: PartitionChoice) => number;
 
 /**
- * `default`: by key where there is one, else sticky. `uniformSticky`: sticky, whatever the keys are
- * (`partitioner.ignore.keys`). `roundRobin`: each record to the next partition that is available.
+ * `default`: by key hash, or sticky for records without a key. `uniformSticky`: sticky, ignoring keys
+ * (`partitioner.ignore.keys`). `roundRobin`: each record goes to the next available partition.
  */
 export type PartitionerName = 'default' | 'uniformSticky' | 'roundRobin';
 
@@ -40,14 +40,16 @@ export function availablePartitions(topic: TopicInfo): number[] {
 export interface TopicPartitions {
   readonly info: TopicInfo;
   readonly available: readonly number[];
-  /** By partition; a hole where nothing was ever sent. */
+  /** Indexed by partition; undefined for partitions that were never written. */
   readonly queues: readonly (PartitionQueue | undefined)[];
 }
 
 /** Chooses partitions of one topic. */
 export interface TopicPartitioner {
   choose(record: PreparedRecord, topic: TopicPartitions): number;
-  /** A record whose partition was chosen was written; `isBatchFull` when that was the last of its batch. */
+  /**
+   * Called after a record with a chosen partition was appended. `isBatchFull` is true if it filled its batch.
+   */
   appended(record: PreparedRecord, isBatchFull: boolean, topic: TopicPartitions): void;
 }
 
@@ -64,8 +66,9 @@ export function createPartitioner(settings: PartitionerSettings, random: Random)
 }
 
 /**
- * Records without a key go to one partition until a batch is full, then to another: full batches, few requests
- * (KIP-480). The less waits for a partition, the likelier it is the next (KIP-794, `BuiltInPartitioner`).
+ * Sends records without a key to one partition until a batch is full, which gives fewer, fuller requests
+ * (KIP-480). Partitions with shorter queues are more likely to be chosen next (KIP-794,
+ * `BuiltInPartitioner`).
  */
 class StickyPartitioner implements TopicPartitioner {
   private readonly random: Random;
@@ -92,7 +95,7 @@ class StickyPartitioner implements TopicPartitioner {
     if (record.partition !== this.partition) return;
     this.producedBytes += record.maxBytes;
     const { producedBytes, batchBytes } = this;
-    // Half a batch more, rather than a partition that is left with a small one.
+    // Stay for up to twice the batch size rather than leave a small batch behind.
     if (producedBytes >= 2 * batchBytes || (isBatchFull && producedBytes >= batchBytes)) this.next(topic);
   }
 
@@ -128,7 +131,7 @@ class RoundRobinPartitioner implements TopicPartitioner {
   }
 
   appended(): void {
-    // Every record moves on.
+    // `choose` has already advanced.
   }
 }
 
@@ -150,6 +153,6 @@ class OwnPartitioner implements TopicPartitioner {
   }
 
   appended(): void {
-    // It keeps its own state.
+    // A custom partitioner keeps its own state.
   }
 }

@@ -1,6 +1,6 @@
 import type { ProducerBatch } from './state/producer-batch.ts';
 
-/** Counts since the producer was made. */
+/** Counters since the producer was created. */
 export interface ProducerMetricsSnapshot {
   readonly clientId: string;
   readonly isClosed: boolean;
@@ -8,18 +8,18 @@ export interface ProducerMetricsSnapshot {
   readonly recordsSent: number;
   readonly recordsAcknowledged: number;
   readonly recordsFailed: number;
-  /** Records that were sent again. */
+  /** Records that were retried. */
   readonly recordsRetried: number;
   readonly batchesSent: number;
   readonly batchesSplit: number;
-  /** Of batches, as they were sent. */
+  /** Bytes of batches sent, after compression. */
   readonly bytesSent: number;
-  /** The same before compression. */
+  /** Bytes of batches sent, before compression. */
   readonly uncompressedBytesSent: number;
   readonly requests: number;
-  /** From a request to its answer. */
+  /** Time from request to response. */
   readonly requestLatencyMs: { readonly average: number; readonly max: number };
-  /** Bytes of the buffer that are taken. */
+  /** Bytes of the buffer in use. */
   readonly bufferedBytes: number;
 }
 

@@ -6,67 +6,85 @@ import type { AsyncSerializer, Serializer } from '../common/serde.ts';
 import type { ProducerInterceptor } from './interceptors.ts';
 import type { Partitioner, PartitionerName } from './partitioners.ts';
 
-/** What is sent where no serializer is given: bytes as they are, text as UTF-8. */
+/** The types that can be sent without a serializer: bytes unchanged, strings as UTF-8. */
 export type Sendable = Uint8Array | string;
 
-/** Options of a producer. Names in brackets are those of Apache's, whose defaults hold unless another is named. */
+/**
+ * Producer options. The names in parentheses are the settings of Apache's producer, whose defaults apply
+ * unless stated otherwise.
+ */
 export interface ProducerOptions<K = Sendable, V = Sendable> extends ClusterOptions {
-  /** Default: strings and bytes are taken. (`key.serializer`) */
+  /** Serializes keys. Default: accepts strings and bytes. (`key.serializer`) */
   keySerializer?: Serializer<K> | AsyncSerializer<K>;
-  /** Default: strings and bytes are taken. (`value.serializer`) */
+  /** Serializes values. Default: accepts strings and bytes. (`value.serializer`) */
   valueSerializer?: Serializer<V> | AsyncSerializer<V>;
   /**
-   * Who must have a record before it counts as sent: 'all' replicas in sync (or -1), 1 for the leader, 0 for nobody.
-   * Default 'all'. (`acks`)
+   * The acknowledgements that a record needs: 'all' (or -1) for all in-sync replicas, 1 for the leader, 0 for
+   * none. Default 'all'. (`acks`)
    */
   acks?: 0 | 1 | -1 | 'all';
   /**
-   * Every record is written once and in order, whatever is sent again. Default true, unless `acks`, `retries` or
+   * Writes every record exactly once and in order despite retries. Default true, unless `acks`, `retries` or
    * `maxInFlightRequests` rule it out. (`enable.idempotence`)
    */
   idempotence?: boolean;
-  /** Makes transactions possible; no two producers that run at the same time may share it. (`transactional.id`) */
+  /** Enables transactions. Must be unique among running producers. (`transactional.id`) */
   transactionalId?: string;
   /** The coordinator aborts a transaction that takes longer. Default 60 s. (`transaction.timeout.ms`) */
   transactionTimeoutMs?: number;
-  /** A batch takes no more records than this, unless one alone is larger. Default 16 KiB. (`batch.size`) */
+  /** Maximum batch size in bytes. A larger record gets its own batch. Default 16 KiB. (`batch.size`) */
   batchBytes?: number;
   /**
-   * How long a batch that is not full waits for more records. Left out: no longer than 5 ms, and only while the broker
-   * has a request to answer, so that a lone record does not wait. (`linger.ms`)
+   * How long an incomplete batch waits for more records. Default: up to 5 ms, and only while a request to
+   * that broker is in flight, so that a single record is not delayed. (`linger.ms`)
    */
   lingerMs?: number;
   /** Default 'none'. (`compression.type`) */
   compression?: CompressionName;
   /** 1 to 9 for gzip, -131072 to 22 for zstd. Default: the codec's own. (`compression.gzip.level`, ...) */
   compressionLevel?: number;
-  /** The largest request, and the largest record. Default 1 MiB. (`max.request.size`) */
+  /** Maximum size of a request, and of a record. Default 1 MiB. (`max.request.size`) */
   maxRequestBytes?: number;
   /** Memory for records that are not acknowledged yet. Default 32 MiB. (`buffer.memory`) */
   bufferBytes?: number;
-  /** How long `send` waits for memory or for metadata of the topic, and as long for its serializers. Default 60 s. (`max.block.ms`) */
+  /**
+   * Maximum time that `send` waits for buffer space or topic metadata. The same limit applies separately to
+   * serializers. Default 60 s. (`max.block.ms`)
+   */
   maxBlockMs?: number;
-  /** Requests under way to one broker. Default 5. (`max.in.flight.requests.per.connection`) */
+  /** Maximum requests in flight per broker. Default 5. (`max.in.flight.requests.per.connection`) */
   maxInFlightRequests?: number;
-  /** How long a record may take from its batch's begin to its acknowledgement. Default 120 s. (`delivery.timeout.ms`) */
+  /**
+   * Maximum time from the creation of a record's batch to its acknowledgement. Default 120 s.
+   * (`delivery.timeout.ms`)
+   */
   deliveryTimeoutMs?: number;
-  /** How often a batch may be sent again; `deliveryTimeoutMs` is the better limit. Default: without limit. (`retries`) */
+  /** Maximum retries per batch. Prefer `deliveryTimeoutMs` as the limit. Default: unlimited. (`retries`) */
   retries?: number;
   /** Default 'default'. (`partitioner.class`, `partitioner.ignore.keys`) */
   partitioner?: PartitionerName | Partitioner;
-  /** Whether brokers may create a topic that is not there. Default true. (`allow.auto.create.topics` of consumers) */
+  /**
+   * Whether brokers may auto-create a missing topic. Default true. (the consumer's
+   * `allow.auto.create.topics`)
+   */
   allowAutoTopicCreation?: boolean;
-  /** See every record before it is sent and every outcome, in this order. (`interceptor.classes`) */
+  /** Called in list order for each record before it is sent, and for each outcome. (`interceptor.classes`) */
   interceptors?: readonly ProducerInterceptor<K, V>[];
-  /** @internal For the façade, whose users set these apart from `requestTimeoutMs` and `retryBackoffMs`. */
+  /**
+   * @internal For the kafkajs facade, which sets these independently of `requestTimeoutMs` and
+   * `retryBackoffMs`.
+   */
   pace?: ProducerPace;
 }
 
 /** @internal */
 export interface ProducerPace {
-  /** Of the next request: how long the leader may wait for its followers, and how long its answer is waited for. */
+  /**
+   * For the next request: how long the leader may wait for its followers, and how long to wait for the
+   * response.
+   */
   readonly timeouts: { readonly ackMs: number; readonly answerMs: number };
-  /** The pause before a batch goes again; `failures` counts from 1. */
+  /** The backoff before a batch is retried. `failures` counts from 1. */
   retryPauseMs(failures: number): number;
 }
 
@@ -94,16 +112,16 @@ export const PRODUCER_OPTIONS: OptionNames<ProducerOptions> = {
   pace: true,
 };
 
-/** {@link ProducerOptions} with the defaults filled in, but for what concerns single records. */
+/** {@link ProducerOptions} with defaults applied, without serializers and interceptors. */
 export interface ProducerSettings {
-  /** As the protocol says it. */
+  /** The protocol's value: -1 for all. */
   readonly acks: 0 | 1 | -1;
   readonly idempotence: boolean;
   readonly transactionalId: string | undefined;
   readonly transactionTimeoutMs: number;
   readonly batchBytes: number;
   readonly lingerMs: number;
-  /** A batch waits only while the broker has requests to answer. */
+  /** A batch lingers only while requests to its broker are in flight. */
   readonly lingersOnlyWhileBusy: boolean;
   readonly compression: CompressionName;
   readonly compressionLevel: number | undefined;
@@ -121,7 +139,7 @@ export interface ProducerSettings {
 
 const DEFAULT_LINGER_MS = 5;
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000;
-/** What the broker remembers of a producer's batches (`ProducerStateEntry`). */
+/** The number of batches that a broker remembers per producer (`ProducerStateEntry`). */
 const MAX_IDEMPOTENT_IN_FLIGHT = 5;
 const CODECS: readonly string[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 const PARTITIONERS: readonly string[] = ['default', 'uniformSticky', 'roundRobin'];
@@ -182,7 +200,10 @@ function acksOf(acks: 0 | 1 | -1 | 'all'): 0 | 1 | -1 {
   throw invalid(`acks is ${String(acks)}: give 0, 1 or 'all'`);
 }
 
-/** Asked for, or whatever the other options allow (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`). */
+/**
+ * Uses the explicit setting, or else enables idempotence if the other options allow it
+ * (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`).
+ */
 function idempotenceOf<K, V>(
   { idempotence, transactionalId }: ProducerOptions<K, V>,
   given: { readonly acks: number; readonly retries: number; readonly maxInFlightRequests: number },

@@ -49,22 +49,29 @@ import type { GroupMembership, TransactionOffset } from './state/transaction-off
 import { Transactions } from './transactions.ts';
 
 export interface SendOptions {
-  /** Aborted while the record waits for room or metadata, it is not sent; later it may have been written all the same. */
+  /**
+   * If aborted while the record waits for buffer space or metadata, the record is not sent. After that it may
+   * still be written.
+   */
   readonly signal?: AbortSignal;
   /** @internal The codec of these records instead of the producer's. For the kafkajs facade, where each call chooses one. */
   readonly compression?: CompressionName;
 }
 
 export interface CloseOptions {
-  /** How long records that are not acknowledged may still take; then they fail. Default: as long as each may. */
+  /**
+   * How long to wait for unacknowledged records before failing them. Default: until each record's own
+   * timeout.
+   */
   readonly timeoutMs?: number;
 }
 
 /**
- * Sends records to topics, in batches behind the caller's back. As `org.apache.kafka.clients.producer.KafkaProducer`.
+ * Sends records to topics, batching them in the background. Corresponds to
+ * `org.apache.kafka.clients.producer.KafkaProducer`.
  *
- * Records of one partition are written in the order of the calls, and with idempotence (the default) once each,
- * whatever has to be sent again. Each call's promise tells what became of its record.
+ * Records of one partition are written in call order and, with idempotence (the default), exactly once
+ * despite retries. Each call's promise reports the outcome of its record.
  */
 export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private readonly env: Env;
@@ -72,7 +79,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   protected readonly cluster: Cluster;
   private readonly settings: ProducerSettings;
   private readonly serializers: Serializers<K, V>;
-  /** The same, unless records may have to wait for them. */
+  /** The serializers if both are synchronous; otherwise undefined. */
   private readonly syncSerializers: SyncSerializers<K, V> | undefined;
   private readonly serializing: Serializing<RecordContent>;
   private readonly interceptors: Interceptors<K, V>;
@@ -85,7 +92,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private readonly metadataTimer: Timer;
   private flushes = 0;
   private isRequestingId = false;
-  /** Whether a call of {@link transaction} is under way. */
+  /** Whether a call of {@link transaction} is in progress. */
   private isInTransaction = false;
   private closing: Promise<void> | undefined;
 
@@ -158,8 +165,9 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Sends a record; resolves once it counts as sent by `acks`, with where it went. Rejects with a {@link KafkaError}:
-   * SERIALIZATION, MESSAGE_TOO_LARGE, TIMED_OUT (`maxBlockMs`, `deliveryTimeoutMs`) or what the broker said.
+   * Sends a record. Resolves to its partition and offset once it is acknowledged as `acks` requires. Rejects
+   * with a {@link KafkaError}: SERIALIZATION, MESSAGE_TOO_LARGE, TIMED_OUT (`maxBlockMs`,
+   * `deliveryTimeoutMs`) or the broker's error.
    */
   send(record: ProducerRecord<K, V>, options: SendOptions = {}): Promise<RecordMetadata> {
     if (!isTraced()) return this.sendOne(record, options);
@@ -176,7 +184,10 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }
 
-  /** Sends records, with one promise for all of them; rejects with the first failure once all have their outcome. */
+  /**
+   * Sends several records with one promise. If any fails, rejects with the first error after all have
+   * completed.
+   */
   sendMany(records: Iterable<ProducerRecord<K, V>>, options: SendOptions = {}): Promise<RecordMetadata[]> {
     if (Object(records)[Symbol.iterator] === undefined) {
       return Promise.reject(invalid('sendMany takes a list of records, each with its topic and value'));
@@ -206,18 +217,23 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }
 
-  /** Whether the buffer takes more records at once. A loop that sends without end should wait for {@link room} when not. */
+  /**
+   * Whether the buffer can take more records immediately. For backpressure, await {@link room} when this is
+   * false.
+   */
   get hasRoom(): boolean {
     const { serializing, admission, accumulator } = this;
     return serializing.hasRoom && admission.isEmpty && accumulator.bufferedBytes < this.settings.bufferBytes;
   }
 
-  /** Resolves when no record waits for serializers, room or metadata. */
+  /** Resolves when no record is waiting for serializers, buffer space or metadata. */
   room(): Promise<void> {
     return new Promise((resolve) => this.serializing.whenPassed(() => this.admission.whenEmpty(resolve)));
   }
 
-  /** Sends everything at once, and resolves when all records sent so far have their outcome, failures included. */
+  /**
+   * Sends all buffered records immediately. Resolves when every record sent so far has succeeded or failed.
+   */
   async flush(): Promise<void> {
     this.flushes++;
     this.sender.wake();
@@ -233,7 +249,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     }
   }
 
-  /** The partitions of a topic, which is created when brokers and options allow. */
+  /** Returns the partitions of a topic. Auto-creates the topic if the options and the brokers allow it. */
   async partitionsFor(topic: string, { signal }: SendOptions = {}): Promise<readonly PartitionInfo[]> {
     this.throwIfClosed();
     const info = await this.cluster.topic(topic, {
@@ -245,14 +261,14 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Gets the producer its id, after what was left unfinished under the transactional id is aborted and older producers
-   * with it are fenced. Once, before the first transaction.
+   * Obtains a producer id, aborts any unfinished transaction of this transactional id, and fences older
+   * producers that use it. Call it once, before the first transaction.
    */
   initTransactions(): Promise<void> {
     return this.inTransactions((transactions) => transactions.init());
   }
 
-  /** Throws INVALID_STATE before {@link initTransactions} and within a transaction. */
+  /** Starts a transaction. Throws INVALID_STATE before {@link initTransactions} or inside a transaction. */
   beginTransaction(): void {
     this.throwIfClosed();
     const transactions = this.transactional();
@@ -261,35 +277,35 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Makes offsets of a consumer's group part of the transaction: they are committed with it. `group` is what the
-   * consumer's `groupMetadata()` gives; each offset is that of the next record to be read.
+   * Adds a consumer group's offsets to the transaction, so that they commit with it. `group` is the result of
+   * the consumer's `groupMetadata()`. Each offset is that of the next record to read.
    */
   sendOffsetsToTransaction(offsets: Iterable<TransactionOffset>, group: GroupMembership): Promise<void> {
     return this.inTransactions((transactions) => transactions.sendOffsets([...offsets], group));
   }
 
   /**
-   * Sends what is left and commits. Rejects with TRANSACTION_ABORTABLE when a record of the transaction has failed: it
-   * is to be aborted then. With TIMED_OUT it is open whether it happened: call it again. After any other failure,
-   * such as PRODUCER_FENCED, the producer is to be closed.
+   * Flushes and commits the transaction. Rejects with TRANSACTION_ABORTABLE if one of its records has failed:
+   * abort it. After TIMED_OUT the outcome is unknown: call this method again. After any other error, such as
+   * PRODUCER_FENCED, close the producer.
    */
   commitTransaction(): Promise<void> {
     return this.inTransactions((transactions) => transactions.commit());
   }
 
-  /** Gives up the transaction; records that wait to be sent or retried fail with TRANSACTION_ABORTED. */
+  /** Aborts the transaction. Records that wait to be sent or retried fail with TRANSACTION_ABORTED. */
   abortTransaction(): Promise<void> {
     return this.inTransactions((transactions) => transactions.abort());
   }
 
   /**
-   * A transaction around what `work` does, aborted when that throws. Rejects with what it threw, or with what
-   * {@link commitTransaction} rejects with, aborted by then where it could be. What a former one could not end for want
-   * of a broker is ended first. Code that `work` started cannot write to a later transaction: its sends reject with
+   * Runs `work` in a transaction and commits it. Rejects with the error of `work` or of {@link
+   * commitTransaction}, after aborting where possible. First finishes an earlier transaction that could not
+   * reach a broker. Code started by `work` cannot write to a later transaction: its sends reject with
    * INVALID_STATE.
    *
-   * The commit may take `maxBlockMs` and `transactionTimeoutMs` together. Then comes a TIMED_OUT that is not `retriable`:
-   * the work may be committed yet, and {@link commitTransaction} tells.
+   * The commit may take `maxBlockMs` plus `transactionTimeoutMs`. It then rejects with a TIMED_OUT that is
+   * not `retriable`: the transaction may still commit, and {@link commitTransaction} reports the outcome.
    */
   async transaction<T>(work: (producer: this) => Promise<T>): Promise<T> {
     this.throwIfClosed();
@@ -321,8 +337,9 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Writes what `handler` makes of each record of `consumer`, exactly once: in transactions with the offsets, and from the
-   * same records again after an abort. Ends as `consumer.run` does; rejects with PRODUCER_FENCED when it is shut out.
+   * Passes each record of `consumer` to `handler` and writes the results exactly once. Results and offsets
+   * commit in one transaction, and an abort reprocesses the same records. Ends like `consumer.run`. Rejects
+   * with PRODUCER_FENCED if the producer is fenced.
    */
   async transform<A, B>(
     consumer: TransformSource<A, B>,
@@ -340,7 +357,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...counts };
   }
 
-  /** Sends what is left, then closes. No record is taken any more. */
+  /** Flushes buffered records, then closes the producer. New sends are rejected. */
   close(options: CloseOptions = {}): Promise<void> {
     this.closing ??= this.shutDown(options);
     return this.closing;
@@ -350,7 +367,10 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     await this.close();
   }
 
-  /** A record has failed before it reached a batch: its transaction is not whole (`KafkaProducer.doSend` of 3.9). */
+  /**
+   * A record that fails before it reaches a batch also fails its transaction, as in `KafkaProducer.doSend`
+   * (3.9).
+   */
   protected recordRefused(error: Error): void {
     this.transactions?.fail(error);
   }
@@ -369,7 +389,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.cluster.close();
   }
 
-  /** The error that has made it fail is the one to hear of. */
+  /** Only logs a failed abort, so that the caller gets the original error. */
   private async abortFailed(transactions: Transactions): Promise<void> {
     if (!transactions.state.canAbort) return;
     try {
@@ -379,7 +399,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     }
   }
 
-  /** Everything that is under way comes to its end; a transaction that is not committed is aborted. */
+  /** Completes all pending sends and aborts an uncommitted transaction. */
   private async finish(): Promise<void> {
     await this.flush();
     await this.transactions?.finish().catch((error: unknown) => {
@@ -387,7 +407,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     });
   }
 
-  /** Resolves when nothing waits and no batch is without outcome. */
+  /** Resolves when no record is waiting and every batch has completed. */
   private async drained(): Promise<void> {
     do await this.flush();
     while (this.accumulator.incomplete.size > 0 || !this.admission.isEmpty || !this.serializing.isEmpty);
@@ -414,7 +434,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     await action(this.transactional());
   }
 
-  /** Waits for a promise that does not reject, but no longer than this. */
+  /** Waits at most `timeoutMs` for a promise that never rejects. */
   private within(timeoutMs: number, promise: Promise<void>): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.env.timers.after(timeoutMs, resolve);
@@ -461,7 +481,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     signal: AbortSignal | undefined,
   ): void {
     const failed = (error: Error): void => {
-      // Once the commit is asked for, nothing can be sent in its place; and what may pass is no fault of the record's.
+      // Fail the transaction if it is already ending (no replacement can be sent), or if the error is
+      // transient and so not the record's fault.
       const spoils = isRetriable(error) || this.transactions?.state.isEnding === true;
       if (spoils && signal?.aborted !== true) this.recordRefused(error);
       receipt.failed(slot, error);
@@ -502,7 +523,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private placeOf(record: ProducerRecord<K, V>, compression: CompressionName | undefined): RecordPlace {
     const { topic, partition = -1 } = record;
     if (typeof topic !== 'string' || topic === '') throw invalid('topic is empty: name one');
-    // As kafkajs has it: without a value this would be a record that deletes.
+    // This is the kafkajs call shape. Without a value it would be sent as a tombstone.
     if (record.value === undefined && 'messages' in record) {
       throw invalid('a record has a value, no messages: give several records to sendMany');
     }
@@ -525,7 +546,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     if (size <= maxRequestBytes && size <= bufferBytes) return prepared;
     const limit = size > maxRequestBytes ? 'maxRequestBytes' : 'bufferBytes';
     const error = tooLarge(where.topic, size, limit, this.settings[limit]);
-    // What is malformed or cannot be serialized never was a record: its transaction goes on, as with Apache's producer.
+    // An oversized record fails its transaction; a malformed or unserializable one does not, as in Apache's
+    // producer.
     this.recordRefused(error);
     throw error;
   }
@@ -544,7 +566,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
         const cause = error instanceof Error ? error : new Error(String(error));
         this.accumulator.abort(cause, 'unsent');
         this.admission.proceed();
-        // Batches that remain ask for an id again.
+        // The remaining batches will request an id again, so back off first.
         if (this.accumulator.incomplete.size > 0)
           await this.cluster.backOff(this.cluster.settings.retryBackoffMaxMs);
       })
@@ -572,7 +594,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
 }
 
 const NO_TIMEOUT_MS = 0x7fff_ffff;
-/** However young metadata is to be, it is not asked for all the time. */
+/** Minimum interval of periodic metadata refreshes, however low `metadataMaxAgeMs` is. */
 const MIN_REFRESH_MS = 100;
 
 function invalid(message: string): KafkaError {
@@ -591,7 +613,7 @@ function tooLarge(
   return new KafkaError('MESSAGE_TOO_LARGE', text);
 }
 
-/** Throws a {@link KafkaError} of code INVALID_ARGUMENT for what is no time. */
+/** Throws a {@link KafkaError} of code INVALID_ARGUMENT for an invalid timestamp. */
 function timestampOf(given: number | bigint): Int64 {
   if (Number.isSafeInteger(given) && given >= 0) return given;
   const isWhole = typeof given === 'bigint' || Number.isInteger(given);

@@ -3,24 +3,26 @@ import { KafkaError } from '../common/kafka-error.ts';
 import { type HeaderValue, headerList, type RecordMetadata } from './state/prepared-record.ts';
 import type { ProducerRecord } from './state/producer-record.ts';
 
-/** Attributes under the names of OpenTelemetry's semantic conventions for messaging. */
+/** Attributes named after OpenTelemetry's semantic conventions for messaging. */
 export type TraceAttributes = Record<string, string | number | boolean>;
 
-/** What subscribers of {@link SEND_CHANNEL} are given at each of its events. */
+/** The message that subscribers of {@link SEND_CHANNEL} receive with each event. */
 export interface SendTrace {
-  /** Those of the outcome are there at `asyncEnd`. */
+  /** Attributes that describe the outcome are set by `asyncEnd`. */
   readonly attributes: TraceAttributes;
-  /** The records of the call, as they were given. */
+  /** The records passed to the call. */
   readonly records: readonly ProducerRecord<unknown, unknown>[];
-  /** Headers that every record gets besides its own: `start` is where `traceparent` is added. */
+  /** Headers to add to every record. A subscriber adds `traceparent` here at `start`. */
   readonly headers: { key: string; value: HeaderValue }[];
-  /** By the index of a record: headers for that one alone, which take the place of its own of the same names. */
+  /** Extra headers by record index. They replace the record's headers of the same name. */
   readonly ownHeaders: (Readonly<Record<string, HeaderValue>> | undefined)[];
-  /** By the index of a record, at `asyncEnd`: what became of it. None for those of a call that was aborted before. */
+  /**
+   * The outcomes by record index, set by `asyncEnd`. Missing for records of a call that was aborted first.
+   */
   readonly outcomes: (RecordMetadata | Error | undefined)[];
-  /** Where the records went, at `asyncEnd`. */
+  /** The metadata of the written records, set by `asyncEnd`. */
   result?: RecordMetadata | RecordMetadata[];
-  /** Why they did not, at `error` and `asyncEnd`. */
+  /** The failure, set at `error` and `asyncEnd`. */
   error?: unknown;
 }
 
@@ -30,13 +32,16 @@ export const SEND_CHANNEL = 'streamkeeper:kafka:producer:send';
 const channel: TracingChannel<SendTrace> = tracingChannel<unknown, SendTrace>(SEND_CHANNEL);
 const EVENTS = [channel.start, channel.end, channel.asyncStart, channel.asyncEnd, channel.error];
 
-/** Whether anybody wants to know: nothing is done for traces otherwise. */
+/** Whether the channel has subscribers. Tracing is skipped otherwise. */
 export function isTraced(): boolean {
   for (const event of EVENTS) if (event.hasSubscribers) return true;
   return false;
 }
 
-/** Publishes a call from its begin to its outcome. `send` is given the records with the headers of subscribers, and where to note the outcomes of many. */
+/**
+ * Publishes a call from start to outcome. `send` receives the records with the subscribers' headers added,
+ * and an array for their outcomes.
+ */
 export function traced<K, V, R extends RecordMetadata | RecordMetadata[]>(
   clientId: string,
   records: readonly ProducerRecord<K, V>[],
@@ -86,7 +91,7 @@ function attributesOf<K, V>(clientId: string, records: readonly ProducerRecord<K
     'messaging.operation.type': 'send',
     'messaging.client.id': clientId,
   };
-  // Where the records of a call differ, none of them speaks for all.
+  // Set the destination only if all records have the same topic.
   if (first !== undefined && records.every(({ topic }) => topic === first.topic)) {
     attributes['messaging.destination.name'] = first.topic;
   }

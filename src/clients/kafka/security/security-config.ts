@@ -1,7 +1,7 @@
 import type { Env } from '../../../env/env.ts';
 import type { BrokerSecurity } from '../network/broker-security.ts';
 
-/** TLS and SASL as `parseAdminConfig` and its like have read them. The secrets are out of reach of `inspect` and JSON. */
+/** TLS and SASL settings from the `parse...Config` functions. `inspect` and JSON do not show the secrets. */
 export interface SecurityConfig {
   readonly protocol: 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
   /** @internal Reads the stores. Rejects with a ConfigError or a TlsError. */

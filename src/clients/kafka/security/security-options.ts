@@ -1,10 +1,13 @@
 import type { SslOptions } from '../../../security/tls/ssl-options.ts';
 
-/** How a client secures its connections. The shape is that of kafkajs: the same object serves both. */
+/** TLS and SASL options. They have the same shape as in kafkajs, so one object works for both. */
 export interface ClientSecurity {
-  /** TLS. With `true` the broker's certificate has to be signed by an authority that the system trusts. (`ssl.*`) */
+  /**
+   * Enables TLS. With `true`, the broker's certificate must be signed by a CA that the system trusts.
+   * (`ssl.*`)
+   */
   ssl?: boolean | SslOptions;
-  /** A login. Without `ssl` it travels in the clear. (`sasl.*`) */
+  /** SASL authentication. Without `ssl` the exchange is unencrypted. (`sasl.*`) */
   sasl?: SaslOptions;
 }
 
@@ -25,6 +28,9 @@ export type SaslOptions =
 export interface OAuthBearerToken {
   value: string;
   extensions?: Record<string, string>;
-  /** With it the token serves all connections and is renewed before then; without, one is asked for at each login. */
+  /**
+   * If set, all connections share the token, and it is refreshed before it expires. Otherwise each
+   * authentication requests a new token.
+   */
   expiresAtMs?: number;
 }

@@ -32,15 +32,15 @@ import { ShareRun } from './share-run.ts';
 import { StartNotice } from './start-notice.ts';
 import { checkSubscriptionLater } from './subscription-check.ts';
 
-/** Counts since the share consumer was made. */
+/** Counters since the share consumer was created. */
 export interface ShareConsumerMetrics {
   readonly clientId: string;
   readonly isClosed: boolean;
-  /** Handed out. */
+  /** Records returned to the application. */
   readonly records: number;
-  /** Fetched, as they came over the network. */
+  /** Bytes fetched, as received from the network. */
   readonly bytes: number;
-  /** Of records, and those of them that did not take effect. */
+  /** Record acknowledgements sent, and how many of them failed. */
   readonly acknowledgementsSent: number;
   readonly acknowledgementsFailed: number;
 }
@@ -54,33 +54,36 @@ export interface SharePollOptions {
 const POLL_OPTIONS: OptionNames<SharePollOptions> = { timeoutMs: true, signal: true };
 
 export interface ShareCommitOptions {
-  /** How long to wait for the brokers' answers. Default `apiTimeoutMs`. */
+  /** Maximum time to wait for the brokers' responses. Default `apiTimeoutMs`. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
 const HEARTBEAT = { request: ShareGroupHeartbeatRequest, response: ShareGroupHeartbeatResponse };
-/** Version 0 is that of an early access in 4.0. */
+/** Version 0 belongs to the early access release in 4.0. */
 const HEARTBEAT_VERSIONS = { min: 1, max: ShareGroupHeartbeatRequest.versions.max };
 const POLL_TIMEOUT_MS = 1000;
 const CLOSE_TIMEOUT_MS = 30_000;
-/** Iterating, acknowledgements are sent together that come within so long. */
+/** During iteration, acknowledgements made within this time are sent together. */
 const GATHER_MS = 100;
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * A member of a share group (KIP-932): the records of a topic are shared by all members like the items of a queue,
- * whatever their partitions. The broker lends each record to one member for a time; what that does not accept in time is
- * lent out again. Of Apache's brokers it needs those from 4.2 on.
+ * A member of a share group (KIP-932). Members share a topic's records like items in a queue, regardless of
+ * partitions. The broker locks each record for one member, and redelivers it unless it is acknowledged in
+ * time. Apache's brokers support this from 4.2.
  *
- *     await using consumer = createShareConsumer({ bootstrapServers: 'localhost:9092', groupId: 'workers' });
- *     consumer.subscribe('jobs');
- *     await consumer.run((record) => work(record), { concurrency: 10 });
+ * ```ts
+ * await using consumer = createShareConsumer({ bootstrapServers: 'localhost:9092', groupId: 'workers' });
+ * consumer.subscribe('jobs');
+ * await consumer.run((record) => work(record), { concurrency: 10 });
+ * ```
  *
- * One call at a time asks for records. Every method but `close`, `stop` and `metrics` rejects or throws CLOSED afterwards.
+ * Only one call at a time may read records. After `close`, all methods except `close`, `stop` and `metrics`
+ * fail with CLOSED.
  */
 export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
-  /** What the brokers call this member. */
+  /** The id of this member in the group. */
   readonly memberId: string;
   private readonly env: Env;
   private readonly cluster: Cluster;
@@ -98,7 +101,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private polledAtMs = 0;
   /** The current or last run, until the program reads in another way. */
   private lastRun: ShareRun<K, V> | undefined;
-  /** A loop was left at the record in hand, which may have failed. */
+  /** A loop exited early, so processing of its last record may have failed. */
   private wasLeft = false;
   private gathering: Timer | undefined;
   private subscriptionCheck: Timer | undefined;
@@ -135,17 +138,17 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.deliveries = new Deliveries(this.cluster, this.settings, this.member, isReading);
   }
 
-  /** The topics that this member asks the group for. */
+  /** The subscribed topics. */
   get subscription(): readonly string[] {
     return this.topics;
   }
 
-  /** How long the group lends a record; undefined before a broker has told. */
+  /** The duration of record locks; undefined until a broker has reported it. */
   get acquisitionLockTimeoutMs(): number | undefined {
     return this.deliveries.fetcher.lockTimeoutMs;
   }
 
-  /** Joins the group, or changes what this member asks it for. Fetched records of other topics are released. */
+  /** Joins the group, or changes the subscription. Fetched records of other topics are released. */
   subscribe(topics: string | readonly string[]): void {
     this.ensureOpen();
     const wanted = [...topicNames(topics)];
@@ -166,8 +169,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Leaves the group and releases the records that were fetched but not handed out. Records in hand can still be
-   * acknowledged, and handlers that are running finish.
+   * Leaves the group and releases records that were fetched but not returned. Returned records can still be
+   * acknowledged, and running handlers finish.
    */
   async unsubscribe(): Promise<void> {
     this.ensureOpen();
@@ -179,15 +182,16 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       await Promise.all([this.leave(), this.deliveries.settled()]);
     } catch (error) {
       if (!(error instanceof KafkaError) || !error.retriable) throw error;
-      // The coordinator notices by itself when it cannot be told.
+      // The coordinator removes the member anyway when its session times out.
       this.env.log.info(`could not say that group ${this.settings.groupId} is left: ${error.message}`);
     }
   }
 
   /**
-   * Up to `maxPollRecords` records (a fetch of `batch_optimized` may bring more, which wait for the next call), or none
-   * when the time is up. Of each partition they ascend. What was handed out before is accepted (`implicit`) or must have
-   * been acknowledged (`explicit`); records that were renewed are handed out again before others.
+   * Resolves to up to `maxPollRecords` records, in offset order per partition, or to none on timeout. Extra
+   * records of a `batch_optimized` fetch wait for the next call. Previously returned records are accepted
+   * (`implicit`) or must have been acknowledged (`explicit`). Renewed records are returned again before any
+   * others.
    */
   async poll(options: SharePollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
@@ -202,15 +206,16 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Records one by one, until the consumer is closed. Asking for the next accepts the one before (`implicit`). A loop that is left, by
-   * `break` or an error, has not accepted its last record: whoever reads next, or `close`, gives it back, and it comes again.
+   * Iterates over records until the consumer is closed. In `implicit` mode, requesting the next record
+   * accepts the previous one. If the loop exits through `break` or an error, its last record is not accepted:
+   * the next read or `close` releases it for redelivery.
    */
   async *records(
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<ConsumerRecord<K, V>, void> {
     while (this.closing === undefined) {
       const next = this.receive(1, MAX_TIMER_MS, options.signal, () => this.gather());
-      // A loop ends with the consumer, as that over any other consumer does.
+      // Closing the consumer ends the loop without an error, as with `Consumer`.
       const records = await next.catch((error: unknown) => {
         if (isKafkaError(error, 'CLOSED')) return [];
         throw error;
@@ -266,8 +271,9 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Says what becomes of a record in hand (`explicit` only); the broker hears of it with the next poll or commit, of `renew`
-   * too. Throws INVALID_STATE when the record is not in hand, INVALID_ARGUMENT for a type that there is not.
+   * Acknowledges a returned record (`explicit` mode only). Every type, including `renew`, is sent with the
+   * next poll or commit. Throws INVALID_STATE if the record is not awaiting acknowledgement, and
+   * INVALID_ARGUMENT for an unknown type.
    */
   acknowledge(record: RecordPosition, type: AcknowledgeType = 'accept'): void {
     this.ensureOpen();
@@ -284,8 +290,9 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Sends all acknowledgements, in mode `implicit` of all records in hand, and resolves to what became of these and of
-   * those under way. Rejects with TIMED_OUT when brokers do not answer in time.
+   * Sends all pending acknowledgements; in `implicit` mode it first accepts all returned records. Resolves to
+   * their results and those of acknowledgements already in flight. Rejects with TIMED_OUT if the brokers do
+   * not respond in time.
    */
   async commit(options: ShareCommitOptions = {}): Promise<AcknowledgementResult[]> {
     this.ensureOpen();
@@ -310,8 +317,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Stops a run, sends the acknowledgements that were made, gives back all other records, and leaves the group. What no broker hears
-   * of in `timeoutMs` (default 30 s) runs out by itself there.
+   * Stops a run, sends pending acknowledgements, releases all other records and leaves the group. If a broker
+   * is not reached within `timeoutMs` (default 30 s), the locks and the session expire there.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.closing ??= this.end(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
@@ -332,7 +339,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     signal?.throwIfAborted();
     this.beginReading();
     try {
-      // Before records that wait here are handed out: those that are renewed come first.
+      // Send renewals before returning buffered records, because renewed records come first.
       if (this.leases.isRenewalAsked) this.send(true);
       return await this.waitForRecords(max, timeoutMs, signal, sendOff);
     } catch (error) {
@@ -387,7 +394,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
         sendOff();
         return records;
       }
-      // While locks are being renewed the records they are of come first.
+      // Records whose locks are being renewed come first, so fetch no others.
       this.send(leases.hasRenewals);
       if (!leases.hasRenewals && deliveries.inbox.isEmpty) deliveries.fetcher.want(demand);
       const leftMs = endMs - this.nowMs;
@@ -413,14 +420,14 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     );
   }
 
-  /** Hands acknowledgements over to be sent. */
+  /** Queues the collected acknowledgements for sending. */
   private send(isUrgent: boolean): void {
     this.gathering?.cancel();
     this.gathering = undefined;
     this.deliveries.send(this.leases.collect(), isUrgent);
   }
 
-  /** Sends acknowledgements a little later, together with those that come meanwhile. */
+  /** Sends acknowledgements after a short delay, to batch them. */
   private gather(): void {
     if (!this.leases.hasAcknowledged) return;
     this.gathering ??= this.env.timers.after(GATHER_MS, () => this.send(true));
@@ -441,7 +448,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.deliveries.bell.ring();
     this.subscriptionCheck?.cancel();
     this.startNotice.close();
-    // Only what was acknowledged goes: records in hand of mode implicit are not known to have been dealt with.
+    // Send only explicit outcomes: in implicit mode the returned records may not have been processed.
     this.send(true);
     try {
       await this.within(this.closeGracefully(), timeoutMs, 'the brokers');

@@ -4,55 +4,66 @@ import { KafkaError } from '../common/kafka-error.ts';
 import { type AsyncDeserializer, bytesSerde, type Deserializer } from '../common/serde.ts';
 import type { UnparsablePolicy } from '../consumer/state/consumer-record.ts';
 
-/** What became of acknowledgements of records of one partition, which succeed or fail together. */
+/** The result of acknowledgements for one partition. They succeed or fail together. */
 export interface AcknowledgementResult {
   readonly topic: string;
   readonly partition: number;
   /** Ascending. */
   readonly offsets: readonly number[];
-  /** Undefined when the broker has taken them. Otherwise the records are delivered again once their locks run out. */
+  /** Undefined on success. Otherwise the records are redelivered when their locks expire. */
   readonly error: KafkaError | undefined;
 }
 
-/** Names in brackets are those of Apache's share consumer. */
+/**
+ * Share consumer options. The names in parentheses are the equivalent settings of Apache's share consumer.
+ */
 export interface ShareConsumerOptions<K = Buffer, V = Buffer> extends ClusterOptions {
-  /** The share group whose members are each given some of the records of the topics that they subscribe to. (`group.id`) */
+  /** The share group. Its members share the records of the subscribed topics. (`group.id`) */
   groupId: string;
-  /** What the bytes of keys become. Default: they stay bytes. (`key.deserializer`) */
+  /** Deserializes keys. Default: keys stay Buffers. (`key.deserializer`) */
   keyDeserializer?: Deserializer<K> | AsyncDeserializer<K>;
-  /** What the bytes of values become. Default: they stay bytes. (`value.deserializer`) */
+  /** Deserializes values. Default: values stay Buffers. (`value.deserializer`) */
   valueDeserializer?: Deserializer<V> | AsyncDeserializer<V>;
   /**
-   * What becomes of a record whose key or value a deserializer refuses. `fail` (default): it is released, and asking for
-   * records rejects once; `skip`: it is rejected, nobody gets it again; `raw`: it is handed over with `unparsed` set.
+   * What to do with a record that cannot be deserialized. `fail` (default): release it and reject one read.
+   * `skip`: reject it, so that it is never redelivered. `raw`: return it with `unparsed` set.
    */
   onUnparsable?: UnparsablePolicy;
   /**
-   * `implicit` (default): asking for more accepts what was handed out before. `explicit`: each record must be acknowledged
-   * before more are asked for. (`share.acknowledgement.mode`)
+   * `implicit` (default): each read accepts the previously returned records. `explicit`: every record must be
+   * acknowledged before the next read. (`share.acknowledgement.mode`)
    */
   acknowledgementMode?: 'implicit' | 'explicit';
   /**
-   * `batch_optimized` (default): records come in the batches in which they were written, so that a fetch may bring more
-   * than `maxPollRecords`, which wait here. `record_limit`: no more than `maxPollRecords` are acquired at a time.
-   * (`share.acquire.mode`, KIP-1206; brokers before 4.2 know the first alone). `run` always uses `record_limit`.
+   * `batch_optimized` (default) acquires whole batches, so a fetch may exceed `maxPollRecords`; the extra
+   * records are buffered. `record_limit` acquires at most `maxPollRecords` at a time and needs Kafka 4.2.
+   * `run` always uses `record_limit`. (`share.acquire.mode`, KIP-1206)
    */
   acquireMode?: 'batch_optimized' | 'record_limit';
-  /** The most records that one `poll` gives. Default 500. (`max.poll.records`) */
+  /** Maximum number of records that one `poll` returns. Default 500. (`max.poll.records`) */
   maxPollRecords?: number;
-  /** A member that does not ask for records for so long leaves its group. Default 5 min. (`max.poll.interval.ms`) */
+  /**
+   * The consumer leaves its group if it requests no records for this long. Default 5 min.
+   * (`max.poll.interval.ms`)
+   */
   maxPollIntervalMs?: number;
-  /** A broker answers a fetch when it has so many bytes, or when `fetchMaxWaitMs` are over. Default 1. (`fetch.min.bytes`) */
+  /**
+   * The broker responds to a fetch once it has this many bytes, or after `fetchMaxWaitMs`. Default 1.
+   * (`fetch.min.bytes`)
+   */
   fetchMinBytes?: number;
-  /** The most that one fetch brings; a larger batch comes alone. Default 50 MiB. (`fetch.max.bytes`) */
+  /** Maximum bytes per fetch. A larger batch is returned on its own. Default 50 MiB. (`fetch.max.bytes`) */
   fetchMaxBytes?: number;
   /** Default 500 ms. (`fetch.max.wait.ms`) */
   fetchMaxWaitMs?: number;
   /** The rack of this consumer. (`client.rack`) */
   clientRack?: string;
-  /** Whether checksums of batches are checked. Default true. (`check.crcs`) */
+  /** Whether to verify the CRC of each batch. Default true. (`check.crcs`) */
   checkCrcs?: boolean;
-  /** Told what became of acknowledgements, those included that no `commit` waits for. (`AcknowledgementCommitCallback`) */
+  /**
+   * Called with the result of all acknowledgements, including those that no `commit` waits for.
+   * (`AcknowledgementCommitCallback`)
+   */
   onAcknowledged?: (result: AcknowledgementResult) => void;
 }
 
@@ -76,10 +87,10 @@ export const SHARE_CONSUMER_OPTIONS: OptionNames<ShareConsumerOptions> = {
 
 export const START_SETTING = 'share.auto.offset.reset';
 export const START_REMEDY = `set the group configuration ${START_SETTING} to earliest before the group first reads a topic (kafka-configs.sh --alter --group), or stop its members and reset its offsets (streamkeeper group reset GROUP --to earliest)`;
-/** For the consumer's option that users try first. */
+/** The warning for `autoOffsetReset`, which users of `Consumer` tend to try first. */
 export const NO_AUTO_OFFSET_RESET = `a share consumer has no option autoOffsetReset: ${START_REMEDY}`;
 
-/** {@link ShareConsumerOptions} with the defaults filled in, but for what the cluster needs. */
+/** {@link ShareConsumerOptions} with defaults applied, without the cluster options. */
 export interface ShareConsumerSettings<K, V>
   extends Required<Omit<ShareConsumerOptions<K, V>, keyof ClusterOptions | 'onAcknowledged'>> {
   readonly onAcknowledged: ((result: AcknowledgementResult) => void) | undefined;
@@ -94,7 +105,7 @@ export function shareConsumerSettings<K, V>(
   const { onUnparsable } = options;
   return {
     groupId: options.groupId,
-    // Without deserializers K and V are Buffer, unless the caller says otherwise against better knowledge.
+    // Without deserializers K and V are Buffer, unless the caller declares a wrong type.
     keyDeserializer: options.keyDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<K>),
     valueDeserializer: options.valueDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<V>),
     onUnparsable:
@@ -114,7 +125,7 @@ export function shareConsumerSettings<K, V>(
   };
 }
 
-/** The first is the default. */
+/** Validates an option. The first of `values` is the default. */
 function oneOf<const T extends string>(name: string, values: readonly [T, ...T[]], value: T | undefined): T {
   if (value === undefined) return values[0];
   if (values.includes(value)) return value;

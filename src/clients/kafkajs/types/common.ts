@@ -1,16 +1,16 @@
-/** Shapes that producer, consumer and admin client of kafkajs have in common. Int64 numbers are texts in them. */
+/** Types shared by the kafkajs producer, consumer and admin client. Int64 values are strings. */
 import type { CompressionTypes, logLevel } from './constants.ts';
 import type { logCreator } from './logging.ts';
 import type { Mechanism, SASLOptions } from './sasl.ts';
 
 export interface RetryOptions {
-  /** The longest pause. Default 30 s. */
+  /** Maximum backoff. Default 30 s. */
   maxRetryTime?: number;
-  /** The first pause. Default 300 ms. */
+  /** Initial backoff. Default 300 ms. */
   initialRetryTime?: number;
-  /** How much pauses vary, as a share of them. Default 0.2. */
+  /** Random jitter, as a fraction of the backoff. Default 0.2. */
   factor?: number;
-  /** What pauses grow by. Default 2. */
+  /** The factor by which the backoff grows. Default 2. */
   multiplier?: number;
   /** Default 5. */
   retries?: number;
@@ -40,7 +40,7 @@ export interface KafkaConfig {
   requestTimeout?: number;
   enforceRequestTimeout?: boolean;
   retry?: RetryOptions;
-  /** Makes every connection, and its TLS where `ssl` is set. */
+  /** Creates every connection, including TLS if `ssl` is set. */
   socketFactory?: ISocketFactory;
   logLevel?: logLevel;
   logCreator?: logCreator;
@@ -153,7 +153,7 @@ export interface ISerializer<T> {
   decode(buffer: Buffer): T | null;
 }
 
-/** All codecs are built in: nothing has to be put in here, and what is put in is not asked. */
+/** All codecs are built in. Entries added to this table are ignored. */
 export type CompressionCodecsTable = {
   [codec in Exclude<CompressionTypes, 0>]: () => unknown;
 };

@@ -1,4 +1,4 @@
-/** The numbers that the protocol has for things, under the names that kafkajs gives them. */
+/** Protocol constants under their kafkajs names. */
 
 export const logLevel = { NOTHING: 0, ERROR: 1, WARN: 2, INFO: 4, DEBUG: 5 } as const;
 export type logLevel = (typeof logLevel)[keyof typeof logLevel];
@@ -54,6 +54,6 @@ export type AclOperationTypes = (typeof AclOperationTypes)[keyof typeof AclOpera
 export const ResourcePatternTypes = { UNKNOWN: 0, ANY: 1, MATCH: 2, LITERAL: 3, PREFIXED: 4 } as const;
 export type ResourcePatternTypes = (typeof ResourcePatternTypes)[keyof typeof ResourcePatternTypes];
 
-/** Offsets that stand for the ends of a log. */
+/** Special offsets for the start and the end of a log. */
 export const EARLIEST_OFFSET = -2;
 export const LATEST_OFFSET = -1;

@@ -35,7 +35,10 @@ export interface ConsumerConfig {
   maxInFlightRequests?: number;
   readUncommitted?: boolean;
   rackId?: string;
-  /** Not in kafkajs. Makes the member static: back within `sessionTimeout`, it has its partitions again without a rebalance. */
+  /**
+   * Not in kafkajs. Enables static membership: a member that restarts within `sessionTimeout` keeps its
+   * partitions without a rebalance.
+   */
   staticInstanceId?: string;
 }
 
@@ -51,7 +54,7 @@ type TopicsToList = Array<
   )
 >;
 
-/** What an assigner may ask of the cluster. Single brokers, which kafkajs hands out too, are not there. */
+/** The cluster API for assigners. Unlike in kafkajs, it does not expose broker objects. */
 export type Cluster = {
   getNodeIds(): number[];
   metadata(): Promise<BrokerMetadata>;

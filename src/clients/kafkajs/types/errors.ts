@@ -1,6 +1,6 @@
 /**
- * The errors that programs written for kafkajs look at: by class, by `name`, by `type` and `code` of what a broker
- * answered, by `retriable`.
+ * The kafkajs error classes. Programs match them by class, `name`, `retriable`, and the `type` and `code` of
+ * a broker error.
  */
 import type { PartitionMetadata } from './common.ts';
 
@@ -23,7 +23,7 @@ export class KafkaJSError extends Error {
     super(typeof reason === 'string' ? reason : reason.message);
     this.name = 'KafkaJSError';
     this.retriable = metadata.retriable ?? true;
-    // Always there, as in kafkajs, whatever is in it.
+    // These properties always exist, as in kafkajs, even when undefined.
     Object.assign(this, { helpUrl: (reason as KafkaJSError).helpUrl, cause: metadata.cause });
   }
 }
@@ -121,7 +121,7 @@ export class KafkaJSNumberOfRetriesExceeded extends KafkaJSNonRetriableError {
 
 export class KafkaJSConnectionError extends KafkaJSError {
   readonly broker: string;
-  /** The system's own, such as ECONNREFUSED. */
+  /** The system error code, such as ECONNREFUSED. */
   readonly code?: string;
 
   constructor(reason: Reason, { broker, code }: KafkaJSConnectionErrorMetadata = {}) {
@@ -230,7 +230,7 @@ export class KafkaJSNoBrokerAvailableError extends KafkaJSError {
 export class KafkaJSDeleteTopicRecordsError extends KafkaJSError {
   readonly partitions: KafkaJSDeleteTopicRecordsErrorPartition[];
 
-  /** Retriable when what went wrong with every partition is. */
+  /** Retriable if the errors of all partitions are. */
   constructor({ partitions }: Omit<KafkaJSDeleteTopicRecordsErrorTopic, 'topic'> & { topic?: string }) {
     super('Error while deleting records', {
       retriable: partitions.every(({ error }) => error === undefined || error.retriable),
@@ -252,7 +252,7 @@ export class KafkaJSAggregateError extends Error {
 
 export class KafkaJSFetcherRebalanceError extends Error {}
 
-/** A class of errors that say nothing but what they are. */
+/** Creates an error class that adds only a name. */
 function plain(
   name: string,
 ): new (

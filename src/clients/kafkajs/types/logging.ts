@@ -1,4 +1,4 @@
-/** How programs of kafkajs see and replace its log. */
+/** Types for reading and replacing the kafkajs logger. */
 import type { logLevel } from './constants.ts';
 
 export interface LoggerEntryContent {

@@ -1,11 +1,12 @@
 import { shortened } from '../../../base/shortened.ts';
 
 /**
- * - `INVALID_ARGUMENT`: an option, subject, version or id cannot be used
- * - `UNAVAILABLE`: no answer, or one that asks to try later
- * - `UNAUTHORIZED`, `NOT_FOUND`, `INCOMPATIBLE`, `REFUSED`: the registry says 401 or 403, 404, 409, or no in another way
- * - `BAD_ANSWER`: what has answered is no registry, or says too much
- * - `INVALID_SCHEMA`, `INVALID_RECORD`, `INVALID_VALUE`: a schema cannot be read; bytes, or a value, do not fit theirs
+ * - `INVALID_ARGUMENT`: an invalid option, subject, version or id
+ * - `UNAVAILABLE`: no response, or a status that suggests a retry
+ * - `UNAUTHORIZED`, `NOT_FOUND`, `INCOMPATIBLE`, `REFUSED`: status 401 or 403, 404, 409, or another rejection
+ * - `BAD_ANSWER`: the response is not from a registry, or is too large
+ * - `INVALID_SCHEMA`, `INVALID_RECORD`, `INVALID_VALUE`: a schema cannot be parsed, or bytes or a value do
+ *   not match their schema
  */
 export type SchemaRegistryErrorCode =
   | 'INVALID_ARGUMENT'
@@ -23,7 +24,7 @@ export type SchemaRegistryErrorCode =
 export class SchemaRegistryError extends Error {
   override name = 'SchemaRegistryError';
   readonly code: SchemaRegistryErrorCode;
-  /** Of HTTP, where the registry has answered. */
+  /** The HTTP status, if the registry responded. */
   readonly status: number | undefined;
   /** The registry's `error_code`, such as 40401. */
   readonly errorCode: number | undefined;
@@ -41,11 +42,11 @@ export class SchemaRegistryError extends Error {
   }
 }
 
-/** Libraries repeat their input, which may be of any size. */
+/** Shortens the message, because libraries quote their input, which can have any size. */
 export const reasonOf = (error: unknown): string =>
   shortened(error instanceof Error ? error.message : String(error), 500);
 
-/** Whatever a library throws for what it is given, a full stack included, becomes an error of `code`. */
+/** Wraps any error of a library, including a stack overflow, in an error of `code`. */
 export function failure(code: SchemaRegistryErrorCode, what: string, error: unknown): SchemaRegistryError {
   if (error instanceof SchemaRegistryError) return error;
   return new SchemaRegistryError(code, `${what}: ${reasonOf(error)}`);

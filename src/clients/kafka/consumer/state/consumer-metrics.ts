@@ -1,19 +1,19 @@
 import type { AssignedPartition } from './assigned-partition.ts';
 
-/** What a consumer has done so far, and how far it is behind. */
+/** A consumer's counters and lag. */
 export interface ConsumerMetrics {
   readonly clientId: string;
   readonly isClosed: boolean;
-  /** Handed out. */
+  /** Records returned to the application. */
   readonly records: number;
-  /** Fetched, as they came over the network. */
+  /** Bytes fetched, as received from the network. */
   readonly bytes: number;
   readonly fetches: number;
-  /** Of the fetches so far, from question to answer. */
+  /** Time from request to response, over all fetches so far. */
   readonly fetchLatencyMs: { readonly average: number; readonly max: number };
   readonly rebalances: number;
   readonly commits: number;
-  /** Bytes that wait to be handed out. */
+  /** Prefetched bytes not yet returned to the application. */
   readonly bufferedBytes: number;
   readonly partitions: readonly PartitionMetrics[];
 }
@@ -21,13 +21,13 @@ export interface ConsumerMetrics {
 export interface PartitionMetrics {
   readonly topic: string;
   readonly partition: number;
-  /** Of the next record to be handed out; undefined until it is known. */
+  /** The offset of the next record to return; undefined until known. */
   readonly position: number | undefined;
-  /** Records between the position and the end of what may be read; undefined before the first fetch. */
+  /** Records between the position and the last readable offset; undefined before the first fetch. */
   readonly lag: number | undefined;
-  /** Records between the first that is there and the position. */
+  /** Records between the log start offset and the position. */
   readonly lead: number | undefined;
-  /** The broker that is read from in the place of the leader (KIP-392). */
+  /** The broker that serves fetches instead of the leader (KIP-392). */
   readonly preferredReplica: number | undefined;
 }
 

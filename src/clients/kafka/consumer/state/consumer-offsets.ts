@@ -1,11 +1,11 @@
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 
-/** An offset to commit: of the next record to read. */
+/** An offset to commit: the offset of the next record to read. */
 export interface OffsetToCommit {
   readonly offset: number;
-  /** Of the record before it; -1 where it is not known. */
+  /** The leader epoch of the preceding record, or -1 if unknown. */
   readonly leaderEpoch?: number;
-  /** Kept with it, as it is. */
+  /** Application data that is stored with the offset. */
   readonly metadata?: string | null;
 }
 
@@ -17,21 +17,21 @@ export interface CommittedPosition {
 }
 
 export interface FoundOffset extends TopicPartition {
-  /** -1 when no record is that young. */
+  /** -1 if no record is at or after the timestamp. */
   readonly offset: number;
-  /** Of the record; -1 where the question was not for one. Beyond 2^53 the nearest number, see `exactTimestamp`. */
+  /** The record's timestamp, or -1 for a start or end offset. Rounded beyond 2^53; see `exactTimestamp`. */
   readonly timestamp: number;
-  /** There only where `timestamp` is not exact. */
+  /** Set only if `timestamp` is rounded. */
   readonly exactTimestamp?: bigint;
   readonly leaderEpoch: number;
 }
 
-/** As requests name a member: a generation or, in newer protocols, its epoch. */
+/** Identifies a group member in requests. With newer protocols, `generationId` holds the member epoch. */
 export interface GroupMetadata {
   readonly groupId: string;
-  /** Empty for who is no member. */
+  /** Empty if the consumer is not a member. */
   readonly memberId: string;
-  /** -1 for who is no member. */
+  /** -1 if the consumer is not a member. */
   readonly generationId: number;
   readonly groupInstanceId: string | null;
 }

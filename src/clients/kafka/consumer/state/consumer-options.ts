@@ -11,83 +11,110 @@ import type { UnparsablePolicy } from './consumer-record.ts';
 import type { HeartbeatListener } from './heartbeat-listener.ts';
 
 /**
- * Where to begin in a partition of which the group has no offset, or whose offset is gone: at the first record, after
- * the last, not at all (an error), or at the first record that is not older than a duration (KIP-1106).
+ * Where to start in a partition that has no committed offset, or whose offset is out of range: at the first
+ * record, at the end, nowhere (an error), or at the first record no older than a duration (KIP-1106).
  */
 export type OffsetReset = 'earliest' | 'latest' | 'none' | { readonly byDurationMs: number };
 
-/** `read_committed` hands over nothing of transactions that are open or aborted. */
+/** `read_committed` returns no records of open or aborted transactions. */
 export type IsolationLevel = 'read_uncommitted' | 'read_committed';
 
 /**
- * Told of changes of the assignment, while the consumer waits for records: the next record comes after the promise
- * that it gives has been fulfilled. What it throws is thrown to who asked for records.
+ * Called on assignment changes, while a read is waiting for records. No record is returned until a callback's
+ * promise resolves. If a callback throws, the read rejects with that error.
  */
 export interface RebalanceListener {
-  /** These partitions have come on top of those that are there. */
+  /** Called with the newly added partitions. */
   onAssigned?(partitions: readonly TopicPartition[]): void | Promise<void>;
-  /** These partitions go to other members afterwards: the last chance to commit their offsets. */
+  /**
+   * Called before these partitions move to other members. This is the last chance to commit their offsets.
+   */
   onRevoked?(partitions: readonly TopicPartition[]): void | Promise<void>;
-  /** These partitions may belong to other members already. Default: as `onRevoked`. */
+  /** Called for partitions that other members may already own. Default: `onRevoked` is called instead. */
   onLost?(partitions: readonly TopicPartition[]): void | Promise<void>;
 }
 
-/** Names in brackets are those of Apache's consumer. */
+/** Consumer options. The names in parentheses are the equivalent settings of Apache's consumer. */
 export interface ConsumerOptions<K = Buffer, V = Buffer> extends ClusterOptions {
-  /** The group whose members share the partitions of what they subscribe to. (`group.id`) */
+  /** The consumer group. Its members share the partitions of the subscribed topics. (`group.id`) */
   groupId?: string;
   /**
-   * How the group is run: by its members, one of which divides the partitions (`classic`, the default), or by its
-   * coordinator (`consumer`, KIP-848, for which see `groupRemoteAssignor`; of Apache's brokers those from 4.0 on). (`group.protocol`)
+   * The group protocol. With `classic` (default), one member assigns the partitions. With `consumer`
+   * (KIP-848), the coordinator does; see `groupRemoteAssignor`. Apache's brokers support `consumer` from 4.0.
+   * (`group.protocol`)
    */
   groupProtocol?: 'classic' | 'consumer';
-  /** Which assignor of the brokers' divides the partitions: `uniform`, `range`. Default: theirs. (`group.remote.assignor`) */
+  /**
+   * The server-side assignor: `uniform` or `range`. Default: the broker's choice. (`group.remote.assignor`)
+   */
   groupRemoteAssignor?: string;
   /** Makes this a static member: it may restart within the session timeout without a rebalance. (`group.instance.id`) */
   groupInstanceId?: string;
-  /** What the bytes of keys become. Default: they stay bytes. (`key.deserializer`) */
+  /** Deserializes keys. Default: keys stay Buffers. (`key.deserializer`) */
   keyDeserializer?: Deserializer<K> | AsyncDeserializer<K>;
-  /** What the bytes of values become. Default: they stay bytes. (`value.deserializer`) */
+  /** Deserializes values. Default: values stay Buffers. (`value.deserializer`) */
   valueDeserializer?: Deserializer<V> | AsyncDeserializer<V>;
-  /** What becomes of a record whose key or value a deserializer refuses. Default `fail`. */
+  /** What to do with a record whose key or value cannot be deserialized. Default `fail`. */
   onUnparsable?: UnparsablePolicy;
   /** Default `latest`. (`auto.offset.reset`) */
   autoOffsetReset?: OffsetReset;
-  /** Whether offsets of records that were handed out, and after which others were asked for, are committed by themselves. Default true. (`enable.auto.commit`) */
+  /**
+   * Whether to commit offsets automatically. A record is committed only after a later one has been requested.
+   * Default true. (`enable.auto.commit`)
+   */
   enableAutoCommit?: boolean;
   /** Default 5 s. (`auto.commit.interval.ms`) */
   autoCommitIntervalMs?: number;
   /** Default `read_uncommitted`. (`isolation.level`) */
   isolationLevel?: IsolationLevel;
-  /** Ways to divide partitions, the preferred first; all members must have one in common. Default range, cooperative-sticky. (`partition.assignment.strategy`) */
+  /**
+   * Assignment strategies in order of preference. All members must have one in common. Default range,
+   * cooperative-sticky. (`partition.assignment.strategy`)
+   */
   partitionAssignors?: readonly (AssignorName | Assignor)[];
-  /** Told of changes of the assignment. */
+  /** Called when partitions are assigned, revoked or lost. */
   rebalanceListener?: RebalanceListener;
-  /** Is told when the group's coordinator stops answering heartbeats, and when it answers again. */
+  /** Called when the group coordinator stops responding to heartbeats, and when it responds again. */
   heartbeatListener?: HeartbeatListener;
-  /** A broker answers a fetch when it has so many bytes, or when `fetchMaxWaitMs` are over. Default 1. (`fetch.min.bytes`) */
+  /**
+   * The broker responds to a fetch once it has this many bytes, or after `fetchMaxWaitMs`. Default 1.
+   * (`fetch.min.bytes`)
+   */
   fetchMinBytes?: number;
   /** Default 500 ms. (`fetch.max.wait.ms`) */
   fetchMaxWaitMs?: number;
-  /** The most that one fetch brings, and about what may wait here to be handed out. Default 50 MiB. (`fetch.max.bytes`) */
+  /**
+   * Maximum bytes per fetch, and roughly the size of the prefetch buffer. Default 50 MiB. (`fetch.max.bytes`)
+   */
   fetchMaxBytes?: number;
-  /** The most that one fetch brings of one partition; a larger batch comes alone. Default 1 MiB. (`max.partition.fetch.bytes`) */
+  /**
+   * Maximum bytes per partition in a fetch. A larger batch is returned on its own. Default 1 MiB.
+   * (`max.partition.fetch.bytes`)
+   */
   maxPartitionFetchBytes?: number;
-  /** The most records that one `poll` gives. Default 500. (`max.poll.records`) */
+  /** Maximum number of records that one `poll` returns. Default 500. (`max.poll.records`) */
   maxPollRecords?: number;
-  /** A member that does not ask for records for so long leaves its group. Default 5 min. (`max.poll.interval.ms`) */
+  /**
+   * The consumer leaves its group if it requests no records for this long. Default 5 min.
+   * (`max.poll.interval.ms`)
+   */
   maxPollIntervalMs?: number;
-  /** A member of which the coordinator does not hear for so long is out. Default 45 s. (`session.timeout.ms`) */
+  /**
+   * The coordinator removes a member that sends no heartbeat for this long. Default 45 s.
+   * (`session.timeout.ms`)
+   */
   sessionTimeoutMs?: number;
   /** Default 3 s. (`heartbeat.interval.ms`) */
   heartbeatIntervalMs?: number;
-  /** The rack of this consumer: brokers then let it read from a replica there (KIP-392). (`client.rack`) */
+  /**
+   * The rack of this consumer. Brokers can direct it to a replica in the same rack (KIP-392). (`client.rack`)
+   */
   clientRack?: string;
-  /** Whether checksums of batches are checked. Default true. (`check.crcs`) */
+  /** Whether to verify the CRC of each batch. Default true. (`check.crcs`) */
   checkCrcs?: boolean;
-  /** Whether brokers may create topics that are subscribed to. Default true. (`allow.auto.create.topics`) */
+  /** Whether brokers may auto-create subscribed topics. Default true. (`allow.auto.create.topics`) */
   allowAutoCreateTopics?: boolean;
-  /** Whether a pattern leaves internal topics out. Default true. (`exclude.internal.topics`) */
+  /** Whether pattern subscriptions exclude internal topics. Default true. (`exclude.internal.topics`) */
   excludeInternalTopics?: boolean;
 }
 
@@ -121,7 +148,7 @@ export const CONSUMER_OPTIONS: OptionNames<ConsumerOptions> = {
   excludeInternalTopics: true,
 };
 
-/** {@link ConsumerOptions} with the defaults filled in, but for what the cluster needs. */
+/** {@link ConsumerOptions} with defaults applied, without the cluster options. */
 export interface ConsumerSettings<K, V> {
   readonly groupId: string | undefined;
   readonly groupInstanceId: string | null;
@@ -166,7 +193,7 @@ export function consumerSettings<K, V>(
     groupInstanceId: options.groupInstanceId ?? null,
     groupProtocol: checkProtocol(options),
     groupRemoteAssignor: options.groupRemoteAssignor ?? null,
-    // Without deserializers K and V are Buffer, unless the caller says otherwise against better knowledge.
+    // Without deserializers K and V are Buffer, unless the caller declares a wrong type.
     keyDeserializer: options.keyDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<K>),
     valueDeserializer: options.valueDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<V>),
     onUnparsable: policyOf(log, options.onUnparsable),
@@ -206,7 +233,7 @@ function policyOf(log: Pick<Log, 'warn'>, given: UnparsablePolicy | undefined): 
   return wordOf(log, { name: 'onUnparsable', words: ['fail', 'skip', 'raw'], otherwise: 'raw' }, given);
 }
 
-/** What the members of one kind of group decide is decided by the brokers in the other (`ConsumerConfig` of 4.3). */
+/** Rejects options that belong to the other group protocol, as `ConsumerConfig` (4.3) does. */
 function checkProtocol<K, V>(options: ConsumerOptions<K, V>): 'classic' | 'consumer' {
   const { groupProtocol = 'classic' } = options;
   if (groupProtocol !== 'classic' && groupProtocol !== 'consumer') {

@@ -6,42 +6,44 @@ export interface ConsumerRecordHeader {
   readonly value: Buffer | null;
 }
 
-/** One record of a topic, as a consumer hands it over. */
+/** A record returned by a consumer. */
 export interface ConsumerRecord<K = Buffer, V = Buffer> {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
-  /** Milliseconds since the epoch; -1 where there is none. Beyond 2^53 the nearest number, see `exactTimestamp`. */
+  /**
+   * Milliseconds since the epoch, or -1 if the record has none. Rounded beyond 2^53; see `exactTimestamp`.
+   */
   readonly timestamp: number;
-  /** There only where `timestamp` is not exact: `record.exactTimestamp ?? record.timestamp` is right always. */
+  /** Set only if `timestamp` is rounded. `record.exactTimestamp ?? record.timestamp` is always exact. */
   readonly exactTimestamp?: bigint;
   readonly timestampType: TimestampType;
-  /** Null when the record has none (and when it does not parse, see `unparsed`). */
+  /** Null if the record has no key, or if deserialization failed (see `unparsed`). */
   readonly key: K | null;
-  /** Null is a tombstone in compacted topics (see `unparsed`, too). */
+  /** Null for a tombstone, or if deserialization failed (see `unparsed`). */
   readonly value: V | null;
-  /** In order, repeated keys and all. */
+  /** The headers in their original order. Keys may repeat. */
   readonly headers: readonly ConsumerRecordHeader[];
-  /** Of the leader that appended it; -1 where the log does not say. */
+  /** The epoch of the leader that appended the record, or -1 if the log does not store it. */
   readonly leaderEpoch: number;
-  /** How often a share group has delivered it, this time included; undefined for other consumers. */
+  /** The number of deliveries by the share group, including this one. Undefined for other consumers. */
   readonly deliveryCount: number | undefined;
-  /** What does not parse, where the policy is to hand it over raw. */
+  /** The deserialization failure, when the `onUnparsable` policy is `raw`. */
   readonly unparsed: UnparsedRecord | undefined;
 }
 
-/** A record that a handler is given. Copies of it have the fields alone. */
+/** The record passed to a handler. A copy has the fields but not the `header` method. */
 export interface ReceivedRecord<K = Buffer, V = Buffer> extends ConsumerRecord<K, V> {
   /** See {@link headerOf}. */
   header(this: ConsumerRecord<unknown, unknown>, name: string): string | undefined;
 }
 
-/** The last header of that name as UTF-8; undefined where there is none, or its value is null. */
+/** Returns the last header with this name as UTF-8, or undefined if it is missing or null. */
 export function headerOf({ headers }: Pick<ConsumerRecord, 'headers'>, name: string): string | undefined {
   return headers.findLast(({ key }) => key === name)?.value?.toString('utf8');
 }
 
-/** Not enumerable, and not of a prototype: records compare equal to plain objects, and are copied and printed as such. */
+/** A non-enumerable own property, so that records compare, copy and print like plain objects. */
 const HEADER: PropertyDescriptor = {
   value: function header(this: ConsumerRecord<unknown, unknown>, name: string) {
     return headerOf(this, name);
@@ -51,7 +53,7 @@ const HEADER: PropertyDescriptor = {
 };
 
 /**
- * For handlers alone: defining the method costs more than decoding a small record.
+ * Adds the `header` method. Only for handlers, because this costs more than decoding a small record.
  * @internal
  */
 export function received<K, V>(record: ConsumerRecord<K, V> | undefined): ReceivedRecord<K, V> | undefined {
@@ -62,40 +64,40 @@ export function received<K, V>(record: ConsumerRecord<K, V> | undefined): Receiv
 export interface ConsumerBatch<K = Buffer, V = Buffer> {
   readonly topic: string;
   readonly partition: number;
-  /** At least one, by offset. */
+  /** At least one record, in offset order. */
   readonly records: readonly ConsumerRecord<K, V>[];
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** Where the position is after the batch: what to commit once it has been dealt with. */
+  /** The position after this batch: the offset to commit once the batch is processed. */
   readonly nextOffset: number;
-  /** Offset behind the last record that all in-sync replicas have. */
+  /** The offset after the last record that all in-sync replicas have. */
   readonly highWatermark: number;
 }
 
-/** A batch that a handler is given. */
+/** The batch passed to a handler. */
 export interface ReceivedBatch<K = Buffer, V = Buffer> extends ConsumerBatch<K, V> {
   readonly records: readonly ReceivedRecord<K, V>[];
 }
 
-/** A record of which a deserializer has refused the key or the value. */
+/** A record whose key or value could not be deserialized. */
 export interface UnparsedRecord {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
-  /** The part that was refused; the key first when it is both. */
+  /** The part that failed; `key` if both did. */
   readonly part: 'key' | 'value';
-  /** Of code SERIALIZATION; its `cause` is what the deserializer has thrown. */
+  /** An error of code SERIALIZATION. Its `cause` is the deserializer's error. */
   readonly error: KafkaError;
-  /** The bytes as they are. */
+  /** The raw bytes. */
   readonly key: Buffer | null;
   readonly value: Buffer | null;
 }
 
 /**
- * What becomes of a record that does not parse. `fail`: asking for it rejects, again and again, until the position is
- * moved past it by `seek`. `skip`: it is passed over. `raw`: it is handed over with `unparsed` set.
+ * What to do with a record that cannot be deserialized. `fail`: every read rejects until `seek` moves past
+ * the record. `skip`: the record is skipped. `raw`: the record is returned with `unparsed` set.
  */
 export type UnparsableAction = 'fail' | 'skip' | 'raw';
 
-/** One action for all, or a function that decides for each. */
+/** One action for all records, or a function that chooses it per record. */
 export type UnparsablePolicy = UnparsableAction | ((record: UnparsedRecord) => UnparsableAction);

@@ -3,15 +3,20 @@ import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import { KafkaError } from '../../common/kafka-error.ts';
 import type { ConsumerBatch, ConsumerRecord } from './consumer-record.ts';
 
-/** Attributes under the names of OpenTelemetry's semantic conventions for messaging. */
+/** Attributes named after OpenTelemetry's semantic conventions for messaging. */
 export type ConsumerTraceAttributes = Record<string, string | number>;
 
-/** Records of a partition begin to be handed out. Channel `streamkeeper:kafka:consumer:receive`. */
+/**
+ * Published when the consumer starts to return fetched records of a partition. Channel
+ * `streamkeeper:kafka:consumer:receive`.
+ */
 export interface ReceiveTrace {
   readonly attributes: ConsumerTraceAttributes;
 }
 
-/** Partitions come or go. Channel `streamkeeper:kafka:consumer:rebalance`. */
+/**
+ * Published when partitions are assigned, revoked or lost. Channel `streamkeeper:kafka:consumer:rebalance`.
+ */
 export interface RebalanceTrace {
   readonly attributes: ConsumerTraceAttributes;
   readonly change: 'assigned' | 'revoked' | 'lost';
@@ -30,7 +35,7 @@ export interface ProcessTrace {
   readonly attributes: ConsumerTraceAttributes;
   readonly record?: ConsumerRecord<unknown, unknown>;
   readonly batch?: ConsumerBatch<unknown, unknown>;
-  /** Added at `start`, each is to make the call: within a context of its own, say. */
+  /** Subscribers add wrappers at `start`. Each must invoke the call, for example inside its own context. */
   readonly wrappers: (<T>(call: () => T | Promise<T>) => Promise<T>)[];
   error?: unknown;
 }
@@ -63,7 +68,7 @@ export function processAttributes(
   };
 }
 
-/** Publishes what a consumer does on `node:diagnostics_channel`; next to nothing is done while nobody listens. */
+/** Publishes consumer events on `node:diagnostics_channel`. Costs almost nothing without subscribers. */
 export class ConsumerTraces {
   private readonly common: ConsumerTraceAttributes;
 

@@ -1,15 +1,15 @@
 export interface HeartbeatSilence {
   readonly groupId: string;
-  /** Since the last heartbeat that the coordinator has taken. */
+  /** Time since the coordinator last accepted a heartbeat. */
   readonly silentMs: number;
 }
 
-/** What a listener throws rejects the call that waits for records, or the next one. */
+/** If a callback throws, the pending read (or the next one) rejects with that error. */
 export interface HeartbeatListener {
-  /** Default: three times the interval of heartbeats. */
+  /** Default: three heartbeat intervals. */
   readonly stalledAfterMs?: number;
-  /** No heartbeat has been taken for `stalledAfterMs`. Called once, until they resume. */
+  /** Called once when no heartbeat has been accepted for `stalledAfterMs`. */
   onStalled?(silence: HeartbeatSilence): void | Promise<void>;
-  /** The first one after a stall has been taken, or the member has joined anew. */
+  /** Called after a stall, when a heartbeat is accepted or the member has rejoined. */
   onResumed?(silence: HeartbeatSilence): void | Promise<void>;
 }

@@ -2,10 +2,10 @@ import type { Int64 } from '../../../../base/int64.ts';
 import type { CompressionName } from '../../../../wire/kafka/records/batch.ts';
 import { KafkaError } from '../../common/kafka-error.ts';
 
-/** What a header's value may be given as. Text becomes UTF-8. */
+/** A header value. Strings are encoded as UTF-8. */
 export type HeaderValue = Uint8Array | string | null;
 
-/** Headers in order, in which a key may come twice, or as an object. */
+/** Headers as an ordered list, in which keys may repeat, or as an object. */
 export type HeadersInput = readonly HeaderInput[] | Readonly<Record<string, HeaderValue>>;
 
 export interface RecordHeaderBytes {
@@ -13,19 +13,25 @@ export interface RecordHeaderBytes {
   readonly value: Uint8Array | null;
 }
 
-/** Where a record went. */
+/** The position and timestamp of a written record. */
 export interface RecordMetadata {
   readonly topic: string;
   readonly partition: number;
-  /** -1 where the broker does not tell: with acks 0, or of a record that had been written already. */
+  /**
+   * -1 if the broker does not report it: with acks 0, or for a duplicate of a record that was already
+   * written.
+   */
   readonly offset: number;
-  /** Milliseconds: the broker's clock for a topic of `LogAppendTime`, else what the record was sent with. */
+  /**
+   * Milliseconds since the epoch: the broker's time for a `LogAppendTime` topic, otherwise the record's own
+   * timestamp.
+   */
   readonly timestamp: number;
-  /** There only where `timestamp` is not exact: beyond 2^53. */
+  /** Set only if `timestamp` is rounded (beyond 2^53). */
   readonly exactTimestamp?: bigint;
 }
 
-/** Who hears what became of a record. `slot` tells apart the records of one receiver. */
+/** Receives the outcome of records. `slot` identifies the record within one call. */
 export interface Receipt {
   acknowledged(slot: number, metadata: RecordMetadata): void;
   failed(slot: number, error: Error): void;
@@ -33,7 +39,7 @@ export interface Receipt {
 
 export interface RecordPlace {
   readonly topic: string;
-  /** -1 where the partitioner is to choose. */
+  /** -1 lets the partitioner choose. */
   readonly partition: number;
   readonly timestamp: Int64;
   /** Default: the producer's codec. */
@@ -41,11 +47,13 @@ export interface RecordPlace {
 }
 
 const NO_HEADERS: readonly RecordHeaderBytes[] = [];
-/** The most that length, attributes, timestamp, offset and the lengths within a record take. */
+/** Maximum size of a record's length, attributes, timestamp, offset and inner length fields. */
 const RECORD_OVERHEAD_BYTES = 5 + 1 + 10 + 5 + 5 + 5 + 5;
 const HEADER_OVERHEAD_BYTES = 10;
 
-/** A record that is ready to be written into a batch: text is left as it is until then, so that it is copied once. */
+/**
+ * A record ready to be appended to a batch. A string value is encoded only then, so that it is copied once.
+ */
 export class PreparedRecord {
   readonly topic: string;
   /** -1 until one is chosen. */
@@ -57,7 +65,7 @@ export class PreparedRecord {
   readonly value: Uint8Array | string | null;
   readonly valueBytes: number;
   readonly headers: readonly RecordHeaderBytes[];
-  /** The most that it takes in a batch. */
+  /** An upper bound of its size in a batch. */
   readonly maxBytes: number;
   readonly receipt: Receipt;
   readonly slot: number;
@@ -93,7 +101,7 @@ export interface HeaderInput {
   readonly value: HeaderValue;
 }
 
-/** Headers in order, however they were given. */
+/** Converts either form of headers to a list. */
 export function headerList(headers: HeadersInput | undefined): readonly HeaderInput[] {
   if (headers === undefined) return [];
   if (Array.isArray(headers)) return headers as readonly HeaderInput[];

@@ -6,11 +6,11 @@ export interface ProducerRecord<K, V> {
   /** Default: the partitioner chooses. */
   readonly partition?: number | undefined;
   readonly key?: K | null | undefined;
-  /** null (or none) is a tombstone. */
+  /** Null or undefined sends a tombstone. */
   readonly value?: V | null | undefined;
   readonly headers?: HeadersInput | undefined;
   /** Milliseconds since the epoch. Default: now. */
   readonly timestamp?: number | undefined;
-  /** In the place of `timestamp` what a number cannot tell exactly: beyond 2^53. As consumers hand it out. */
+  /** Replaces `timestamp` for values beyond 2^53, as in a consumer's records. */
   readonly exactTimestamp?: bigint | undefined;
 }
