@@ -1,15 +1,18 @@
 import type { SchemaRegistryOptions } from '../clients/schema-registry/options.ts';
 
-/** Refines `console: true`. */
+/** Options for the web console, in place of `console: true`. */
 export interface ConsoleStartOptions {
-  /** 0: any free one. Default 9480, and a free one where that is taken or the broker's port is 0. */
+  /** 0 picks a free port. Default 9480, or a free port if 9480 is in use or the broker's port is 0. */
   port?: number | undefined;
-  /** Interface to bind. Default 127.0.0.1, whatever that of the servers is. */
+  /** Interface to bind. Default 127.0.0.1, regardless of the servers' `host`. */
   host?: string | undefined;
-  /** Refuses every change. */
+  /** Rejects all changes. */
   readOnly?: boolean | undefined;
-  /** What the page has to show: 16 characters or more. Made at random for secured servers, and for any host but loopback. */
+  /**
+   * Access token of at least 16 characters. Generated at random for secured servers and for non-loopback
+   * hosts.
+   */
   token?: string | undefined;
-  /** For records in Avro, Protobuf and JSON Schema. */
+  /** Schema registry for Avro, Protobuf and JSON Schema records. */
   schemaRegistry?: SchemaRegistryOptions | undefined;
 }

@@ -7,20 +7,22 @@ import { StartError } from './common/start-error.ts';
 import type { ConsoleStartOptions } from './console-types.ts';
 import type { ClusterSecurity } from './security/security-types.ts';
 
-/** The servers that a console is put in front of. */
+/** The servers that the console connects to. */
 interface ConsoleTarget {
   readonly bootstrapServers: string;
   readonly zookeeperConnect: string;
   readonly security?: ClusterSecurity | undefined;
-  /** What was given of server.properties and zoo.cfg. */
+  /** The user's server.properties and zoo.cfg settings. */
   readonly settings: Readonly<Record<string, string>>;
-  /** Who has the broker take any free port runs beside others, and wants no well-known one taken. */
+  /**
+   * The broker's port is 0. Such instances run side by side, so the console avoids its well-known port too.
+   */
   readonly takesFreePorts: boolean;
 }
 
 const SECURITY_SETTING = /ssl|sasl|auth|secur|\.acl/i;
 
-/** The client of the registry is made at the first visit, which is too late to tell of a mistake. */
+/** Validates the registry options at startup. The registry client is only created on the first page visit. */
 export function checkRegistry({ log }: Env, registry: SchemaRegistryOptions): void {
   if (typeof registry !== 'object') throw new StartError('console.schemaRegistry is an object: { url }');
   try {

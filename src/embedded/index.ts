@@ -1,6 +1,8 @@
-/** ZooKeeper and a broker in this process: `await using servers = await start({ storage: 'memory' })`. */
+/**
+ * Runs ZooKeeper and a broker in this process: `await using servers = await start({ storage: 'memory' })`.
+ */
 export type { Env } from '../env/env.ts';
-/** The environment that the servers and clients of the other entry points ask for. */
+/** Creates the environment that the servers and clients of the other entry points require. */
 export { createNodeEnv, type NodeEnvOptions } from '../env/node/create-node-env.ts';
 export { StartError } from './common/start-error.ts';
 export type { ConsoleStartOptions } from './console-types.ts';

@@ -6,7 +6,7 @@ import { StartError } from './common/start-error.ts';
 
 const DEFAULT_PORT = 9404;
 
-/** One endpoint for all servers of a start, which join `observed` as they come. */
+/** Opens one metrics endpoint for all servers. Each server is added to `observed` when it starts. */
 export async function serveMetrics(
   env: Env,
   {

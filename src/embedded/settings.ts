@@ -1,6 +1,6 @@
-/** What servers for one machine are set to, by `start()` and by the test kit. */
+/** Presets for single-machine servers, used by `start()` and the test kit. */
 
-/** As in Apache's sample server.properties, with so many replicas of the internal topics. */
+/** Follows Apache's sample server.properties, with the given replication factor for the internal topics. */
 export function localBroker(replicas: number): Record<string, string> {
   const inSync = String(Math.max(1, replicas - 1));
   return {
@@ -13,7 +13,10 @@ export function localBroker(replicas: number): Record<string, string> {
   };
 }
 
-/** Members of the new groups learn of each step at their next heartbeat, which Apache has 5 s apart. */
+/**
+ * Speeds up KIP-848 and share groups. Their members learn each rebalance step from a heartbeat, sent every 5
+ * s by default.
+ */
 const quickGroups = {
   'group.consumer.heartbeat.interval.ms': '200',
   'group.consumer.min.heartbeat.interval.ms': '50',
@@ -24,7 +27,7 @@ const quickGroups = {
   'group.share.min.record.lock.duration.ms': '1000',
 };
 
-/** All clients of ZooKeeper have one address here. */
+/** Disables the per-address connection limit, because all ZooKeeper clients share one address. */
 export const localKeeper = {
   tickTime: '2000',
   maxClientCnxns: '0',
@@ -33,13 +36,16 @@ export const localKeeper = {
   'admin.enableServer': 'false',
 };
 
-/** Values as a file would have them: in JavaScript numbers are given as numbers. */
+/** Converts config values to strings, because JavaScript callers may pass numbers. */
 export function texts(config: Readonly<Record<string, unknown>> = {}): Record<string, string> {
   const given = Object.entries(config).filter(([, value]) => value !== undefined);
   return Object.fromEntries(given.map(([key, value]) => [key, String(value)]));
 }
 
-/** Who sets a minimum has Apache's default for what it bounds, which ours may be below. */
+/**
+ * Omits a preset if `config` sets its minimum. The preset could be below that minimum, so Apache's default
+ * applies.
+ */
 export function quickGroupsBeside(config: Readonly<Record<string, string>>): Record<string, string> {
   const minimumOf = (key: string) => key.replace('.heartbeat.', '.min.heartbeat.');
   return Object.fromEntries(Object.entries(quickGroups).filter(([key]) => !(minimumOf(key) in config)));

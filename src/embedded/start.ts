@@ -22,56 +22,68 @@ import { localBroker, localKeeper, quickGroupsBeside, texts } from './settings.t
 export interface MetricsOptions {
   port?: number;
   host?: string;
-  /** Shown beside the servers: what `createClientMetrics` of `streamkeeper/clients` gives. */
+  /**
+   * Client metrics to serve with the servers' metrics: the result of `createClientMetrics` from
+   * `streamkeeper/clients`.
+   */
   clients?: MetricSource;
 }
 
 export interface StartOptions {
   /**
-   * Our own server on a port (0: any free one; default 2181) with further keys of zoo.cfg, or the connect string of one that
-   * runs elsewhere.
+   * Either the port (default 2181, 0 picks a free one) and extra zoo.cfg settings of the embedded ZooKeeper
+   * server, or the connect string of an external one.
    */
   zookeeper?: { port?: number; config?: Readonly<Record<string, string>> } | { connect: string };
-  /** The broker's port (0: any free one; default 9092) and further keys of server.properties. */
+  /** The broker's port (default 9092, 0 picks a free one) and extra server.properties settings. */
   kafka?: { port?: number; config?: Readonly<Record<string, string>> };
-  /** `memory` keeps nothing; otherwise the data directory. Default `./data`. */
+  /** The data directory, or `memory` to persist nothing. Default `./data`. */
   storage?: 'memory' | { directory: string };
   /** Interface to bind and to advertise. Default 127.0.0.1. */
   host?: string;
-  /** TLS, logins and ACLs on both servers, with an authority, certificates and users made for them: see docs/operations/security.md. */
+  /**
+   * Enables TLS, authentication and ACLs on both servers, with a generated CA, certificates and users. See
+   * docs/operations/security.md.
+   */
   security?: boolean | SecurityOptions | JoinOptions;
   /**
-   * Serves `/metrics`, `/health` and `/ready` of both servers: see docs/operations/monitoring.md. On 127.0.0.1 and, without a port, on 9404
-   * or, if that is taken, a free one. Default false.
+   * Serves `/metrics`, `/health` and `/ready` for both servers. Listens on 127.0.0.1:9404 by default, or on a
+   * free port if 9404 is in use. Default false. See docs/operations/monitoring.md.
    */
   metrics?: boolean | MetricsOptions;
-  /** Serves the console for browsers: see docs/operations/web-console.md. Default false. */
+  /** Serves the web console. Default false. See docs/operations/web-console.md. */
   console?: boolean | ConsoleStartOptions;
-  /** What is logged to standard error. Default `warn`. */
+  /** Minimum level logged to standard error. Default `warn`. */
   logLevel?: 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'silent';
-  /** Called when a server has failed and cannot go on. */
+  /** Called when a server has failed and cannot continue. */
   onFatal?: (reason: string) => void;
 }
 
-/** ZooKeeper and a broker that serve. */
+/** A running ZooKeeper server and broker. */
 export interface Servers extends AsyncDisposable {
   /** `host:port`, for Kafka clients. */
   readonly bootstrapServers: string;
   /** `host:port[/chroot]`, for ZooKeeper clients. */
   readonly zookeeperConnect: string;
-  /** Absent when everything is in memory. */
+  /** The data directory, or undefined with in-memory storage. */
   readonly directory: string | undefined;
-  /** Of `/metrics`, if they were asked for. */
+  /** URL of `/metrics`, if metrics are enabled. */
   readonly metricsUrl?: string;
-  /** The bearer token for `metricsUrl`, on secured servers. A function, so that printing the servers prints no secret. */
+  /**
+   * Returns the bearer token for `metricsUrl` on secured servers. It is a function so that logging this
+   * object reveals no secret.
+   */
   metricsToken?(): string;
-  /** What clients of secured servers need. */
+  /** Client settings, if security is enabled. */
   readonly security?: ClusterSecurity;
-  /** The address of the console, where one was asked for. */
+  /** URL of the web console, if it is enabled. */
   readonly consoleUrl?: string;
-  /** Where the console needs a token. A function, so that whoever prints the servers prints no secret. */
+  /**
+   * Returns the console's token, if it requires one. It is a function so that logging this object reveals no
+   * secret.
+   */
   consoleToken?(): string;
-  /** Stops the broker, then ZooKeeper, cleanly. */
+  /** Shuts down the broker and then ZooKeeper gracefully. */
   close(): Promise<void>;
 }
 
@@ -79,24 +91,28 @@ export interface SecuredServers extends Servers {
   readonly security: ClusterSecurity;
 }
 
-/** Where and how the servers of one start run. */
+/** State shared by the servers of one `start()` call. */
 interface Place {
   readonly env: Env;
   readonly directory: string;
   readonly host: string;
   /** Undefined without security. */
   readonly securing: Securing | undefined;
-  /** What the endpoint of metrics tells of; each server adds itself. */
+  /** The servers that the metrics endpoint reports on. Each server adds itself. */
   readonly observed: Observed[];
 }
 
-/** Starts both servers; resolves when clients can use them. Rejects with {@link StartError} or a server's own error. */
+/**
+ * Starts ZooKeeper and a broker, and resolves when they accept clients. Rejects with {@link StartError} or a
+ * server's own error.
+ */
 export function start(
   options: StartOptions & { security: true | SecurityOptions | JoinOptions },
 ): Promise<SecuredServers>;
 export function start(options?: StartOptions): Promise<Servers>;
 export async function start(options: StartOptions = {}): Promise<Servers> {
-  // The flag is --secure. Ignored, an option of that name would leave servers open that are thought closed.
+  // The CLI flag is --secure, so this mistake is likely. Ignoring it would silently leave the servers
+  // unsecured.
   if ('secure' in options && options.secure)
     throw new StartError('there is no option secure: write security');
   const inMemory = options.storage === 'memory';
@@ -219,7 +235,7 @@ function running(
   };
 }
 
-/** Who listens on every interface has to say which name clients are to dial. */
+/** A broker that listens on all interfaces needs an advertised host name. */
 function requireAdvertisedHost(
   { host, securing }: Place,
   { port = 9092, config = {} }: NonNullable<StartOptions['kafka']> = {},
@@ -332,7 +348,7 @@ function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : String(error);
 }
 
-/** The network's error about a port as one that names the remedy; any other as it is. */
+/** Converts EADDRINUSE to an error with a remedy. Returns other errors unchanged. */
 function portTaken(error: unknown, port: number, host: string, option: string): unknown {
   if (codeOf(error) !== 'EADDRINUSE') return error;
   return new StartError(

@@ -18,7 +18,7 @@ import {
 import { ClientMachines } from './time/client-machines.ts';
 import type { MachineOptions } from './time/cluster-time.ts';
 
-/** A handler that never returns must not keep the next test from starting. */
+/** Bounds the wait for clients to close, so that a handler that never returns cannot block the next test. */
 const CLOSE_TIMEOUT_MS = 200;
 const PRODUCER_IDS_PER_GENERATION = 1_000_000n;
 
@@ -30,7 +30,10 @@ export interface GenerationDependencies {
   readonly hooks: NodeHooks & { kit(env: Env): Env };
 }
 
-/** The servers and clients of a cluster from one start, reset or restore to the next. Nothing of it outlives its end. */
+/**
+ * The servers and clients of a cluster between one start, reset or restore and the next. All of them end with
+ * it.
+ */
 export class ClusterGeneration {
   readonly nodes: Nodes;
   readonly inspector: Inspector;
@@ -46,7 +49,7 @@ export class ClusterGeneration {
     this.inspector = this.client(create, (inspector) => inspector.close());
   }
 
-  /** A client on a machine of its own, which is closed at the end. */
+  /** Creates a client on its own machine. The client is closed when the generation ends. */
   client<C>(create: (env: Env) => C, close: (client: C) => Promise<unknown>, options?: MachineOptions): C {
     const machine = this.parts.machines.spawn('client', 'client', options);
     this.processes.push(machine);
@@ -57,15 +60,15 @@ export class ClusterGeneration {
       return close(client);
     };
     const add = (made: unknown): void => this.clients.add(made, { machine: machine.timed, close: kill });
-    // Who asked for it hears when it cannot connect.
+    // Connection errors are reported to the caller through the returned promise.
     if (client instanceof Promise) client.then(add, () => undefined);
     else add(client);
     return client;
   }
 
   /**
-   * Starts ZooKeeper on what the disks hold, and makes way for the brokers. `number` is above that of all eras that have written
-   * to the disks.
+   * Starts ZooKeeper from the current disks and prepares it for the brokers. `number` must exceed that of
+   * every generation that has written to the disks.
    */
   async startZooKeeper(number: number): Promise<void> {
     const { nodes } = this;
@@ -78,11 +81,15 @@ export class ClusterGeneration {
       () => idle()?.toString().concat(' does not'),
       SERVER_TIMEOUT,
     );
-    // Of all, before one starts: those of a fork would find the brokers of the original registered.
+    // End all old sessions before any broker starts. Otherwise a fork's brokers would find the original
+    // brokers registered.
     await Promise.all([this.skipProducerIds(number), ...brokerIds.map((id) => this.endSessionOf(id))]);
   }
 
-  /** Before the brokers begin: disks from which an era comes to the same, with no session to end and no log of ZooKeeper to replay. */
+  /**
+   * Returns equivalent disks with no session to end and no ZooKeeper log to replay. Call before the brokers
+   * start.
+   */
   async tidiedDisks(): Promise<Disks> {
     const { blueprint, machines, real } = this.parts;
     const disks = machines.copyDisks();
@@ -105,7 +112,7 @@ export class ClusterGeneration {
     await (isEmpty ? inspector.create(firstTopics(blueprint, real)) : this.recover());
   }
 
-  /** Ends the session that a broker which is down has left, as its running out would do. */
+  /** Ends the ZooKeeper session of a stopped broker, as if it had expired. */
   async endSessionOf(id: number): Promise<void> {
     const { blueprint, machines } = this.parts;
     const file = new SessionFile(machines.diskOf({ role: 'broker', id }), LOG_DIRECTORY);
@@ -127,7 +134,8 @@ export class ClusterGeneration {
       machine.mute();
       machine.timed.thaw();
     }
-    // Begun while the servers are there, so that nobody takes their end for a failure; how it goes is of no account.
+    // Start closing while the servers still run, so that clients do not treat their shutdown as a failure.
+    // Errors are ignored.
     const closed = Promise.allSettled(this.closers.map((close) => close()));
     await this.parts.waiting.pause(0);
     this.nodes.killAll();
@@ -138,7 +146,10 @@ export class ClusterGeneration {
     for (const process of this.processes) process.end();
   }
 
-  /** A producer that has outlived an era must not share its id with a new one, whose records would pass for duplicates. */
+  /**
+   * Skips to a new range of producer ids. If a new producer shared the id of one from an earlier generation,
+   * its records would be treated as duplicates.
+   */
   private async skipProducerIds(number: number): Promise<void> {
     if (number === 0) return;
     const last = BigInt(number) * PRODUCER_IDS_PER_GENERATION - 1n;
@@ -153,7 +164,10 @@ export class ClusterGeneration {
     });
   }
 
-  /** Brokers come back one by one, and the first would lead everything. */
+  /**
+   * Waits for full ISRs and restores the preferred leaders. Otherwise the first broker to start would lead
+   * all partitions.
+   */
   private async recover(): Promise<void> {
     const { inspector } = this;
     const partitionsOf = (image: ClusterImage) =>
@@ -169,7 +183,7 @@ export class ClusterGeneration {
     await inspector.agreed('all replicas should be in sync', behind, SERVER_TIMEOUT);
     const displaced = first(({ leader, replicas }) => leader !== replicas[0]);
     if (displaced(inspector.image) === undefined) return;
-    // Which need no election say so; whether the others have had theirs is seen below.
+    // Partitions that need no election return an error. The result for the others is checked below.
     await inspector.admin.electLeaders('PREFERRED').settled();
     await inspector.agreed('the preferred replicas should lead', displaced, SERVER_TIMEOUT);
   }

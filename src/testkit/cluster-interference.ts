@@ -9,13 +9,13 @@ interface Generations {
   readonly real: Env;
   readonly layout: Layout;
   readonly patienceMs: number;
-  /** Undefined between two. */
+  /** Returns undefined between generations. */
   current(): ClusterGeneration | undefined;
-  /** Throws between two. */
+  /** Throws between generations. */
   now(): ClusterGeneration;
 }
 
-/** One for all eras of a cluster, so that who has kept `cluster.faults` can use it after a reset. */
+/** One instance serves all generations, so that a reference to `cluster.faults` stays valid after a reset. */
 export function interferenceOf({ real, layout, patienceMs, current, now }: Generations): Interference {
   return new Interference({
     get env() {

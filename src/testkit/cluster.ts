@@ -42,13 +42,16 @@ import type { Traffic } from './traffic/traffic.ts';
 import { TestZnode } from './znode.ts';
 
 export interface TestClusterOptions extends LayoutOptions {
-  /** Of the first broker; the others take the next ones. Default: free ports. */
+  /** Port of the first broker. Other brokers use the following ports. Default: free ports. */
   readonly port?: number;
-  /** The same for ZooKeeper. */
+  /** Port of the first ZooKeeper server. Other servers use the following ports. Default: free ports. */
   readonly zookeeperPort?: number;
-  /** For how long assertions wait, in real time. Default 4 s: they fail, and say why, before a runner's 5 s are over. */
+  /**
+   * Assertion timeout, in real time. Default 4 s, so that an assertion reports its failure before a test
+   * runner's 5 s timeout.
+   */
   readonly patience?: Duration;
-  /** What servers and the cluster's clients log to standard error. Default `error`. */
+  /** Minimum level that the servers and the cluster's clients log to standard error. Default `error`. */
   readonly logLevel?: LogLevel | 'silent';
 }
 
@@ -56,21 +59,27 @@ export const CLUSTER_OPTIONS = [...LAYOUT_OPTIONS, 'port', 'zookeeperPort', 'pat
 
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const;
 
-/** The usual 5 s between commits would outlast the patience of `shouldHaveNoLag`. */
+/** The usual 5 s auto-commit interval would exceed the timeout of `shouldHaveNoLag`. */
 const CONSUMER_DEFAULTS = { autoOffsetReset: 'earliest', autoCommitIntervalMs: 200 } as const;
 
-/** The options of a client, without the address. */
+/** A client's options without the server address. */
 type Own<Options> = Omit<Options, 'bootstrapServers' | 'connectString'>;
 
-/** What `producer`, `consumer`, `shareConsumer`, `admin`, `zookeeperClient` or `kafkajs` has made, or a client of the last. */
+/**
+ * A client created by `producer`, `consumer`, `shareConsumer`, `admin`, `zookeeperClient` or `kafkajs`, or by
+ * the `Kafka` that `kafkajs` returns.
+ */
 type Client = { close(): Promise<void> } | { disconnect(): Promise<void> } | Kafka;
 
-/** Who has set a limit wants to see it kept. */
+/** Advanced time counts toward `maxPollIntervalMs` only if the test sets that option. */
 const pollsOf = (options: { maxPollIntervalMs?: number }) => ({
   mindsPolls: options.maxPollIntervalMs !== undefined,
 });
 
-/** All that a cluster had stored at one moment. It can be restored any number of times, also into others of the same size. */
+/**
+ * A cluster's stored data at one point in time. It can be restored repeatedly, also into another cluster of
+ * the same size.
+ */
 export class Snapshot {
   /** @internal */
   readonly content: {
@@ -79,7 +88,9 @@ export class Snapshot {
     readonly generation: number;
     readonly leadMs: number;
   };
-  /** @internal In the place of its disks once it has been restored: a start from these is quicker. */
+  /**
+   * @internal Replaces the snapshot's disks after the first restore, because servers start faster from these.
+   */
   tidiedDisks: Disks | undefined;
 
   /** @internal */
@@ -88,7 +99,10 @@ export class Snapshot {
   }
 }
 
-/** Starts ZooKeeper and brokers in this process, in memory, on ports of 127.0.0.1. See docs/testing/test-kit.md. */
+/**
+ * Starts ZooKeeper and brokers in this process, with in-memory storage, on 127.0.0.1. See
+ * docs/testing/test-kit.md.
+ */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   return new TestCluster(options).open();
 }
@@ -108,11 +122,17 @@ export class TestCluster implements AsyncDisposable {
   #blueprint: Blueprint | undefined;
   #era: ClusterGeneration | undefined;
   #eraNumber = -1;
-  /** A client that was made meanwhile would write to a cluster half begun, and into what later resets begin with. */
+  /**
+   * Blocks client creation during a reset. Such a client could write to a half-started cluster, and into the
+   * snapshot that later resets use.
+   */
   #isRenewing = false;
-  /** A lone broker starts quicker from this than from nothing. Several would have to catch up and elect leaders. */
+  /**
+   * The initial state of a single broker, which restores faster than a new start. Several brokers would have
+   * to catch up and elect leaders.
+   */
   #pristine: Snapshot | undefined;
-  /** Starts, resets and the end take their turns. */
+  /** Serializes starts, resets and close. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
@@ -131,22 +151,22 @@ export class TestCluster implements AsyncDisposable {
     this.#machines = new LoopbackMachines(this.#real);
   }
 
-  /** `host:port` of all brokers, with commas between them. */
+  /** Comma-separated `host:port` of all brokers. */
   get bootstrapServers(): string {
     return this.#started().bootstrapServers;
   }
 
-  /** The same for ZooKeeper. */
+  /** Comma-separated `host:port` of all ZooKeeper servers. */
   get zookeeperConnect(): string {
     return this.#started().zookeeperConnect;
   }
 
-  /** Errors, delays and worse for chosen requests. See docs/testing/fault-injection.md. */
+  /** Injects errors, delays and other faults into selected requests. See docs/testing/fault-injection.md. */
   get faults(): Faults {
     return this.#interference.faults;
   }
 
-  /** The requests of clients, once `traffic.record()` has been called. */
+  /** The client requests recorded since `traffic.record()` was called. */
   get traffic(): Traffic {
     return this.#interference.traffic;
   }
@@ -179,7 +199,10 @@ export class TestCluster implements AsyncDisposable {
     return new TestZnode(() => this.#now().inspector, path);
   }
 
-  /** Like all clients that the cluster makes, it is closed by `reset`, `restore` and `close`. It does not linger. */
+  /**
+   * Creates a producer with `lingerMs: 0`. Like all of the cluster's clients, it is closed by `reset`,
+   * `restore` and `close`.
+   */
   producer<K = Sendable, V = Sendable>(options: Own<ProducerOptions<K, V>> = {}): Producer<K, V> {
     refuseUnknownOfClient('a producer', options, PRODUCER_OPTIONS);
     const all = { ...this.#clientOptions(), lingerMs: 0, ...options };
@@ -189,7 +212,7 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
-  /** It begins at the earliest offset and commits every 200 ms, unless it is told otherwise. */
+  /** Creates a consumer. By default it starts at the earliest offset and commits every 200 ms. */
   consumer<K = Buffer, V = Buffer>(options: Own<ConsumerOptions<K, V>> = {}): Consumer<K, V> {
     refuseUnknownOfClient('a consumer', options, CONSUMER_OPTIONS);
     const all = { ...this.#clientOptions(), ...CONSUMER_DEFAULTS, ...options };
@@ -218,7 +241,7 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
-  /** What `new Kafka(config)` of `streamkeeper/kafkajs` gives, on the cluster's clock. */
+  /** Like `new Kafka(config)` from `streamkeeper/kafkajs`, but on the cluster's clock. */
   kafkajs(config: Omit<KafkaConfig, 'brokers' | 'socketFactory'> = {}): Kafka {
     const all = { ...config, brokers: this.bootstrapServers.split(',') };
     return this.#now().client(
@@ -236,17 +259,23 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
-  /** The cluster's `Date.now()`. */
+  /** Like `Date.now()`, on the cluster's clock. */
   now(): number {
     return this.#machines.time.clock.nowMs();
   }
 
-  /** Lets time pass at once: what would have expired has, and what lives stays alive. See docs/testing/virtual-time.md. */
+  /**
+   * Advances the cluster's clock without waiting. Timeouts and retention take effect, and live clients keep
+   * their sessions. See docs/testing/virtual-time.md.
+   */
   advance(duration: Duration): Promise<void> {
     return this.#inTurn(() => this.#machines.time.advance(duration));
   }
 
-  /** A client of this cluster does nothing and hears nothing until `thaw`; its connections stay open. */
+  /**
+   * Pauses a client of this cluster until `thaw`. It sends and receives nothing, but its connections stay
+   * open.
+   */
   freeze(client: Client): void {
     this.#now().clients.machineOf(client).freeze();
   }
@@ -255,17 +284,23 @@ export class TestCluster implements AsyncDisposable {
     this.#now().clients.machineOf(client).thaw();
   }
 
-  /** A client of this cluster ends without a word: its session and its place in a group stay until they run out. */
+  /**
+   * Simulates a crash of a client of this cluster. Its session and group membership remain until they time
+   * out.
+   */
   async kill(client: Client): Promise<void> {
     await this.#now().clients.kill(client);
   }
 
-  /** Makes it as it was at the start, at the same addresses, whatever has happened since. */
+  /** Returns the cluster to its initial state, at the same addresses. */
   reset(): Promise<void> {
     return this.#inTurn(() => this.#renew(this.#pristine));
   }
 
-  /** What all servers have stored, at this very moment. It takes no memory until they change it. */
+  /**
+   * Captures the data stored by all servers. The snapshot is copy-on-write, so it uses no memory until the
+   * data changes.
+   */
   snapshot(): Promise<Snapshot> {
     return this.#inTurn(async () => {
       this.#now();
@@ -273,7 +308,7 @@ export class TestCluster implements AsyncDisposable {
     });
   }
 
-  /** As `reset`, but all servers start with what they had stored then. */
+  /** Like `reset`, but the servers restart with the data in the snapshot. */
   async restore(snapshot: Snapshot): Promise<void> {
     if (!(snapshot instanceof Snapshot)) throw new TypeError('restore takes what snapshot() resolves to');
     const sizeOf = ({ brokerIds, zookeeperIds }: Layout) =>
@@ -283,13 +318,13 @@ export class TestCluster implements AsyncDisposable {
     await this.#inTurn(() => this.#renew(snapshot));
   }
 
-  /** Another cluster, on free ports, with all that this one has stored. It is closed by itself. */
+  /** Starts a copy of this cluster and its data on free ports. The copy must be closed separately. */
   async fork(): Promise<TestCluster> {
     const snapshot = await this.snapshot();
     return new TestCluster({ ...this.#options, port: 0, zookeeperPort: 0 }).open(snapshot);
   }
 
-  /** Ends servers and the cluster's clients, and frees ports and memory. */
+  /** Stops the servers and the cluster's clients, and releases their ports and memory. */
   close(): Promise<void> {
     this.#closing ??= this.#inTurn(async () => {
       await this.#endEra();
@@ -329,7 +364,7 @@ export class TestCluster implements AsyncDisposable {
   async #renew(snapshot: Snapshot | undefined): Promise<void> {
     const machines = this.#machines;
     const blueprint = this.#started();
-    // The snapshot with which a fork opens is used once.
+    // A fork's initial snapshot is used only once, so its tidied disks are not cached.
     const kept = this.#eraNumber < 0 ? undefined : snapshot;
     machines.ports.detain();
     this.#isRenewing = true;
@@ -375,7 +410,7 @@ export class TestCluster implements AsyncDisposable {
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
     if (this.#closing !== undefined) return Promise.reject(new Error('the cluster is closed'));
     const done = this.#lastChange.then(change);
-    // Its failure goes to its own caller.
+    // The caller receives any error through `done`.
     this.#lastChange = done.catch(() => undefined);
     return done;
   }

@@ -7,11 +7,11 @@ import { refuseUnknown, wholeNumber } from './common/checks.ts';
 import type { Inspector } from './common/inspector.ts';
 import type { WaitOptions } from './common/waiting.ts';
 
-/** A number for each partition, named as `orders-0`. */
+/** A number per partition, with keys such as `orders-0`. */
 export type ByPartition = Record<string, number>;
 
 export interface TestGroupState {
-  /** Such as `Stable`, `PreparingRebalance` or `Empty`; `Dead` where there is no such group. */
+  /** For example `Stable`, `PreparingRebalance` or `Empty`. `Dead` if the group does not exist. */
   readonly state: string;
   readonly isShareGroup: boolean;
   readonly members: readonly {
@@ -22,13 +22,13 @@ export interface TestGroupState {
 }
 
 export interface LagOptions {
-  /** Default: all in which it has committed, and those of its members' partitions. */
+  /** Default: the topics that the group has committed offsets for or is assigned. */
   readonly topics?: readonly string[];
 }
 
 type Committed = TopicPartition & { readonly offset: number; readonly lag?: number | undefined };
 
-/** A group of consumers of any protocol, or a share group. */
+/** A handle to a consumer group of any protocol, or to a share group. */
 export class TestGroup {
   readonly id: string;
   readonly #inspector: () => Inspector;
@@ -59,19 +59,19 @@ export class TestGroup {
     return { state: group?.state ?? 'Dead', isShareGroup, members };
   }
 
-  /** What it has committed; of a share group, the first offset that is not done with. */
+  /** Returns the committed offsets or, for a share group, the start offsets. */
   async offsets(): Promise<ByPartition> {
     const committed = await this.#committed(await this.describe());
     return Object.fromEntries([...committed].map(([name, { offset }]) => [name, offset]));
   }
 
-  /** The records that wait for it. Markers of transactions and aborted records, which nobody processes, do not count. */
+  /** Returns the consumer lag per partition. Transaction markers and aborted records are not counted. */
   async lag(options: LagOptions = {}): Promise<ByPartition> {
     refuseUnknown('lag', options, ['topics']);
     return this.#lag(options);
   }
 
-  /** Waits until it has committed all that its topics have. */
+  /** Waits until the group has committed all records of its topics. */
   async shouldHaveNoLag(options: LagOptions & WaitOptions = {}): Promise<void> {
     refuseUnknown('shouldHaveNoLag', options, ['topics', 'within']);
     const check = async (signal: AbortSignal) => {
@@ -82,7 +82,10 @@ export class TestGroup {
     await this.#inspector().waiting.until(`group ${this.id} should have no lag`, check, options);
   }
 
-  /** Waits until it has committed exactly these in the partitions that are named: `{ 'orders-0': 2 }`. `{}` is nothing at all. */
+  /**
+   * Waits until the listed partitions have exactly these committed offsets: `{ 'orders-0': 2 }`. `{}` expects
+   * no commits at all.
+   */
   async shouldHaveOffsets(expected: Readonly<ByPartition>, options: WaitOptions = {}): Promise<void> {
     refuseUnknown('shouldHaveOffsets', options, ['within']);
     if (Object.prototype.toString.call(expected) !== '[object Object]')
@@ -106,7 +109,7 @@ export class TestGroup {
     );
   }
 
-  /** Waits until no rebalance is under way, and it has so many members, or any. */
+  /** Waits until no rebalance is in progress and, if `members` is given, the group has that many members. */
   async shouldBeStable(options: { readonly members?: number } & WaitOptions = {}): Promise<void> {
     refuseUnknown('shouldBeStable', options, ['members', 'within']);
     const wanted = options.members;
@@ -150,7 +153,7 @@ export class TestGroup {
     const lag: ByPartition = Object.fromEntries(starts.map((start) => [partitionKey(start), 0]));
     for (const record of await readToEnd(inspector, starts, 'read_committed', signal)) {
       const name = partitionKey(record);
-      // A share group may be done with records behind its first open one, which only its brokers know.
+      // A share group may have acknowledged records past its start offset, which only the brokers know.
       lag[name] = Math.min((lag[name] ?? 0) + 1, committed.get(name)?.lag ?? Number.POSITIVE_INFINITY);
     }
     return lag;

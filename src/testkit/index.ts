@@ -1,4 +1,4 @@
-/** `streamkeeper/testkit`: whole clusters in the process of a test. See docs/testing/test-kit.md. */
+/** `streamkeeper/testkit` runs complete clusters inside the test process. See docs/testing/test-kit.md. */
 export type { Duration } from '../base/duration.ts';
 export type { Content, ExpectedRecord, NewRecord, TestRecord } from './cluster/records.ts';
 export type { ReadOptions, TestTopic } from './cluster/topic.ts';

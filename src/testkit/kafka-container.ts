@@ -2,11 +2,11 @@ import { startCluster, type TestCluster } from './cluster.ts';
 import { OWN_BROKER_KEYS } from './common/layout.ts';
 import { LOOPBACK } from './loopback/held-ports.ts';
 
-/** The ports within the container of `@testcontainers/kafka`. */
+/** The container ports used by `@testcontainers/kafka`. */
 const KAFKA_PORT = 9093;
 const ZOOKEEPER_PORT = 2181;
 
-/** Variables of the images that are about the JVM, or about what is not there. */
+/** Image variables that configure the JVM or absent features. They are ignored. */
 const WITHOUT_MEANING =
   /^KAFKA_(?:HEAP_OPTS|JVM_PERFORMANCE_OPTS|JMX_.*|LOG4J_.*|TOOLS_LOG4J_LOGLEVEL|CONFLUENT_SUPPORT_METRICS_ENABLE)$/;
 
@@ -25,9 +25,9 @@ function keyOf(variable: string): string {
   return key;
 }
 
-/** In the place of `KafkaContainer` of `@testcontainers/kafka`: a broker and a ZooKeeper in this process. */
+/** Replaces `KafkaContainer` from `@testcontainers/kafka` with an in-process broker and ZooKeeper server. */
 export class KafkaContainer {
-  /** As it was named. Whatever it is, the broker is this package's. */
+  /** The requested image name. It has no effect. */
   readonly image: string | undefined;
   readonly #config: Record<string, string> = {};
   readonly #hostPorts = new Map<number, number>();
@@ -54,7 +54,7 @@ export class KafkaContainer {
     return this;
   }
 
-  /** There is nothing to pull or to wait for, so it is never reached. */
+  /** Has no effect, because there is no image to pull or container to wait for. */
   withStartupTimeout(_timeoutMs: number): this {
     return this;
   }
@@ -97,7 +97,7 @@ export class KafkaContainer {
 }
 
 export class StartedKafkaContainer implements AsyncDisposable {
-  /** For assertions, `reset` and all else of the test kit. */
+  /** The underlying cluster, for assertions, `reset` and the rest of the test kit. */
   readonly cluster: TestCluster;
 
   /** @internal */

@@ -9,17 +9,17 @@ import { refuseUnknown } from './common/checks.ts';
 
 type Hook = (action: () => Promise<void>) => unknown;
 
-/** Those of Vitest and Jest, or those of node:test and Mocha. */
+/** The hooks of Vitest and Jest, or of node:test and Mocha. */
 export type RunnerHooks =
   | { readonly beforeAll: Hook; readonly beforeEach: Hook; readonly afterAll: Hook }
   | { readonly before: Hook; readonly beforeEach: Hook; readonly after: Hook };
 
 export interface UseClusterOptions extends TestClusterOptions {
-  /** Runs once; each test begins with what this has stored in the cluster. */
+  /** Runs once. Each test starts with the data that it stored in the cluster. */
   readonly prepare?: (cluster: TestCluster) => Promise<unknown>;
 }
 
-/** One cluster for the tests of a file or a suite, which is clean before each of them. */
+/** Shares one cluster among the tests of a file or suite, and resets it before each test. */
 export function useCluster(hooks: RunnerHooks, options: UseClusterOptions = {}): TestCluster {
   refuseUnknown('useCluster', options, [...CLUSTER_OPTIONS, 'prepare']);
   const [first, last] =
@@ -43,10 +43,11 @@ export function useCluster(hooks: RunnerHooks, options: UseClusterOptions = {}):
   };
   let outerTest: AbortSignal | undefined;
   first(async () => void (await opened()));
-  // Without a parameter of its own, which Jest would take for `done` and Vitest for fixtures.
+  // Declares no parameter, which Jest would treat as `done` and Vitest as fixtures.
   hooks.beforeEach(async function cleanCluster() {
     if ('before' in hooks) {
-      // node:test calls the hook for subtests, too, while their parent is at work. A test's signal tells of its end.
+      // node:test also calls the hook for subtests while the parent is running. A test's signal is aborted
+      // when it ends.
       if (outerTest?.aborted === false) return;
       // biome-ignore lint/complexity/noArguments: see above
       outerTest = (arguments[0] as { signal?: AbortSignal } | undefined)?.signal;
@@ -58,7 +59,10 @@ export function useCluster(hooks: RunnerHooks, options: UseClusterOptions = {}):
   return cluster;
 }
 
-/** For `test.extend` of Vitest and Playwright: a cluster of its own for each test that asks for it, also for concurrent ones. */
+/**
+ * A fixture for `test.extend` in Vitest and Playwright. Each test that uses it gets its own cluster, so tests
+ * can run concurrently.
+ */
 export function clusterFixture(
   options: TestClusterOptions = {},
 ): (context: object, use: (cluster: TestCluster) => Promise<void>) => Promise<void> {

@@ -4,7 +4,7 @@ import { refuseUnknown } from './common/checks.ts';
 import { SERVER_TIMEOUT } from './common/inspector.ts';
 import type { MachineName } from './common/machines.ts';
 
-/** One server of a cluster. It keeps its port and its data through all stops. */
+/** One server of a cluster. It keeps its port and data across restarts. */
 export abstract class TestServer {
   readonly id: number;
   /** `host:port` */
@@ -17,7 +17,7 @@ export abstract class TestServer {
   /** @internal */
   constructor(generation: () => ClusterGeneration, name: MachineName) {
     const { nodes } = generation();
-    // Refuses an id that there is not.
+    // Throws for an unknown id.
     nodes.isRunning(name);
     this.id = name.id;
     this.address = nodes.blueprint.addressOf(name);
@@ -31,7 +31,7 @@ export abstract class TestServer {
 
   abstract start(): Promise<void>;
 
-  /** In good order, as after SIGTERM. */
+  /** Stops the server gracefully, as on SIGTERM. */
   abstract stop(): Promise<void>;
 
   async restart(): Promise<void> {
@@ -42,8 +42,8 @@ export abstract class TestServer {
 
 export interface KillOptions {
   /**
-   * With `false` the cluster learns of the death as in production, when the broker's session runs out
-   * (`zookeeper.session.timeout.ms`, 18 s). Default: at once.
+   * With `false`, the cluster detects the crash as in production, when the broker's session expires
+   * (`zookeeper.session.timeout.ms`, 18 s). By default it is detected immediately.
    */
   readonly noticed?: boolean;
 }
@@ -53,7 +53,7 @@ export class TestBroker extends TestServer {
     return this.isRunning && this.generation().inspector.image.controllerId === this.id;
   }
 
-  /** Resolves when all brokers know it, and it has caught up with the leaders of its partitions. */
+  /** Starts the broker. Resolves when all brokers know it and its replicas have caught up. */
   async start(): Promise<void> {
     const { nodes, inspector } = this.generation();
     const { id } = this;
@@ -72,14 +72,14 @@ export class TestBroker extends TestServer {
     await inspector.agreed(`broker ${id} should be back`, findProblem, SERVER_TIMEOUT);
   }
 
-  /** Hands over what it leads, then stops. Resolves when the others know. */
+  /** Performs a controlled shutdown. Resolves when the other brokers know of it. */
   async stop(): Promise<void> {
     const generation = this.generation();
     await generation.nodes.stop(this.name);
     await this.awaitFailover(generation);
   }
 
-  /** As `kill -9`. Resolves when others lead in its place, where they can. */
+  /** Kills the broker, like `kill -9`. Resolves when its partitions have new leaders, where possible. */
   async kill(options: KillOptions = {}): Promise<void> {
     refuseUnknown('kill', options, ['noticed']);
     const generation = this.generation();
@@ -94,7 +94,7 @@ export class TestBroker extends TestServer {
     await generation.endSessionOf(id);
     const findProblem = (image: ClusterImage): string | undefined => {
       const { controllerId } = image;
-      // A controller that has died unnoticed tells nobody anything.
+      // No metadata updates are sent while the controller's crash is undetected.
       const isHeadless =
         controllerId !== null &&
         controllerId !== id &&
@@ -105,7 +105,7 @@ export class TestBroker extends TestServer {
         image.broker(each) !== undefined && nodes.isRunning({ role: 'broker', id: each });
       for (const { partitions } of image.topics()) {
         for (const { topic, partition, leader, isr } of partitions.values()) {
-          // A new controller first tells that there is no leader, and then elects one.
+          // A new controller first publishes a partition as leaderless and then elects a leader.
           if (leader === id || (leader < 0 && isr.some(canLead)))
             return `no other broker leads ${topic}-${partition}`;
         }
@@ -117,27 +117,30 @@ export class TestBroker extends TestServer {
 }
 
 export class TestZooKeeper extends TestServer {
-  /** Whether it leads its ensemble, or serves alone. */
+  /** Whether the server is the ensemble's leader or is standalone. */
   get isLeader(): boolean {
     const mode = this.generation().nodes.modeOf(this.id);
     return mode === 'leader' || mode === 'standalone';
   }
 
-  /** Resolves when it serves, if enough servers run for that. */
+  /** Starts the server. Resolves when it serves requests, if enough servers are running for a quorum. */
   async start(): Promise<void> {
     const generation = this.generation();
     await generation.nodes.start(this.name);
     await this.settled(generation);
   }
 
-  /** Resolves when the others have a leader, if they are enough. */
+  /** Stops the server. Resolves when the remaining servers have a leader, if they form a quorum. */
   async stop(): Promise<void> {
     const generation = this.generation();
     await generation.nodes.stop(this.name);
     await this.settled(generation);
   }
 
-  /** As `kill -9`. Resolves when the others have a leader, if they are enough. */
+  /**
+   * Kills the server, like `kill -9`. Resolves when the remaining servers have a leader, if they form a
+   * quorum.
+   */
   async kill(): Promise<void> {
     const generation = this.generation();
     generation.nodes.kill(this.name);

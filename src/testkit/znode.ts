@@ -15,7 +15,7 @@ function except(code: 'NONODE' | 'NODEEXISTS'): (error: unknown) => undefined {
   };
 }
 
-/** A node of ZooKeeper, whether it exists or not. */
+/** A handle to a znode, which need not exist. */
 export class TestZnode {
   readonly path: string;
   readonly #inspector: () => Inspector;
@@ -27,7 +27,7 @@ export class TestZnode {
     this.path = path;
   }
 
-  /** Gives it this data; makes it, and its parents, where they are missing. */
+  /** Sets the data. Creates the znode and its parents if they are missing. */
   async write(content: Content): Promise<void> {
     const bytes = bytesOf(content);
     const data = bytes && Buffer.from(bytes);
@@ -40,13 +40,13 @@ export class TestZnode {
     });
   }
 
-  /** Its data as UTF-8; null where it has none. Rejects where it does not exist. */
+  /** Returns the data as UTF-8, or null if there is none. Rejects if the znode does not exist. */
   async read(): Promise<string | null> {
     const { data } = await this.#inspector().inZooKeeper((client) => client.getData(this.path));
     return data?.toString() ?? null;
   }
 
-  /** Waits until it has this data: text, bytes, what a `RegExp` finds, or anything else as JSON. */
+  /** Waits until the data matches a string, bytes or a `RegExp`. Any other value is compared as JSON. */
   async shouldHave(expected: Content, options: WaitOptions = {}): Promise<void> {
     checkExpected('the expected data', expected);
     return this.#until(`have ${shown(expected)}`, options, async (client) => {
@@ -56,7 +56,7 @@ export class TestZnode {
     });
   }
 
-  /** Waits until it has exactly these children, or so many. */
+  /** Waits until the znode has exactly these children, or this many. */
   shouldHaveChildren(expected: readonly string[] | number, options: WaitOptions = {}): Promise<void> {
     return this.#until(`have as children ${shown(expected)}`, options, async (client) => {
       const names = (await client.getChildren(this.path).catch(except('NONODE')))?.sort();

@@ -2,12 +2,15 @@ import { join } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
 import { StartError } from './start-error.ts';
 
-/** Stands in a data directory from its first secured start on. Beside the secrets, so that removing those opens nothing. */
+/**
+ * Path of the file that marks a data directory as secured. It is kept outside the secrets directory, so that
+ * deleting the secrets does not disable security.
+ */
 export function markPath(directory: string): string {
   return join(directory, 'secured.json');
 }
 
-/** For a start without security. */
+/** Throws if a secured data directory is started without security. */
 export function refuseSecured(disk: Disk, directory: string): void {
   if (disk.stat(markPath(directory)) === undefined) return;
   throw new StartError(

@@ -1,4 +1,4 @@
-/** A start that failed for a reason that the user can mend; the message names the remedy. */
+/** A startup failure that the user can fix. The message includes the remedy. */
 export class StartError extends Error {
   override name = 'StartError';
 }

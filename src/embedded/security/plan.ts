@@ -1,4 +1,6 @@
-/** From the options of security to what they mean, or to a `StartError` before anything is started. */
+/**
+ * Validates and resolves the security options. Errors are thrown as `StartError` before any server starts.
+ */
 import { closestWord } from '../../base/closest-word.ts';
 import { shortened } from '../../base/shortened.ts';
 import { internalTopics, type StoredAcl, storedAclOf } from '../../kafka/server/startup/provision.ts';
@@ -6,18 +8,23 @@ import { StartError } from '../common/start-error.ts';
 import type { InitialAcl, Mechanism, SecureProtocol, SecurityOptions } from './security-types.ts';
 
 export const ADMIN = 'admin';
-/** As whom brokers log in at each other and at ZooKeeper: what is done to other users never cuts them off. */
+/**
+ * The user as which brokers authenticate to each other and to ZooKeeper, so changes to other users cannot
+ * lock them out.
+ */
 export const BROKER = 'broker';
 
 export const PROTOCOLS: readonly SecureProtocol[] = ['SASL_SSL', 'SASL_PLAINTEXT', 'SSL'];
 export const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'];
-/** Fit for a directory, a subject, and every client's syntax. */
+/**
+ * User names must be valid as a directory name, as a certificate subject and in every client's config syntax.
+ */
 export const USER_NAME = /^[A-Za-z0-9][\w.@-]{0,63}$/;
 
 export interface Plan {
   readonly protocol: SecureProtocol;
   readonly mechanisms: readonly Mechanism[];
-  /** With the passwords that are given; `admin` first. */
+  /** Maps each user to the configured password, if any. `admin` comes first. */
   readonly users: ReadonlyMap<string, string | undefined>;
   readonly acls: readonly StoredAcl[];
 }
@@ -30,7 +37,7 @@ export function planOf(options: SecurityOptions): Plan {
   return { protocol, mechanisms: mechanismsOf(protocol, options), users, acls: acls.map(aclOf) };
 }
 
-/** An option that is passed over here may leave a door open. */
+/** Rejects unknown options, because ignoring one could leave the servers unprotected. */
 export function refuseUnknown(what: string, options: object, known: readonly string[]): void {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || known.includes(name)) continue;
@@ -70,12 +77,12 @@ function usersOf(given: NonNullable<SecurityOptions['users']>): Map<string, stri
     const fields = typeof user === 'object' && user !== null ? user : { name: user, password: undefined };
     refuseUnknown('a user', fields, ['name', 'password']);
     const { name, password } = fields;
-    // Not shown: it may be NAME:PASSWORD.
+    // The error omits the name, which may be NAME:PASSWORD.
     if (typeof name !== 'string' || !USER_NAME.test(name))
       throw new StartError(
         'the name of a user is up to 64 letters, digits and . _ @ -, and begins with none of the last',
       );
-    // Some file systems tell no case.
+    // Some file systems are case-insensitive.
     const folded = name.toLowerCase();
     if (taken.has(folded) || [BROKER, 'anonymous'].includes(folded) || (folded === ADMIN && name !== ADMIN))
       throw new StartError(`the name ${name} is taken: give the user another`);

@@ -1,4 +1,7 @@
-/** What earlier starts have put into ZooKeeper, as the mark of a secured data directory has it. It holds no secret. */
+/**
+ * The users and ACLs that earlier starts stored in ZooKeeper, as recorded in secured.json. Contains no
+ * secrets.
+ */
 import { parseJson } from '../../base/json.ts';
 import type { Disk } from '../../env/disk.ts';
 import { type StoredAcl, storedAclOf } from '../../kafka/server/startup/provision.ts';
@@ -9,7 +12,7 @@ import { USER_NAME } from './plan.ts';
 import { writePrivateFile } from './security-files.ts';
 
 export interface Provided {
-  /** For which cluster the rest holds. */
+  /** The cluster that the other fields apply to. */
   readonly clusterId: string | null;
   readonly users: readonly string[];
   readonly acls: readonly StoredAcl[];
@@ -17,7 +20,7 @@ export interface Provided {
 
 export const NOTHING_PROVIDED: Provided = { clusterId: null, users: [], acls: [] };
 
-/** Undefined for a directory that has not been secured. */
+/** Returns undefined if the directory is not secured. */
 export function readProvided(disk: Disk, directory: string): Provided | undefined {
   const path = markPath(directory);
   if (disk.stat(path) === undefined) return undefined;
@@ -30,7 +33,7 @@ export function readProvided(disk: Disk, directory: string): Provided | undefine
 
 function parse(text: string): Provided | undefined {
   try {
-    // Whatever is not as its type says is false below, or throws.
+    // The cast is validated below: malformed content fails the check or throws.
     const { clusterId, users, acls: given } = parseJson(text) as Provided;
     const acls = given.map((acl) => storedAclOf({ ...acl })).filter((acl) => typeof acl !== 'string');
     const isWhole =

@@ -1,4 +1,4 @@
-/** The secrets of secured servers: made once, kept, and renewed where they have to be. */
+/** Generates, reuses and renews the secrets of secured servers. */
 
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
 import { parseJson } from '../../base/json.ts';
@@ -10,20 +10,23 @@ import { ADMIN, BROKER, MECHANISMS, type Plan, PROTOCOLS, USER_NAME } from './pl
 const VERSION = 1;
 const DAY_MS = 86_400_000;
 const CA_VALIDITY_MS = 3650 * DAY_MS;
-/** So long before its end a certificate is renewed: it has to last until the next start. */
+/** A certificate is renewed this long before it expires, because it must stay valid until the next start. */
 const RENEWAL_MS = 30 * DAY_MS;
 
 export interface UserSecrets {
   readonly name: string;
   readonly password: string;
   readonly identity: TlsIdentity;
-  /** Of its PKCS12 store. */
+  /** Password of the user's PKCS12 keystore. */
   readonly storePassword: string;
 }
 
 const WORDS = ['brokerPassword', 'zookeeperPassword', 'tokenKey', 'encoderSecret'] as const;
 
-/** All that a further broker has to know. `zookeeperPassword` is that of `admin` there. */
+/**
+ * All that an additional broker needs in order to join. `zookeeperPassword` is the ZooKeeper password of
+ * `admin`.
+ */
 export interface Secrets
   extends Pick<Plan, 'protocol' | 'mechanisms'>,
     Record<(typeof WORDS)[number], string> {
@@ -42,7 +45,7 @@ export function metricsTokenOf({ brokerPassword }: Secrets): string {
 }
 
 export function secretsFor(env: SecretsEnv, plan: Plan, kept: Secrets | undefined): Secrets {
-  // No shell, JAAS or properties file has to quote it, and it begins with no dash.
+  // Hex needs no quoting in a shell, JAAS or properties file, and never starts with a dash.
   const word = (): string => env.random.bytes(20).toString('hex');
   const authority = caFor(env, kept?.authority);
   const users = Array.from(plan.users, ([name, password]) => {
@@ -67,7 +70,10 @@ export function secretsFor(env: SecretsEnv, plan: Plan, kept: Secrets | undefine
   };
 }
 
-/** Made for each start and kept nowhere, so that it neither runs out nor lacks a host. */
+/**
+ * Creates the server certificate. A new one is issued on every start, so it is never expired or missing a
+ * host.
+ */
 export function serverIdentity(
   env: SecretsEnv,
   { authority }: Secrets,
@@ -89,10 +95,13 @@ function staysValid({ clock }: SecretsEnv, identity: TlsIdentity): boolean {
   return Date.parse(validFrom) <= clock.nowMs() && clock.nowMs() + RENEWAL_MS < Date.parse(validTo);
 }
 
-/** Undefined for what this version has not written. No reason is given, which might quote a secret. */
+/**
+ * Returns undefined for invalid content or another format version. Gives no reason, which might quote a
+ * secret.
+ */
 export function parseSecrets(text: string): Secrets | undefined {
   try {
-    // Whatever is not as its type says is false below, or throws.
+    // The cast is validated below: malformed content fails the check or throws.
     const secrets = parseJson(text) as Secrets;
     const { version, protocol, mechanisms, authority, users } = secrets;
     const words = [

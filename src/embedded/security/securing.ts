@@ -1,4 +1,4 @@
-/** The part that security has in a start, step by step. To be imported late: it loads all that makes certificates. */
+/** The security steps of `start()`. Import this module lazily: it loads the certificate generation code. */
 import { join, resolve, sep } from 'node:path';
 import { handshakeOf, loginOf } from '../../clients/zookeeper/core/security.ts';
 import type { Env } from '../../env/env.ts';
@@ -26,29 +26,29 @@ import { brokerSettings, hostsIn, keeperSecurity, ZOOKEEPER_SETTINGS } from './s
 import { userAccess } from './user-access.ts';
 
 export interface SecuringPlace {
-  /** That of the servers, whose disk may be in memory. */
+  /** The servers' environment, whose disk may be in memory. */
   readonly env: Env;
-  /** With the machine's disk, for the files of clients. */
+  /** The environment with the real disk, for client files. */
   readonly real: Env;
   readonly directory: string;
   readonly host: string;
   readonly hasOwnZooKeeper: boolean;
-  /** What is given of server.properties. */
+  /** The user's server.properties settings. */
   readonly config: Readonly<Record<string, string>>;
 }
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
 const EVERY_INTERFACE = ['0.0.0.0', '::', ''];
 
-/** For brokers that join servers of this process. */
+/** Secrets for brokers that join servers running in this process. */
 const secretsOf = new WeakMap<ClusterSecurity, Secrets>();
 
 export class Securing {
   readonly keeperSettings = ZOOKEEPER_SETTINGS;
-  /** The first of `hosts`. */
+  /** The first entry of `hosts`. */
   readonly namedHost: string | undefined;
   readonly #place: SecuringPlace;
-  /** Undefined for a broker that joins, which changes nothing of the cluster's. */
+  /** Undefined for a joining broker, which does not change the cluster's security settings. */
   readonly #plan: Plan | undefined;
   readonly #files: string | undefined;
   readonly #secrets: Secrets;
@@ -56,7 +56,7 @@ export class Securing {
   readonly #provided: Provided | undefined;
   readonly #wasOpen: boolean;
 
-  /** Reads and checks; writes nothing. Throws StartError. */
+  /** Reads and validates, but writes nothing. Throws StartError. */
   constructor(place: SecuringPlace, given: true | SecurityOptions | JoinOptions) {
     const { env, real, directory } = place;
     if (given !== true && (typeof given !== 'object' || given === null || Array.isArray(given)))
@@ -103,7 +103,7 @@ export class Securing {
     return brokerSettings(this.#secrets, this.#identity, settings);
   }
 
-  /** `logDirs` are those of the broker's configuration. */
+  /** `logDirs` are the broker's configured log directories. */
   brokerOptions(logDirs: readonly string[]): BrokerOptions {
     const { env } = this.#place;
     const { authority, brokerPassword } = this.#secrets;
@@ -113,7 +113,7 @@ export class Securing {
         logIn: loginOf(env, { username: BROKER, password: brokerPassword }),
         isIdentified: true,
       },
-      // Only now the directories are this process's, and a start that is refused has changed nothing in them.
+      // Runs once this process owns the directories, so that a rejected start leaves them unchanged.
       provision: async (parts) => {
         this.#shutDirectories(logDirs);
         await this.#provide(parts);
@@ -121,7 +121,10 @@ export class Securing {
     };
   }
 
-  /** Once ZooKeeper has its directory, and before a broker puts ACLs on its nodes. */
+  /**
+   * Marks the directory as secured. Call after ZooKeeper has its directory and before a broker sets ACLs on
+   * its znodes.
+   */
   claim(): void {
     const { env, real, directory } = this.#place;
     if (this.#plan !== undefined && this.#files !== undefined)
@@ -134,7 +137,7 @@ export class Securing {
     );
   }
 
-  /** What clients need; written down too, where there are files. */
+  /** Returns the client settings, and writes the client files if there is a directory for them. */
   publish(bootstrapServers: string, connectString: string): ClusterSecurity {
     const { real } = this.#place;
     const secrets = this.#secrets;
@@ -161,7 +164,10 @@ export class Securing {
     return security;
   }
 
-  /** Records and credentials lie there in the clear. The data directory itself may be shared, as `.` or `/tmp` are. */
+  /**
+   * Makes the server directories private, because they hold unencrypted records and credentials. The data
+   * directory itself may be shared, such as `.` or `/tmp`.
+   */
   #shutDirectories(logDirs: readonly string[]): void {
     const { env, directory, hasOwnZooKeeper } = this.#place;
     const paths = [

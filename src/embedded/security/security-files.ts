@@ -1,4 +1,4 @@
-/** The directory with the secrets of secured servers, and with what their clients need. Its owner alone gets in. */
+/** Manages the directory that holds the secrets and client files. Only its owner can access it. */
 import { join } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
@@ -16,7 +16,7 @@ import { quoted } from './user-access.ts';
 const SECRETS = 'secrets.json';
 const PRIVATE_FILE = 0o600;
 const PRIVATE_DIRECTORY = 0o700;
-/** Java reads no trust store without one; it guards nothing. */
+/** Java requires a truststore password. It protects nothing. */
 const TRUST_STORE_PASSWORD = 'changeit';
 
 export function makePrivateDirectory(disk: Disk, path: string): void {
@@ -77,7 +77,7 @@ export function writeClientFiles(
     'zookeeper.client.secure': 'true',
     'zookeeper.clientCnxnSocket': 'org.apache.zookeeper.ClientCnxnSocketNetty',
     'zookeeper.ssl.trustStore.location': ca,
-    // Java's client refuses DIGEST-MD5 otherwise.
+    // Java's client rejects DIGEST-MD5 in FIPS mode.
     'zookeeper.fips-mode': 'false',
     [JAAS_FILE_PROPERTY]: jaas,
   };
@@ -95,7 +95,7 @@ function writeUser({ disk, random }: Env, directory: string, user: UserSecrets, 
     pkcs12KeyStore(random, user.identity, user.storePassword),
   );
   writePrivateFile(disk, at('client.properties'), propertiesOf(access.java));
-  // A value is one line in kcat's file.
+  // kcat's config file allows only single-line values, so PEM content is referenced by path.
   const files: Readonly<Record<string, string>> = {
     'ssl.ca.pem': `ssl.ca.location=${join(directory, 'ca.pem')}`,
     'ssl.certificate.pem': `ssl.certificate.location=${at('cert.pem')}`,
@@ -105,7 +105,10 @@ function writeUser({ disk, random }: Env, directory: string, user: UserSecrets, 
   writePrivateFile(disk, at('kcat.conf'), `${lines.join('\n')}\n`);
 }
 
-/** A store is salted anew each time, which takes long: it is made when its certificate changes, and before that is written. */
+/**
+ * Writes a PEM file and its store. Building a store is slow and salts it again, so it is rebuilt only when
+ * the certificate changes. The store is written before the certificate.
+ */
 function writeStoreOf(
   disk: Disk,
   [path, pem]: readonly [string, string],

@@ -3,67 +3,79 @@ import type { AclBinding } from '../../clients/kafka/admin/acls.ts';
 export type SecureProtocol = 'SASL_SSL' | 'SASL_PLAINTEXT' | 'SSL';
 export type Mechanism = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'OAUTHBEARER';
 
-/** As the admin client takes it. What is left out is `LITERAL`, `ALLOW` and any host. */
+/** An ACL in the admin client's format. Omitted fields default to `LITERAL`, `ALLOW` and any host. */
 export type InitialAcl = Pick<AclBinding, 'principal' | 'operation' | 'resourceType' | 'resourceName'> &
   Partial<Pick<AclBinding, 'patternType' | 'permissionType' | 'host'>>;
 
-/** Refines `security: true`. */
+/** Security options, in place of `security: true`. */
 export interface SecurityOptions {
-  /** Of the broker's listener; with `SSL` clients are known by their certificates. Default `SASL_SSL`. */
+  /**
+   * Protocol of the broker's listener. With `SSL`, clients authenticate by certificate. Default `SASL_SSL`.
+   */
   protocol?: SecureProtocol;
   /**
-   * Clients are given the first unless they ask for another. Default SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN. OAUTHBEARER
-   * takes unsecured tokens, which anybody can make for any name.
+   * Enabled SASL mechanisms. Client settings use the first unless another is requested. Default
+   * SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN. OAUTHBEARER accepts unsecured tokens, which anyone can create for
+   * any name.
    */
   mechanisms?: readonly Mechanism[];
-  /** Besides the super user `admin`, who may be named to give it a password. Default: `app`. */
+  /** Users in addition to the super user `admin`. List `admin` to set its password. Default: `app`. */
   users?: readonly (string | { name: string; password?: string })[];
   /**
-   * Default: each user may do everything with all topics, groups and transactional ids, and nothing with the cluster or the
-   * internal topics.
+   * Default: each user has full access to all topics, groups and transactional ids, and no access to the
+   * cluster resource or the internal topics.
    */
   acls?: readonly InitialAcl[];
-  /** For the servers' certificate, besides this machine's loopback and what is bound and advertised. */
+  /** Extra names for the server certificate. The loopback, bound and advertised hosts are always included. */
   hosts?: readonly string[];
-  /** Where the secrets and the files for clients are kept. Default: `security` in the data directory; in memory none. */
+  /**
+   * Directory for the secrets and client files. Default: `security` in the data directory, or none with
+   * in-memory storage.
+   */
   directory?: string;
 }
 
-/** For a further broker, with `zookeeper.connect`. */
+/** Options for a broker that joins secured servers. Requires `zookeeper.connect`. */
 export interface JoinOptions {
-  /** The `security` of servers in this process, or the `security.directory` of others. */
+  /** The `security` of servers in this process, or the `security.directory` of servers in another. */
   join: ClusterSecurity | string;
-  /** As {@link SecurityOptions.hosts}. */
+  /** See {@link SecurityOptions.hosts}. */
   hosts?: readonly string[];
 }
 
-/** What clients need. Secrets come from functions, so that whoever prints the servers prints none. */
+/**
+ * Client settings for secured servers. Secrets are returned by functions, so logging this object reveals
+ * none.
+ */
 export interface ClusterSecurity {
   readonly protocol: SecureProtocol;
   readonly mechanisms: readonly Mechanism[];
-  /** The certificate of the authority, as PEM. */
+  /** The CA certificate, as PEM. */
   readonly ca: string;
-  /** `admin` first. */
+  /** User names, starting with `admin`. */
   readonly users: readonly string[];
-  /** Undefined where there are no files. */
+  /** Directory of the client files, or undefined if none are written. */
   readonly directory: string | undefined;
-  /** Throws a `RangeError` for a user or a mechanism that there is not. */
+  /**
+   * Returns a user's credentials and client settings. Throws a `RangeError` for an unknown user or a disabled
+   * mechanism.
+   */
   user(name: string, mechanism?: Mechanism): UserAccess;
-  /** The options of `connectZooKeeper` for `admin`, the only user that ZooKeeper lets in. */
+  /** Returns the `connectZooKeeper` options for `admin`, the only user that ZooKeeper accepts. */
   zookeeper(): { connectString: string; ssl: { ca: string }; sasl: { username: string; password: string } };
 }
 
 export interface UserAccess {
   readonly name: string;
   readonly password: string;
-  /** For `CN=NAME`, as PEM. */
+  /** Client certificate for `CN=NAME`, as PEM. */
   readonly certificate: string;
   readonly key: string;
-  /** To be spread into the options of this package's clients, and of kafkajs. */
+  /** Spread these into the options of this package's clients or of kafkajs. */
   readonly options: { ssl: false | { ca: string; cert?: string; key?: string }; sasl?: UserLogin };
-  /** Properties of Java's clients, with `bootstrap.servers`. They name no file. */
+  /** Properties for Java clients, including `bootstrap.servers`. They refer to no files. */
   readonly java: Readonly<Record<string, string>>;
-  /** Likewise of librdkafka, and of what is built upon it. */
+  /** The same settings for librdkafka and the clients built on it. */
   readonly librdkafka: Readonly<Record<string, string>>;
 }
 

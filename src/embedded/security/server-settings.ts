@@ -1,4 +1,4 @@
-/** What secures the broker and ZooKeeper. */
+/** The settings that secure the broker and ZooKeeper. */
 import type { TlsIdentity } from '../../env/tls.ts';
 import { ACL_AUTHORIZER } from '../../kafka/config/authorizer-config.ts';
 import type { SecurityConfig } from '../../zookeeper/server/config/security-config.ts';
@@ -17,7 +17,7 @@ export function hostsIn(settings: Settings): string[] {
   return endpoints.flatMap((endpoint) => /:\/\/\[?([^[\]]+?)\]?:-?\d+$/.exec(endpoint)?.[1] ?? []);
 }
 
-/** The listeners' protocols by their names. */
+/** Maps listener names to security protocols. */
 function protocolsIn(settings: Settings): Map<string, string> {
   const pairs = itemsOf(settings['listener.security.protocol.map']?.toUpperCase()).map((pair) =>
     pair.split(/\s*:\s*/),
@@ -26,7 +26,10 @@ function protocolsIn(settings: Settings): Map<string, string> {
   return new Map(names.map((name) => [name, pairs.find(([key]) => key === name)?.[1] ?? name]));
 }
 
-/** `settings` are those of a broker without security, on a listener of the protocol. What they set stays. */
+/**
+ * Adds security settings to `settings`, which must have a listener for the chosen protocol. Explicit settings
+ * are kept.
+ */
 export function brokerSettings(secrets: Secrets, identity: TlsIdentity, settings: Settings): Settings {
   const { protocol, mechanisms } = secrets;
   const protocols = [...protocolsIn(settings)];
@@ -84,12 +87,16 @@ function jaasSettings({ mechanisms, users, brokerPassword }: Secrets, listener: 
   ]);
 }
 
-/** Words that are answered without a login, and tell nothing of nodes, sessions or settings. */
+/**
+ * Four-letter words need no authentication, so only those that reveal no znodes, sessions or settings are
+ * allowed.
+ */
 export const ZOOKEEPER_SETTINGS: Settings = { '4lw.commands.whitelist': 'ruok,srvr,mntr,isro' };
 
 /**
- * TLS, and a login that only `admin` and the brokers have. Certificates would not do: those of all users are of the same
- * authority. Nor would ACLs on the nodes alone: whoever has a session may delete `/controller`, for the root is open.
+ * Secures ZooKeeper with TLS and SASL credentials that only `admin` and the brokers have. Client certificates
+ * are not enough, because one CA signs those of all users. Nor are znode ACLs: the root is open, so any
+ * session could delete `/controller`.
  */
 export function keeperSecurity(
   secrets: Secrets,

@@ -1,4 +1,4 @@
-/** One user's way in, in the words of each family of clients. */
+/** Builds one user's connection settings for each client library. */
 import type { Clock } from '../../env/clock.ts';
 import { OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../security/sasl/jaas/login-modules.ts';
 import { certificateOf, type Secrets, type UserSecrets } from './secrets.ts';
@@ -10,7 +10,7 @@ export function quoted(text: string): string {
   return `"${text.replace(/["\\]/g, '\\$&')}"`;
 }
 
-/** An entry of JAAS; `more` are further options, written out. */
+/** Builds a JAAS entry. `more` holds extra, already formatted options. */
 export function jaasEntry(
   mechanism: Mechanism,
   name: string,
@@ -25,7 +25,7 @@ export function jaasEntry(
 
 export interface AccessTarget {
   readonly bootstrapServers: string;
-  /** Undefined with SSL. */
+  /** Undefined for the SSL protocol. */
   readonly mechanism: Mechanism | undefined;
 }
 

@@ -10,7 +10,10 @@ import {
 import { offsetsTopic, transactionsTopic } from '../../kafka/server/coordinators/common/topic-creation.ts';
 import type { Blueprint } from '../common/blueprint.ts';
 
-/** What a new cluster is given: the topics of its options, and the internal ones, for which the first group would wait. */
+/**
+ * The topics of a new cluster: those in its options, plus the internal topics, so that the first group need
+ * not wait for them.
+ */
 export function firstTopics(blueprint: Blueprint, env: Pick<Env, 'log'>): NewTopic[] {
   const config = blueprint.brokerConfig(1, env);
   const internal = new Map([

@@ -11,8 +11,8 @@ import { Traffic, type TrafficHost } from '../traffic/traffic.ts';
 import { TrafficLog } from '../traffic/traffic-log.ts';
 
 /**
- * What stands between a cluster's servers and their clients and disks. Who starts the servers asks it for the environment
- * and the options of each, at every start; users get `faults` and `traffic`.
+ * Intercepts the traffic and disk writes of a cluster's servers. It supplies each server's environment and
+ * options at every start, and gives users `faults` and `traffic`.
  */
 export class Interference {
   readonly faults: Faults;
@@ -33,7 +33,7 @@ export class Interference {
     this.traffic = new Traffic(host, this.#log);
   }
 
-  /** For one life of a broker. */
+  /** Returns the environment and options for one incarnation of a broker. */
   broker(id: number, env: Env): { env: Env; options: Pick<BrokerOptions, 'interceptors' | 'onHandlers'> } {
     const disk = withFaultyDisk(env.disk, () => this.#book.refusesWrite({ broker: id }));
     return {
@@ -45,18 +45,18 @@ export class Interference {
     };
   }
 
-  /** For one life of a server of ZooKeeper. */
+  /** Returns the environment for one incarnation of a ZooKeeper server. */
   zookeeper(id: number, env: Env): Env {
     const disk = withFaultyDisk(env.disk, () => this.#book.refusesWrite({ zookeeper: id }));
     return { ...env, disk, net: this.#zookeeper.netOfServer(id, env) };
   }
 
-  /** For the kit's own clients. */
+  /** Returns the environment for the test kit's own clients. */
   kit(env: Env): Env {
     return { ...env, net: this.#zookeeper.netOf('kit', env.net) };
   }
 
-  /** No fault is left and nothing is recorded. What faults hold back is dropped, not carried out. */
+  /** Removes all faults and clears the recording. Requests held by a fault are dropped. */
   reset(): void {
     this.#book.liftAll('drop');
     this.#log.clear();

@@ -5,16 +5,21 @@ import type { IsolationLevel } from '../../clients/kafka/consumer/state/consumer
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import { type Inspector, SERVER_TIMEOUT } from '../common/inspector.ts';
 
-/** Only a partition that ends with what is not handed over, such as the marker of a transaction, takes so long. */
+/**
+ * A poll times out only if the partition ends with data that is not delivered, such as a transaction marker.
+ */
 const POLL_MS = 2;
 const ENDING = ['PrepareCommit', 'PrepareAbort'];
-/** A broker that has died unnoticed is asked too, and writes no markers. */
+/**
+ * The request also goes to crashed brokers that are still registered. They write no markers, so give up on
+ * them quickly.
+ */
 const LIST_TIMEOUT_MS = 500;
 
-/** Where to begin in a partition; without an offset, at its earliest. */
+/** Start position in a partition. Defaults to the earliest offset. */
 export type ReadFrom = TopicPartition & { readonly offset?: number | undefined };
 
-/** All that these partitions have now, by partition and offset. */
+/** Reads all current records of the partitions, sorted by partition and offset. */
 export async function readToEnd(
   inspector: Inspector,
   starts: readonly ReadFrom[],
@@ -47,7 +52,10 @@ export async function readToEnd(
   }
 }
 
-/** A commit is answered before its markers are written: until then its records would be missed, and count as no lag. */
+/**
+ * Returns the end offsets after waiting for pending transaction markers. A commit is acknowledged before its
+ * markers are written, so its records would otherwise be missed and not count as lag.
+ */
 async function endsOf(
   { admin, waiting }: Inspector,
   partitions: readonly TopicPartition[],
@@ -62,7 +70,7 @@ async function endsOf(
   if (isolationLevel === 'read_uncommitted') return ends(isolationLevel);
   const [stable, all] = await Promise.all([ends(isolationLevel), ends('read_uncommitted')]);
   if (partitions.every((each) => stable(each) >= all(each))) return stable;
-  // Those that end later are not waited for: with a busy producer there would always be one.
+  // Ignore transactions that end later. With a busy producer the wait would never finish.
   let awaited: readonly string[] | undefined;
   const check = async () => {
     const byBroker = await admin
@@ -72,7 +80,7 @@ async function endsOf(
     awaited = ending.map((each) => each.transactionalId).filter((id) => awaited?.includes(id) ?? true);
     return awaited.length === 0 ? undefined : `those of ${awaited.join(', ')} are missing`;
   };
-  // An assertion ends this by its signal, at its own time.
+  // An assertion applies its own timeout through the signal.
   const patience = call.signal === undefined ? {} : SERVER_TIMEOUT;
   await waiting.until('transactions that have ended should have their markers', check, patience);
   return ends(isolationLevel);

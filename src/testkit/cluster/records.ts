@@ -3,7 +3,7 @@ import { parseJson } from '../../base/json.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import { refuseUnknown } from '../common/checks.ts';
 
-/** Text, bytes, nothing, or anything else as JSON. */
+/** A string, bytes or null. Any other value is encoded as JSON. */
 export type Content = string | Uint8Array | null | number | boolean | object;
 
 export interface NewRecord {
@@ -14,24 +14,24 @@ export interface NewRecord {
   readonly timestamp?: number;
 }
 
-/** A record that was read, with its bytes as UTF-8. */
+/** A consumed record, decoded as UTF-8. */
 export interface TestRecord {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
   readonly key: string | null;
   readonly value: string | null;
-  /** Of a key that is there twice, the last. */
+  /** If a header key is repeated, the last value is used. */
   readonly headers: Readonly<Record<string, string | null>>;
-  /** With the bytes as they are. */
+  /** The record with its original bytes. */
   readonly raw: ConsumerRecord;
 }
 
-/** What is left out may be anything. Key, value and headers may be a `RegExp`, too. */
+/** Omitted fields match anything. The key, value and header values may also be a `RegExp`. */
 export interface ExpectedRecord {
   readonly key?: Content;
   readonly value?: Content;
-  /** The record may have others besides. */
+  /** The record may have additional headers. */
   readonly headers?: Readonly<Record<string, Content>>;
   readonly partition?: number;
   readonly offset?: number;
@@ -41,7 +41,9 @@ export interface ExpectedRecord {
 const NEW_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp'];
 const SHOWN_RECORDS = 20;
 const SHOWN_CHARACTERS = 200;
-/** Of the search for an order. Only long lists of records that are all alike, and do not fit, come near it. */
+/**
+ * Limits the backtracking in `areInOrder`. Only long, non-matching lists of identical records approach it.
+ */
 const MAX_DEAD_ENDS = 100_000;
 
 export function bytesOf(content: Content | undefined): Uint8Array | null {
@@ -52,7 +54,7 @@ export function bytesOf(content: Content | undefined): Uint8Array | null {
   return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, rejectNonJson));
 }
 
-/** JSON would have `{}` for each of these, whatever is in it. */
+/** Rejects values that JSON would encode as `{}` regardless of their content. */
 function rejectNonJson(_key: string, value: unknown): unknown {
   if (types.isPromise(value)) throw new TypeError('a promise is no content: await it');
   if (types.isMap(value) || types.isSet(value))
@@ -62,13 +64,13 @@ function rejectNonJson(_key: string, value: unknown): unknown {
   return value;
 }
 
-/** What a test has failed to look up would fit anything. */
+/** Rejects `undefined`, which would match anything and usually means a failed lookup in the test. */
 export function checkExpected(what: string, expected: unknown): void {
   if (expected === undefined) throw new TypeError(`${what} is undefined: give null to expect none`);
   if (!(expected instanceof RegExp)) bytesOf(expected);
 }
 
-/** A text stands for a record with that value. */
+/** A string is shorthand for a record with that value. */
 export function newRecordOf(given: NewRecord | string): NewRecord {
   if (typeof given === 'string') return { value: given };
   refuseUnknown('a record', given, NEW_FIELDS);
@@ -91,7 +93,7 @@ export function testRecordOf(raw: ConsumerRecord): TestRecord {
   const { partition, offset, timestamp } = raw;
   const headers = Object.fromEntries(raw.headers.map(({ key, value }) => [key, text(value)]));
   const record = { partition, offset, timestamp, key: text(raw.key), value: text(raw.value), headers, raw };
-  // Out of the way of printing and comparing.
+  // Keeps `raw` out of printed output and equality checks.
   return Object.defineProperty(record, 'raw', { enumerable: false });
 }
 
@@ -123,7 +125,7 @@ export function isLike({ raw }: TestRecord, expected: ExpectedRecord): boolean {
   );
 }
 
-/** Whether the partitions can be dealt out into exactly this list, each in its own order: Kafka knows no other. */
+/** Whether `expected` is an interleaving of the partitions. Kafka only orders records within a partition. */
 export function areInOrder(records: readonly TestRecord[], expected: readonly ExpectedRecord[]): boolean {
   if (records.length !== expected.length) return false;
   const numbers = [...new Set(records.map(({ partition }) => partition))];
@@ -166,7 +168,7 @@ export function shown(value: unknown): string {
   });
 }
 
-/** `2 records:`, and a line for each of the first. */
+/** Formats a count such as `2 records:`, followed by one line for each of the first records. */
 export function listed(records: readonly (TestRecord | ExpectedRecord)[]): string {
   const lines = records.slice(0, SHOWN_RECORDS).map((record) => {
     if (!('raw' in record)) return `\n  ${shown(record)}`;

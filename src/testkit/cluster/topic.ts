@@ -23,22 +23,22 @@ import {
 } from './records.ts';
 
 export interface ReadOptions {
-  /** Default `read_committed`: records of open and aborted transactions are not there. */
+  /** Default `read_committed`, which hides the records of open and aborted transactions. */
   readonly isolationLevel?: IsolationLevel;
 }
 
 type Expectation = readonly (ExpectedRecord | string)[] | number | ((records: TestRecord[]) => boolean);
 
-/** A promise and an empty list are truthy: with them an assertion would hold whatever the topic has. */
+/** Requires a boolean. A promise or an empty array is truthy, so the assertion would always pass. */
 function verdictOf(given: unknown): boolean {
   if (typeof given === 'boolean') return given;
-  // The mistake is told below; how the promise ends is of no account.
+  // The TypeError below reports the mistake, so the promise's outcome is ignored.
   if (given instanceof Promise) given.catch(() => undefined);
   const what = given instanceof Promise ? 'a promise' : shown(given);
   throw new TypeError(`the function of shouldHave gave ${what}: give true or false, and do not wait`);
 }
 
-/** A topic of a cluster, whether it exists or not. */
+/** A handle to a topic, which need not exist. */
 export class TestTopic {
   readonly name: string;
   readonly #inspector: () => Inspector;
@@ -53,7 +53,7 @@ export class TestTopic {
     return this.#inspector().image.topic(this.name) !== undefined;
   }
 
-  /** With so many partitions, or with more said. Resolves when all brokers know it. */
+  /** Creates the topic from a partition count or options. Resolves when all brokers know the topic. */
   async create(options: number | TopicOptions = {}): Promise<this> {
     const inspector = this.#inspector();
     await inspector.create([
@@ -69,7 +69,10 @@ export class TestTopic {
     await inspector.agreed(`topic ${this.name} should be gone`, findProblem, SERVER_TIMEOUT);
   }
 
-  /** Writes records in their order; a text is a record with that value. It waits for the topic, and does not make it. */
+  /**
+   * Produces records in order. A string is a record with that value. Waits for the topic to exist, and does
+   * not create it.
+   */
   async produce(records: NewRecord | string | readonly (NewRecord | string)[]): Promise<RecordMetadata[]> {
     const all = [records].flat().map(newRecordOf);
     const sent = all.map(({ key, value, ...rest }) => ({
@@ -79,14 +82,15 @@ export class TestTopic {
       ...rest,
     }));
     const { producer, waiting } = this.#inspector();
-    // A broker would make a topic of a mistyped name, and a test that expects nothing to come of the records would pass.
+    // Auto-creation would hide a mistyped topic name, and a test that expects no effect from the records
+    // would pass.
     await waiting.until(`topic ${this.name} should be made before it is written to`, () =>
       this.exists ? undefined : this.#absence(),
     );
     return producer.sendMany(sent);
   }
 
-  /** All that it has now, by partition and offset. */
+  /** Returns all current records, sorted by partition and offset. */
   async read(options: ReadOptions = {}): Promise<TestRecord[]> {
     refuseUnknown('read', options, ['isolationLevel']);
     const records = await this.#read(this.#inspector(), options);
@@ -95,8 +99,8 @@ export class TestTopic {
   }
 
   /**
-   * Waits until it has exactly these records, those of one partition in this order; or exactly so many; or such as the function
-   * is content with. Resolves to them.
+   * Waits until the topic has exactly these records (in this order within each partition), exactly this many
+   * records, or records for which the function returns true. Resolves to the records.
    */
   async shouldHave(expected: Expectation, options: ReadOptions & WaitOptions = {}): Promise<TestRecord[]> {
     if (typeof expected === 'function')
@@ -115,7 +119,7 @@ export class TestTopic {
     return this.#until(listed(list), (records) => areInOrder(records, list), options);
   }
 
-  /** Waits until it has such a record, among any others. Resolves to the first. */
+  /** Waits until the topic contains a matching record. Resolves to the first match. */
   async shouldContain(
     expected: ExpectedRecord | string,
     options: ReadOptions & WaitOptions = {},
@@ -126,13 +130,16 @@ export class TestTopic {
     return records.find(fits) as TestRecord;
   }
 
-  /** The id of the broker that leads a partition; undefined while none does. */
+  /** Returns the broker id of the partition's leader, or undefined if it has no leader. */
   leaderOf(partition: number): number | undefined {
     const { leader } = this.#partition(partition);
     return leader < 0 ? undefined : leader;
   }
 
-  /** Has another replica that is in sync lead, and be the preferred one. Resolves to its broker's id when all brokers know. */
+  /**
+   * Makes another in-sync replica the leader and preferred leader. Resolves to its broker id once all brokers
+   * know the change.
+   */
   async moveLeader(partition: number, to?: number): Promise<number> {
     const { admin, nodes } = this.#inspector();
     const { topic, leader, replicas, isr } = this.#partition(partition);

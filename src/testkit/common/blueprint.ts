@@ -20,19 +20,22 @@ export const LOG_DIRECTORY = '/kafka';
 const DATA_DIRECTORY = '/zookeeper';
 const MAX_REPLICAS = 3;
 
-/** Tests log nothing but errors, and one whose setting has no effect would pass for the wrong reason. */
+/**
+ * Logs warnings about the user's settings as errors. Tests log only errors, and an ineffective setting could
+ * let one pass for the wrong reason.
+ */
 function logWarnings(log: Env['log'], warnings: readonly string[], given: Layout['config']): void {
   for (const warning of warnings)
     log[Object.keys(given).some((key) => warning.includes(key)) ? 'error' : 'warn'](warning);
 }
 
-/** How each server of a cluster is set up, and its start on a machine. */
+/** Configures and starts each server of a cluster. */
 export class Blueprint {
   readonly layout: Layout;
   readonly bootstrapServers: string;
   readonly zookeeperConnect: string;
   private readonly places: Pick<Machines, 'addressOf'>;
-  /** Read once, so that a warning is given once and a restart is quick. */
+  /** Cached, so that warnings are logged once and restarts are fast. */
   private readonly brokerConfigs = new Map<number, BrokerConfig>();
   private readonly keeperOptions = new Map<number, ZooKeeperServerOptions>();
 
@@ -47,7 +50,9 @@ export class Blueprint {
     return addressOf(this.places.addressOf(machine, 'client'));
   }
 
-  /** Resolves when it listens; a member of an ensemble serves later, when there is a leader. */
+  /**
+   * Resolves when the server is listening. An ensemble member serves requests only after a leader is elected.
+   */
   async runZooKeeper(id: number, env: Env): Promise<RunningZooKeeperServer> {
     if (env.disk.stat(`${DATA_DIRECTORY}/myid`) === undefined) {
       env.disk.makeDirectory(DATA_DIRECTORY);
@@ -60,12 +65,12 @@ export class Blueprint {
     return startZooKeeperServer(env, this.keeperOptionsOf(id, env));
   }
 
-  /** Of a lone server, on a disk on which none runs. */
+  /** Compacts the data of a standalone server, which must not be running. */
   compactZooKeeper(id: number, env: Env): Promise<void> {
     return compactZooKeeperData(env, this.keeperOptionsOf(id, env));
   }
 
-  /** Resolves when it serves. */
+  /** Resolves when the broker serves requests. */
   async runBroker(id: number, env: Env, options: BrokerOptions = {}): Promise<Broker> {
     return startBroker(env, this.brokerConfig(id, env), options);
   }
@@ -97,9 +102,11 @@ export class Blueprint {
       ...localBroker(replicas),
       ...quickGroupsBeside(config),
       'default.replication.factor': String(replicas),
-      // A follower that hears of a new partition before its leader does would hold the first record up for a second.
+      // Otherwise a follower that learns of a new partition before its leader would delay the first record by
+      // a second.
       'replica.fetch.backoff.ms': '20',
-      // After a leap of the clock, connections of clients in real time would look idle, and every fetch slow.
+      // After a clock jump, connections of real-time clients would appear idle and every fetch would appear
+      // slow.
       'connections.max.idle.ms': '-1',
       'streamkeeper.slow.request.ms': '-1',
       'offsets.topic.num.partitions': '1',
@@ -122,7 +129,7 @@ export class Blueprint {
     const { host, port } = places.addressOf({ role: 'zookeeper', id }, 'client');
     return {
       ...localKeeper,
-      // Each start begins a log, and fills up to a megabyte of this with zeros.
+      // Each start creates a transaction log and zero-fills up to 1 MB of its preallocated size.
       preAllocSize: '16',
       ...(members.length > 1 && { initLimit: '10', syncLimit: '5', ...Object.fromEntries(members) }),
       ...layout.zookeeperConfig,

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { closestWord } from '../../base/closest-word.ts';
 
-/** A test that ignored a mistyped option would pass for the wrong reason. */
+/** Rejects unknown options. Ignoring a typo could let a test pass for the wrong reason. */
 export function refuseUnknown(who: string, options: object, known: readonly string[]): void {
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw new TypeError(`${who} takes an object with ${known.join(', ')}, not ${inspect(options)}`);

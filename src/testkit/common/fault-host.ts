@@ -2,23 +2,23 @@ import type { Env } from '../../env/env.ts';
 import type { Timers } from '../../env/timers.ts';
 import type { MachineName } from './machines.ts';
 
-/** What faults need of their cluster, be it one on real ports or a simulated one. */
+/** The operations that faults need from a cluster, whether it uses real ports or is simulated. */
 export interface FaultHost {
-  /** Of the cluster's owner: it outlives every server. */
+  /** The environment of the cluster's owner, which outlives every server. */
   readonly env: Pick<Env, 'clock' | 'timers'>;
-  /** For how long hits are waited for, by timers that no leap of the cluster's clock moves. */
+  /** Timeout for `Fault.hit`, on timers that are unaffected by advancing the cluster's clock. */
   readonly patience: { readonly timers: Timers; readonly ms: number };
-  /** Of shares of traffic that name no seed. */
+  /** Default seed for faults that apply to a `share` of requests. */
   readonly seed: number;
 
-  /** Those that run and those that do not. */
+  /** All brokers, including stopped ones. */
   readonly brokerIds: readonly number[];
   readonly zookeeperIds: readonly number[];
   struck?(description: string): void;
-  /** A fault could not do what it should, or, by the user's mistake, its `where` has thrown. */
+  /** Reports that a fault could not be applied, or that the user's `where` threw (`isMistake`). */
   failed(error: Error, isMistake: boolean): void;
   isRunning(machine: MachineName): boolean;
   killBroker(brokerId: number): Promise<unknown>;
-  /** Resolves when another replica leads. */
+  /** Resolves when another replica is the leader. */
   moveLeader(topic: string, partition: number): Promise<unknown>;
 }

@@ -8,13 +8,13 @@ import type { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
 import type { Nodes } from './nodes.ts';
 import type { Waiting, WaitOptions } from './waiting.ts';
 
-/** Of the clients by which the kit itself looks at a cluster and changes it. */
+/** Client id of the test kit's own clients. */
 export const KIT_CLIENT_ID = 'streamkeeper-testkit';
 
-/** For what takes milliseconds, on a machine that is as busy as can be. */
+/** Timeout for server operations. They take milliseconds, but the host may be heavily loaded. */
 export const SERVER_TIMEOUT = { within: 30_000 } as const;
 
-/** Nothing is far away here. */
+/** Short backoffs, because all servers are local. */
 export const QUICK_RETRIES = {
   retryBackoffMs: 2,
   retryBackoffMaxMs: 100,
@@ -22,7 +22,7 @@ export const QUICK_RETRIES = {
   reconnectBackoffMaxMs: 100,
 } as const;
 
-/** The kit's own way to a cluster, on which topics, groups and znodes are built. */
+/** The test kit's own access to a cluster. The topic, group and znode helpers are built on it. */
 export class Inspector {
   readonly env: Env;
   readonly nodes: Nodes;
@@ -51,7 +51,7 @@ export class Inspector {
     return this.ownProducer;
   }
 
-  /** With a session of its own, for a test may have ended the one before. */
+  /** Runs `work` in a new session, because a test may have ended the previous one. */
   async inZooKeeper<T>(work: (client: ZooKeeperClient) => Promise<T>): Promise<T> {
     const { blueprint } = this.nodes;
     const serving = blueprint.layout.zookeeperIds.find((id) => this.nodes.modeOf(id) !== undefined);
@@ -65,12 +65,15 @@ export class Inspector {
     }
   }
 
-  /** What a broker knows of the cluster. */
+  /** The cluster metadata of one running broker. */
   get image(): ClusterImage {
     return this.requireBroker();
   }
 
-  /** Resolves when no broker that runs sees anything amiss, so that a client is told the same by each. */
+  /**
+   * Waits until the check passes on the metadata of every running broker, so that clients get the same view
+   * from each.
+   */
   agreed(
     expected: string,
     findProblem: (image: ClusterImage) => string | undefined,
@@ -80,7 +83,7 @@ export class Inspector {
     return this.waiting.until(expected, check, options);
   }
 
-  /** Resolves when all brokers know them. */
+  /** Creates topics and waits until all brokers know them. */
   async create(topics: readonly NewTopic[]): Promise<void> {
     await this.admin.createTopics(topics);
     const unknown = (image: ClusterImage) =>
@@ -92,7 +95,10 @@ export class Inspector {
     await Promise.all([this.ownAdmin.close(), this.ownProducer?.close({ timeoutMs: 0 })]);
   }
 
-  /** Without one a client would try for a minute, and the runner end the test without saying why. */
+  /**
+   * Fails fast if no broker is running. A client would retry for a minute, and the test would time out with
+   * no explanation.
+   */
   private requireBroker(): ClusterImage {
     const [image] = this.nodes.images();
     if (image === undefined) throw new Error('no broker runs: start one first');

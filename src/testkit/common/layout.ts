@@ -2,7 +2,7 @@ import type { NewTopic } from '../../clients/kafka/admin/topics.ts';
 import { texts } from '../../embedded/settings.ts';
 import { refuseUnknown, wholeNumber } from './checks.ts';
 
-/** Keys of a configuration, with values as in its file, or as numbers and booleans. */
+/** Config settings. Values are strings as in a config file, numbers or booleans. */
 export type Settings = Readonly<Record<string, string | number | boolean | undefined>>;
 
 export interface TopicOptions {
@@ -10,27 +10,27 @@ export interface TopicOptions {
   readonly partitions?: number;
   /** Default: `default.replication.factor`, which is the number of brokers, at most 3. */
   readonly replicas?: number;
-  /** Such as `'cleanup.policy': 'compact'`. */
+  /** Topic configs, such as `'cleanup.policy': 'compact'`. */
   readonly config?: Settings;
 }
 
-/** What a cluster is made of. */
+/** The servers, topics and settings of a cluster. */
 export interface LayoutOptions {
-  /** How many; their ids count from 1. Default 1. */
+  /** Number of brokers. Ids start at 1. Default 1. */
   readonly brokers?: number;
-  /** How many servers of ZooKeeper; their ids count from 1. Default 1. */
+  /** Number of ZooKeeper servers. Ids start at 1. Default 1. */
   readonly zookeeper?: number;
-  /** Topics that are there from the start, each with its number of partitions, or with more said. */
+  /** Topics to create at startup, each with a partition count or options. */
   readonly topics?: Readonly<Record<string, number | TopicOptions>>;
-  /** Keys of server.properties, for all brokers. */
+  /** server.properties settings for all brokers. */
   readonly config?: Settings;
-  /** Keys of zoo.cfg. */
+  /** zoo.cfg settings. */
   readonly zookeeperConfig?: Settings;
 }
 
 export const LAYOUT_OPTIONS = ['brokers', 'zookeeper', 'topics', 'config', 'zookeeperConfig'] as const;
 
-/** The options, checked. */
+/** The validated options. */
 export interface Layout {
   readonly brokerIds: readonly number[];
   readonly zookeeperIds: readonly number[];
@@ -43,7 +43,7 @@ const MAX_BROKERS = 32;
 const MAX_ZOOKEEPERS = 9;
 const MAX_PARTITIONS = 10_000;
 
-/** Where a server listens and keeps its data is the kit's business. */
+/** Settings that users cannot override, because the test kit manages addresses and directories. */
 export const OWN_BROKER_KEYS =
   /^(?:(?:advertised\.)?listeners|broker\.id|log\.dirs?|zookeeper\.connect|inter\.broker\.listener\.name|listener\.security\.protocol\.map)$/;
 const OWN_ZOOKEEPER_KEYS = /^(?:(?:secureC|c)lientPort(?:Address)?|data(?:Log)?Dir|server\.\d+)$/;

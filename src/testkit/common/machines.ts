@@ -5,15 +5,15 @@ export interface MachineName {
   readonly id: number;
 }
 
-/** Members of an ensemble have two ports for each other, beside that for clients. */
+/** Ensemble members have a quorum port and an election port in addition to the client port. */
 export type PortName = 'client' | 'quorum' | 'election';
 
-/** What the servers of a cluster run on: ports of this process, or simulated hosts. */
+/** The hosts of a cluster's servers: either ports of this process or simulated hosts. */
 export interface Machines {
-  /** The same for all lives of a machine. */
+  /** The address stays the same across restarts. */
   addressOf(machine: MachineName, port: PortName): { readonly host: string; readonly port: number };
-  /** A new process, with the disk as the one before it has left it. */
+  /** Starts a new process with the disk that the previous one left. */
   boot(machine: MachineName): Env;
-  /** Ends its process, if it has one, at once: nothing of that is heard, seen or written any more. */
+  /** Kills the machine's process, if any. It sends, logs and writes nothing afterwards. */
   kill(machine: MachineName): void;
 }

@@ -7,7 +7,7 @@ import type { RunningZooKeeperServer } from '../../zookeeper/server/start.ts';
 import type { Blueprint } from './blueprint.ts';
 import type { MachineName, Machines } from './machines.ts';
 
-/** What stands between the servers and their machines; asked at every start. */
+/** Hooks that wrap a server's environment. Called at every start. */
 export interface NodeHooks {
   broker?(id: number, env: Env): { env: Env; options: BrokerOptions };
   zookeeper?(id: number, env: Env): Env;
@@ -16,14 +16,13 @@ export interface NodeHooks {
 interface Incarnation<S> {
   readonly ended: AbortController;
   readonly started: Promise<S>;
-  /** Once it has started. */
+  /** Set once the server has started. */
   server?: S;
 }
 
 /**
- * One server through its lives.
- *
- *     down --start--> starting --> running --stop--> down;   any --kill--> down
+ * The lifecycle of one server.
+ *   down --start--> starting --> running --stop--> down;   any --kill--> down
  */
 class Node<S extends { close(): Promise<void> }> {
   private readonly machines: Machines;
@@ -41,7 +40,7 @@ class Node<S extends { close(): Promise<void> }> {
     return this.incarnation?.server;
   }
 
-  /** Does nothing more where it runs already. */
+  /** Does not start a second instance if the server is already running. */
   async start(): Promise<void> {
     this.incarnation ??= this.begin();
     await this.incarnation.started;
@@ -52,7 +51,7 @@ class Node<S extends { close(): Promise<void> }> {
     try {
       if (life?.server !== undefined) await unlessAborted(life.server.close(), life.ended.signal);
     } catch (error) {
-      // Killed meanwhile, it is down all the same.
+      // Ignore the error if the server was killed in the meantime: it is down either way.
       if (this.incarnation === life) throw error;
     } finally {
       if (this.incarnation === life) this.kill();
@@ -74,7 +73,7 @@ class Node<S extends { close(): Promise<void> }> {
     };
     const fail = (reason: unknown): void => {
       env.log.error('the server has failed, and is down until it is started', { reason: String(reason) });
-      // Not from within the call that has failed.
+      // Deferred, so that the server is not killed from within the failing call.
       env.timers.soon(end);
     };
     const started = unlessAborted(this.run(env, fail), ended.signal).then(
@@ -92,7 +91,7 @@ class Node<S extends { close(): Promise<void> }> {
   }
 }
 
-/** The servers of a cluster upon their machines. */
+/** Starts and stops the servers of a cluster on their machines. */
 export class Nodes {
   readonly blueprint: Blueprint;
   private readonly brokers = new Map<number, Node<Broker>>();
@@ -121,7 +120,7 @@ export class Nodes {
     return this.node(name).start();
   }
 
-  /** In good order: a broker hands over what it leads. */
+  /** Stops a server gracefully. A broker hands over its leaderships first. */
   stop(name: MachineName): Promise<void> {
     return this.node(name).stop();
   }
@@ -143,18 +142,18 @@ export class Nodes {
     for (const node of [...this.brokers.values(), ...this.keepers.values()]) node.kill();
   }
 
-  /** Undefined while it does not serve. */
+  /** Returns undefined while the server is not serving. */
   modeOf(zookeeperId: number): ServerMode | undefined {
     return this.keepers.get(zookeeperId)?.server?.mode;
   }
 
-  /** Whether enough servers of ZooKeeper serve for anything to be written. */
+  /** Whether a majority of the ZooKeeper servers is serving. */
   get hasQuorum(): boolean {
     const serving = [...this.keepers.keys()].filter((id) => this.modeOf(id) !== undefined);
     return serving.length > this.keepers.size / 2;
   }
 
-  /** What each broker that runs knows of the cluster. No fault stands in the way of this. */
+  /** Returns the metadata of each running broker. Injected faults do not affect this call. */
   images(): ClusterImage[] {
     return [...this.brokers.values()].flatMap(({ server }) => server?.metadata.image ?? []);
   }

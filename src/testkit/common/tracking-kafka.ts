@@ -3,7 +3,7 @@ import type { Admin, AdminConfig } from '../../clients/kafkajs/types/admin.ts';
 import type { Consumer, ConsumerConfig } from '../../clients/kafkajs/types/consumer.ts';
 import type { Producer, ProducerConfig } from '../../clients/kafkajs/types/producer.ts';
 
-/** kafkajs's `Kafka`, which knows the clients that it has made, so that none outlives a test. */
+/** A kafkajs `Kafka` that tracks the clients it creates, so that none outlives a test. */
 export class TrackingKafka extends CompatKafka {
   readonly #clients: { disconnect(): Promise<void> }[] = [];
   #isOver = false;
@@ -30,7 +30,7 @@ export class TrackingKafka extends CompatKafka {
   }
 
   #kept<C extends { disconnect(): Promise<void> }>(client: C): C {
-    // It would try in vain to connect.
+    // The new client could never connect.
     if (this.#isOver)
       throw new Error(
         'this Kafka has been killed, or its cluster reset or closed: call cluster.kafkajs() again',

@@ -5,20 +5,20 @@ import { isRetriable, KafkaError } from '../../clients/kafka/common/kafka-error.
 import type { Env } from '../../env/env.ts';
 
 export interface WaitOptions {
-  /** For how long to wait, in real time. Default: the cluster's `patience`, 4 s. */
+  /** Timeout, in real time. Default: the cluster's `patience` option, 4 s. */
   readonly within?: Duration;
 }
 
-/** What is there instead of what is waited for; undefined when that holds. */
+/** Returns undefined if the condition holds, or else a description of the actual state. */
 type Check = (signal: AbortSignal) => Promise<string | undefined> | string | undefined;
 
-/** So many looks follow each other without a pause: most things take a few turns of the event loop. */
+/** Number of initial checks without a delay. Most conditions hold within a few turns of the event loop. */
 const QUICK_CHECKS = 3;
 const MAX_PAUSE_MS = 25;
-/** For the one look that is taken however short the patience. */
+/** Minimum time allowed for the first check, however short the timeout. */
 const MIN_CHECK_MS = 1000;
 
-/** Waits for things to come true. */
+/** Polls conditions until they hold. */
 export class Waiting {
   private readonly env: Pick<Env, 'clock' | 'timers'>;
   private readonly patienceMs: number;
@@ -28,7 +28,7 @@ export class Waiting {
     this.patienceMs = patienceMs;
   }
 
-  /** Rejects with an AssertionError that says what was `expected`, and what was seen last. */
+  /** On timeout, rejects with an AssertionError that includes `expected` and the last observed state. */
   async until(expected: string, check: Check, { within }: WaitOptions = {}): Promise<void> {
     const { clock, timers } = this.env;
     const withinMs = within === undefined ? this.patienceMs : millisecondsOf(within, 'within');
@@ -61,7 +61,7 @@ export class Waiting {
   }
 }
 
-/** A leader that is away for a moment is one more thing to wait for. */
+/** Treats retriable errors, such as a temporarily missing leader, as a reason to keep waiting. */
 function passing(error: unknown): string {
   if (error instanceof KafkaError && isRetriable(error)) return `the cluster says: ${error.message}`;
   throw error;

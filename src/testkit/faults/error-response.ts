@@ -23,7 +23,7 @@ import { OF_FETCH_SESSIONS } from './fetch-sessions.ts';
 
 const ERROR_FIELDS = ['errorCode', 'partitionErrorCode'];
 
-/** Beside an error these say -1, though their schemas' default is 0. */
+/** Fields that are -1 in an error response, although their schema default is 0. */
 const UNKNOWN_NUMBERS: ReadonlySet<string> = new Set([
   'baseOffset',
   'highWatermark',
@@ -40,10 +40,10 @@ const UNKNOWN_NUMBERS: ReadonlySet<string> = new Set([
   'maxTimestampMs',
 ]);
 
-/** And these null, in the versions that can. */
+/** Fields that are null in an error response, in versions where they are nullable. */
 const UNKNOWN_VALUES: ReadonlySet<string> = new Set(['protocolName', 'entries']);
 
-/** Before these versions a broker says the same by an older name (`KafkaApis`, 3.9). */
+/** Before the listed version, a broker returns an older error code instead (`KafkaApis`, 3.9). */
 const OLDER_NAMES: readonly (readonly [ApiName, since: number, code: number, older: number])[] = [
   ['Fetch', 6, ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.NOT_LEADER_OR_FOLLOWER],
   ['ListOffsets', 5, ErrorCode.OFFSET_NOT_AVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE],
@@ -56,9 +56,10 @@ const OLDER_NAMES: readonly (readonly [ApiName, since: number, code: number, old
 ];
 
 /**
- * An error for what a filter chooses of one request. It stands where `getErrorResponse` of Apache's requests (3.9) puts it: at the
- * outermost place that has room for one and does not cover more than was chosen. But a Fetch has it at its partitions, and
- * the controller's LeaderAndIsr and StopReplica at the top alone, as the errors of a broker at work do.
+ * Builds an error response for the part of a request that a filter selects. Like `getErrorResponse` in
+ * Apache's request classes (3.9), it uses the outermost error field that covers no more than the selection.
+ * As on a real broker, Fetch errors go on the partitions, and LeaderAndIsr and StopReplica errors only at the
+ * top level.
  */
 export class ErrorResponse {
   readonly #asked: DecodedRequest;
@@ -78,7 +79,7 @@ export class ErrorResponse {
     this.#whole = wholeSubjectOf(asked);
   }
 
-  /** The error is one of the whole request, whatever the broker has answered or would. */
+  /** Whether the error applies to the whole request, regardless of the broker's response. */
   get isOfWhole(): boolean {
     const { api } = this.#asked;
     if (!this.#hasError(api.response.fields)) return false;
@@ -86,7 +87,10 @@ export class ErrorResponse {
     return !this.#levels.some((level) => this.#isNarrowedIn(level));
   }
 
-  /** A request that names nothing, such as a Metadata for the brokers alone, may have no place for an error. */
+  /**
+   * Whether the response has a field for the error. It may not if the request is empty, such as a
+   * brokers-only Metadata.
+   */
   get hasPlace(): boolean {
     const { request } = this.#asked;
     if (this.isOfWhole || this.#levels.length === 0) return true;
@@ -94,7 +98,7 @@ export class ErrorResponse {
     return subjectsOf(this.#asked).some(({ open }) => open !== undefined);
   }
 
-  /** What is left for the broker to carry out; undefined where nothing is. */
+  /** Returns the part of the request that the broker must still handle, or undefined if none remains. */
   rest(): Struct | undefined {
     const { api, request } = this.#asked;
     if (this.isOfWhole) return undefined;
@@ -103,11 +107,11 @@ export class ErrorResponse {
       (level) => [level.asked, this.#spared(level, request, this.#whole)] as const,
     );
     if (lists.some(([, items]) => items.length > 0)) return { ...request, ...Object.fromEntries(lists) };
-    // The brokers are told in any case, and an empty list would mean all topics in version 0.
+    // The response must still list the brokers, and in version 0 an empty topic list means all topics.
     return api.key === ApiKey.Metadata ? { ...request, allowAutoTopicCreation: false } : undefined;
   }
 
-  /** The answer with the error, and with what the broker has answered for all that is not chosen. */
+  /** Merges the error with the broker's response for the unselected items. */
   response(served?: Struct): Struct {
     const { api, request } = this.#asked;
     const { fields } = api.response;
@@ -115,7 +119,7 @@ export class ErrorResponse {
     const { isOfWhole } = this;
     const response = isOfWhole || served === undefined ? this.#blank(fields, isOfWhole) : { ...served };
     if (isOfWhole && !tellsItemsToo) return { ...response, ...this.#knownVersions() };
-    // Its first versions have room for an error at directories alone, which the request does not name.
+    // Early versions have an error field only per directory, and the request names no directories.
     if (api.key === ApiKey.DescribeLogDirs)
       response.results = [this.#blank(fieldsWithin(fields, 'results'), true)];
     for (const level of this.#levels) {
@@ -130,7 +134,10 @@ export class ErrorResponse {
     return response;
   }
 
-  /** The broker is asked for all, and the error put into its answer. But it would make a topic that a Metadata names. */
+  /**
+   * Whether to forward the full request and overwrite the response. Not done for a Metadata request that
+   * could auto-create the selected topic.
+   */
   get #overwrites(): boolean {
     const { api, request } = this.#asked;
     if (api.key === ApiKey.Metadata)
@@ -138,7 +145,7 @@ export class ErrorResponse {
     return shapeOf(api.name).lists === true;
   }
 
-  /** Who is told UNSUPPORTED_VERSION learns in which versions to ask again (KIP-511). */
+  /** An UNSUPPORTED_VERSION response lists the versions that the client can retry with (KIP-511). */
   #knownVersions(): Struct {
     const { key, request } = this.#asked.api;
     if (key !== ApiKey.ApiVersions || this.#code !== ErrorCode.UNSUPPORTED_VERSION) return {};
@@ -153,7 +160,7 @@ export class ErrorResponse {
     return rolesOf(level).some((role) => rolesIn(this.#filter).includes(role));
   }
 
-  /** Whether the entries of a level take the error, and not those within them. */
+  /** Whether the error goes on the entries of this level instead of their nested entries. */
   #takesError(level: Level, fields: Fields): boolean {
     return level.inner === undefined || (this.#hasError(fields) && !this.#isNarrowedIn(level.inner));
   }
@@ -161,7 +168,7 @@ export class ErrorResponse {
   #spared(level: Level, parent: unknown, outer: Subject): unknown[] {
     return itemsOf(parent, level.asked).flatMap((item) => {
       const subject = subjectOf(this.#asked, outer, level.names, item);
-      // A Metadata names no partitions: only its answer has them.
+      // A Metadata request has no partitions. Only the response does.
       if (level.inner === undefined || this.#asked.api.key === ApiKey.Metadata)
         return fitsSubject(this.#filter, subject) ? [] : [item];
       const inner = this.#spared(level.inner, item, subject);
@@ -169,7 +176,7 @@ export class ErrorResponse {
     });
   }
 
-  /** Entries for the chosen items of the request. */
+  /** Builds error entries for the selected request items. */
   #refused(level: Level, outerFields: Fields, parent: unknown, outer: Subject): Struct[] {
     const { inner } = level;
     const items = itemsOf(parent, level.asked);
@@ -190,7 +197,7 @@ export class ErrorResponse {
     });
   }
 
-  /** The broker's entries, of which the chosen have the error. */
+  /** Returns the broker's entries with the selected ones replaced by errors. */
   #overwritten(level: Level, outerFields: Fields, parent: unknown, outer: Subject): unknown[] {
     const { inner } = level;
     const fields = fieldsWithin(outerFields, level.answered);
@@ -204,11 +211,11 @@ export class ErrorResponse {
     });
   }
 
-  /** A refused entry takes the place of the served one for the same thing. */
+  /** Merges the lists. An error entry replaces the broker's entry for the same item. */
   #merged(level: Level, served: readonly unknown[], refused: readonly unknown[]): unknown[] {
     const { inner, names } = level;
     const isNamed = Object.keys(names).length > 0;
-    // Entries without a name go by their places, and are chosen all or none.
+    // Unnamed entries are matched by position, so either all or none are selected.
     if (!isNamed && inner === undefined) return [...refused];
     const keyOf = (entry: unknown) =>
       JSON.stringify([
@@ -243,7 +250,7 @@ export class ErrorResponse {
     return names;
   }
 
-  /** A struct that says nothing, or nothing but the error. */
+  /** Builds a struct of default values, optionally with the error. */
   #blank(fields: Fields, hasError: boolean): Record<string, unknown> {
     const { version } = this.#asked;
     const struct: Record<string, unknown> = {};

@@ -6,7 +6,7 @@ import type { RequestFilter } from '../requests/request-filter.ts';
 import { type Ending, LiveFault } from './fault.ts';
 import type { OperationFilter } from './zookeeper-filter.ts';
 
-/** Before or after the server has carried out the request. */
+/** Before or after the server handles the request. */
 export type When = 'before' | 'after';
 
 export type CommonEffect =
@@ -21,29 +21,35 @@ export type KafkaEffect =
   | { readonly kind: 'killBroker'; readonly when: When }
   | { readonly kind: 'moveLeader' | 'diskFull' };
 
-/** Of all that fits, only some. */
+/** Limits a fault to a random fraction of the matching requests. */
 export interface Share {
-  /** From 0 to 1. Default 1. */
+  /** The fraction, from 0 to 1. Default 1. */
   readonly share?: number;
-  /** The same seed strikes the same of a row of requests. Default: the cluster's, and the count of faults before. */
+  /**
+   * The same seed selects the same requests from the same sequence. Default: derived from the cluster's seed
+   * and the number of earlier faults.
+   */
   readonly seed?: number;
 }
 
-/** A broker or a server of ZooKeeper, by its id. */
+/** A broker or a ZooKeeper server, by id. */
 export type Machine = { readonly broker: number } | { readonly zookeeper: number };
 
 export interface Rule<Filter, Effect> {
   readonly fault: LiveFault;
   readonly filter: Filter;
   readonly effect: Effect;
-  /** Whether one more that fits belongs to the share. */
+  /** Decides at random whether the next matching request is affected. */
   draws(): boolean;
 }
 
 export type KafkaRule = Rule<RequestFilter, KafkaEffect>;
 export type ZooKeeperRule = Rule<OperationFilter, CommonEffect>;
 
-/** These change the cluster for good, and would leave no client a way to go on. */
+/**
+ * Effects that trigger once by default. They change the cluster, and repeating them would block all client
+ * progress.
+ */
 const ONCE: ReadonlySet<KafkaEffect['kind']> = new Set([
   'moveLeader',
   'killBroker',
@@ -51,7 +57,7 @@ const ONCE: ReadonlySet<KafkaEffect['kind']> = new Set([
   'diskFull',
 ]);
 
-/** The faults of a cluster that are not lifted, in the order in which they were set. */
+/** The faults of a cluster that have not been lifted, in the order they were added. */
 export class FaultRegistry {
   kafka: readonly KafkaRule[] = [];
   zookeeper: readonly ZooKeeperRule[] = [];
@@ -112,7 +118,7 @@ export class FaultRegistry {
   }
 }
 
-/** Whether a rule strikes what fits its filter. `where` is the user's, and may throw. */
+/** Whether a rule triggers for a request that matches its filter. The user's `where` may throw. */
 export function strikes<Seen>(
   rule: Rule<{ readonly where?: (seen: Seen) => boolean }, unknown>,
   seen: Seen,

@@ -4,30 +4,33 @@ import { refuseUnknown, wholeNumber } from '../common/checks.ts';
 import type { FaultHost } from '../common/fault-host.ts';
 import type { WaitOptions } from '../common/waiting.ts';
 
-/** A fault that has been set. It acts on all that comes from now on, and is lifted at the end of a `using`. */
+/** An injected fault. It applies to requests from now on, and is lifted at the end of a `using` block. */
 export interface Fault extends Disposable {
-  /** How often it has struck. */
+  /** Number of times the fault has triggered. */
   readonly hits: number;
-  /** Whether it may strike again. */
+  /** Whether the fault can trigger again. */
   readonly isActive: boolean;
   once(): this;
-  /** Strikes so often and no more; `Infinity` until it is lifted. */
+  /** Triggers at most `count` times. With `Infinity`, triggers until lifted. */
   times(count: number): this;
-  /** Lets so many that it would strike go by first. */
+  /** Skips the first `count` matching requests. */
   after(count: number): this;
-  /** Ends it. What it delays goes on at once; connections on which it has swallowed something are cut. */
+  /**
+   * Removes the fault. Delayed requests resume at once. Connections on which it dropped a request or response
+   * are closed.
+   */
   lift(): void;
   /**
-   * Resolves when it has struck so often (default: once), and leaders have moved, brokers died or sessions expired for it.
-   * Rejects when that has failed, can no longer happen, or has not in time.
+   * Resolves when the fault has triggered `count` times (default 1) and any leader move, broker kill or
+   * session expiry has completed. Rejects if that fails, can no longer happen, or times out.
    */
   hit(count?: number, options?: WaitOptions): Promise<void>;
 }
 
-/** What becomes of requests that a fault holds back when it ends. */
+/** How held requests are handled when a fault ends. */
 export type Ending = 'go on' | 'drop';
 
-/** States: active -> spent (has struck as often as it should) -> lifted; active -> lifted. */
+/** States: active -> spent (trigger limit reached) -> lifted; active -> lifted. */
 export class LiveFault implements Fault {
   hits = 0;
   readonly #host: FaultHost;
@@ -35,7 +38,7 @@ export class LiveFault implements Fault {
   #limit: number;
   #spare = 0;
   #passed = 0;
-  /** Hits that have done all they do. */
+  /** Number of hits whose effect has completed. */
   #completed = 0;
   #failure: Error | undefined;
   #isLifted = false;
@@ -111,7 +114,10 @@ export class LiveFault implements Fault {
     });
   }
 
-  /** Something fits: says whether it is struck. Who is told so calls `complete` or `fail`. */
+  /**
+   * Called for each match. Returns whether the fault triggers, in which case the caller must call `complete`
+   * or `fail`.
+   */
   strikes(): boolean {
     if (!this.isActive) return false;
     if (this.#passed < this.#spare) {
@@ -128,7 +134,7 @@ export class LiveFault implements Fault {
     this.#tell();
   }
 
-  /** A predicate has thrown, or the cluster cannot do what the fault wants. */
+  /** Reports that a predicate threw or that the cluster could not apply the fault. */
   fail(cause: unknown, isMistake = false): void {
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.#failure ??= new Error(`the fault ${this.#description} has failed: ${reason}`, { cause });
@@ -137,7 +143,7 @@ export class LiveFault implements Fault {
     this.#tell();
   }
 
-  /** `release` is called when the fault ends, unless the function that is returned has been. */
+  /** Calls `release` when the fault ends. The returned function cancels that. */
   hold(release: (ending: Ending) => void): () => void {
     if (this.#isLifted) this.#host.env.timers.soon(() => this.end('go on'));
     this.#holds.add(release);

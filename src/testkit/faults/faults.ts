@@ -23,45 +23,51 @@ import type { ZooKeeperFaults } from './zookeeper-faults.ts';
 import { checkOperationFilter, type OperationFilter } from './zookeeper-filter.ts';
 
 export interface Timing {
-  /** Before the server has carried out the request, or after. Default 'before'. */
+  /** Whether the fault applies before or after the server handles the request. Default 'before'. */
   readonly when?: When;
 }
 
-/** What can happen to requests of either protocol. Each goes on until it is lifted, unless it says otherwise. */
+/** Faults for Kafka and ZooKeeper requests. Unless noted otherwise, each stays active until it is lifted. */
 export interface Effects<ErrorName extends string> {
   error(name: ErrorName, options?: Timing): Fault;
-  /** Holds back the request, or its answer, and with it all that follows on the connection. */
+  /** Delays the request or its response, and all later traffic on the connection. */
   delay(duration: Duration, options?: Timing): Fault;
-  /** Closes the connection in the place of an answer. */
+  /** Closes the connection instead of responding. */
   disconnect(options?: Timing): Fault;
-  /** Carried out, and never answered. */
+  /** Handles the request but drops the response. */
   loseAnswer(): Fault;
-  /** Neither carried out nor answered; nor is anything that follows on the connection. */
+  /** Drops the request and all later requests on the connection. */
   blackHole(): Fault;
-  /** Ends the session of the sender, a member of a group or a client of ZooKeeper, before it is served. Once by default. */
+  /**
+   * Expires the session of the sending group member or ZooKeeper client before the request is handled.
+   * Triggers once by default.
+   */
   expireSession(): Fault;
 }
 
 export interface KafkaEffects extends Effects<Exclude<keyof typeof KafkaError, 'NONE'>> {
-  /** The answer names this throttle time, and the connection is not read from for so long. */
+  /** Sets this throttle time in the response and mutes the connection for that long. */
   throttle(duration: Duration): Fault;
-  /** Has other replicas lead the chosen partitions, and then serves the request. Once by default. */
+  /**
+   * Moves leadership of the selected partitions to other replicas, then handles the request. Triggers once by
+   * default.
+   */
   moveLeader(): Fault;
-  /** Kills the broker that is asked, which does not answer. Once by default. */
+  /** Kills the receiving broker, which sends no response. Triggers once by default. */
   killBroker(options?: Timing): Fault;
-  /** From this request on the disk of the broker that is asked is full, until the fault is lifted. */
+  /** Fills the receiving broker's disk, from this request until the fault is lifted. */
   diskFull(): Fault;
 }
 
 export type ZooKeeperEffects = Effects<Exclude<keyof typeof ZooKeeperError, 'OK'>>;
 
-/** Members of a group, a broker, or a client of ZooKeeper: anything that has a `sessionId`. */
+/** Group members, a broker, or a ZooKeeper client (any object with a `sessionId`). */
 export type SessionOwner = MemberChoice | { readonly broker: number } | { readonly sessionId: bigint };
 
 const MAX_INT32 = 0x7fff_ffff;
 const SHARE_OPTIONS = ['share', 'seed'];
 
-/** Makes a cluster misbehave: docs/testing/fault-injection.md. */
+/** Injects faults into a cluster. See docs/testing/fault-injection.md. */
 export class Faults {
   readonly #host: FaultHost;
   readonly #book: FaultRegistry;
@@ -76,7 +82,7 @@ export class Faults {
     this.#zookeeper = zookeeper;
   }
 
-  /** Chooses requests to brokers; nothing happens until an effect is called. */
+  /** Selects Kafka requests. Call an effect on the result to inject the fault. */
   on(choice: RequestFilter & Share = {}): KafkaEffects {
     refuseUnknown('faults.on', choice, [...Object.keys(FILTER_OPTIONS), ...SHARE_OPTIONS]);
     checkFilter(choice, this.#host.brokerIds);
@@ -105,7 +111,7 @@ export class Faults {
     };
   }
 
-  /** Chooses operations of ZooKeeper's clients; nothing happens until an effect is called. */
+  /** Selects ZooKeeper operations. Call an effect on the result to inject the fault. */
   onZooKeeper(choice: OperationFilter & Share = {}): ZooKeeperEffects {
     const names = ['operation', 'path', 'sessionId', 'server', 'broker', 'where', ...SHARE_OPTIONS];
     refuseUnknown('faults.onZooKeeper', choice, names);
@@ -123,7 +129,7 @@ export class Faults {
     });
   }
 
-  /** Every write to the disk of this server fails with ENOSPC, and counts as a hit. */
+  /** Fails every disk write of this server with ENOSPC. Each failed write counts as a hit. */
   diskFull(machine: Machine): Fault {
     refuseUnknown('faults.diskFull', machine, ['broker', 'zookeeper']);
     if (Object.keys(machine).length !== 1)
@@ -133,7 +139,7 @@ export class Faults {
     return this.#book.addFullDisk({ ...machine });
   }
 
-  /** Ends sessions now, as if they had timed out; their owners learn of it as they would then. Rejects where there is none. */
+  /** Expires sessions immediately, as if they had timed out. Rejects if no session matches. */
   async expireSession(owner: SessionOwner): Promise<void> {
     const isObject = typeof owner === 'object' && owner !== null;
     if (isObject && 'sessionId' in owner && typeof owner.sessionId === 'bigint') {

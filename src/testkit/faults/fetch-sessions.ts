@@ -5,13 +5,13 @@ import { decodedAs, type Struct } from '../requests/subjects.ts';
 import type { KafkaEffect } from './fault-registry.ts';
 
 /*
- * Within a session a request names only the partitions of which something has changed, so a fault could not tell whether it is
- * about the partition that it waits for. Here they are made to name all.
+ * An incremental fetch lists only the partitions that changed, so a fault could not match it by partition.
+ * These helpers make fetches list all their partitions.
  */
 
 const FINAL_EPOCH = -1;
 
-/** The only errors that a Fetch is answered with as a whole; clients look for all others at the partitions. */
+/** The only top-level errors of a Fetch response. Clients expect all other errors on the partitions. */
 export const OF_FETCH_SESSIONS: ReadonlySet<number> = new Set([
   ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
   ErrorCode.INVALID_FETCH_SESSION_EPOCH,
@@ -21,22 +21,25 @@ export const OF_FETCH_SESSIONS: ReadonlySet<number> = new Set([
 export const isAboutSession = (effect: KafkaEffect): boolean =>
   effect.kind === 'error' && OF_FETCH_SESSIONS.has(effect.code);
 
-/** What a broker answers whose cache has dropped the session: every client then asks in full. */
+/** The response for an evicted fetch session. It makes the client send a full fetch. */
 export const NO_SUCH_SESSION: Struct = { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, responses: [] };
 
 export const isWithinSession = (fetch: Struct): boolean => (fetch.sessionEpoch as number) > 0;
 
-/** Served as by a broker that has no room for one more session. */
+/** Makes a fetch sessionless, as when the broker's session cache is full. */
 export const withoutSession = (fetch: Struct): Struct => ({ ...fetch, sessionEpoch: FINAL_EPOCH });
 
 const asShareFetch = decodedAs<typeof ShareFetchRequest>;
 
-/** The partitions of the share sessions of one connection. Those cannot be done without, for they hold the locks of records. */
+/**
+ * Tracks the partitions of one connection's share sessions. Share sessions cannot be disabled, because they
+ * hold record locks.
+ */
 export class ShareSessions {
-  /** Member -> id of topic -> partitions. */
+  /** Member -> topic id -> partitions. */
   readonly #sessions = new Map<string, Map<string, Set<number>>>();
 
-  /** Notes what a request changes, and gives it with every partition of its session, which means the same. */
+  /** Applies the request to its session and returns an equivalent request that lists every partition. */
   inFull(given: Struct): Struct {
     const request = asShareFetch(given);
     const member = JSON.stringify([request.groupId, request.memberId]);
@@ -65,7 +68,10 @@ export class ShareSessions {
   }
 }
 
-/** `rest` of a ShareFetch, which has the broker leave out for once what only `whole` names. */
+/**
+ * Returns the ShareFetch `rest`, with the partitions that only `whole` lists marked as forgotten for this
+ * request.
+ */
 export function forgettingOthers(whole: Struct, rest: Struct): Struct {
   const [all, kept] = [asShareFetch(whole), asShareFetch(rest)];
   if (all.shareSessionEpoch <= 0) return rest;

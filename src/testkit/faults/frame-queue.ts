@@ -1,7 +1,7 @@
-/** Takes a frame, and passes it on or another, now, later or never. */
+/** Processes a frame. It may forward or replace the frame, immediately, later or never. */
 export type Stage = (frame: Buffer, pass: (frame: Buffer) => void) => void;
 
-/** Frames in one direction, of which none overtakes one that a stage holds back. */
+/** An ordered queue of frames in one direction. A frame that a stage holds blocks the frames behind it. */
 export class FrameQueue {
   readonly #waiting: Buffer[] = [];
   readonly #stage: Stage;

@@ -2,7 +2,7 @@ import type { Disk, DiskFile } from '../../env/disk.ts';
 import { FileSystemError } from '../../env/memory/file-system-error.ts';
 import { overriding } from './overriding.ts';
 
-/** A disk on which each write that `refuses` says so of fails as on a full one. */
+/** Wraps a disk so that writes fail with ENOSPC whenever `refuses` returns true. */
 export function withFaultyDisk(disk: Disk, refuses: () => boolean): Disk {
   const faulty = (file: DiskFile): DiskFile => {
     const check = (): void => {
@@ -17,7 +17,7 @@ export function withFaultyDisk(disk: Disk, refuses: () => boolean): Disk {
         check();
         return file.writeAsync?.(chunks, position);
       },
-      // Whoever is told that this cannot be done takes one of the others.
+      // Reported as unsupported, so that callers fall back to the write methods above.
       writeDurably: () => undefined,
     });
   };

@@ -23,7 +23,7 @@ import {
 import type { BrokerInternals } from '../requests/broker-internals.ts';
 import { fitsText, type TextFilter } from '../requests/choices.ts';
 
-/** Members of a group: all, or those that fit. */
+/** Selects all members of a group, or those that match the filters. */
 export interface MemberChoice {
   readonly group: string;
   readonly clientId?: TextFilter;
@@ -40,8 +40,8 @@ const LEAVING_EPOCH = -1;
 const CONSUMER_MEMBER = 1;
 
 /**
- * The coordinator lets members go without their knowing, as at the end of their sessions: the group rebalances, and they
- * hear UNKNOWN_MEMBER_ID next. Throws where there is no such member.
+ * Removes members as if their sessions had expired: the group rebalances, and their next request gets
+ * UNKNOWN_MEMBER_ID. Throws if no member matches.
  */
 export async function expireMembers(brokers: BrokerInternals, choice: MemberChoice): Promise<void> {
   const members: Member[] = [];
@@ -60,7 +60,7 @@ export async function expireMembers(brokers: BrokerInternals, choice: MemberChoi
   }
 }
 
-/** None at a broker that is not the coordinator. */
+/** Returns no members if the broker is not the group's coordinator. */
 async function membersAt(brokers: BrokerInternals, broker: number, groupId: string): Promise<Member[]> {
   const leaveClassic = (memberId: string) =>
     brokers.ask(broker, [LeaveGroupRequest, LeaveGroupResponse], { groupId, members: [{ memberId }] });

@@ -21,20 +21,20 @@ import type { FaultRegistry, KafkaEffect, KafkaRule, When } from './fault-regist
 import { forgettingOthers, isAboutSession, isWithinSession } from './fetch-sessions.ts';
 import { expireMembers } from './group-expiry.ts';
 
-/** What faults remember of a connection. */
+/** Per-connection fault state. */
 export interface ConnectionState {
-  /** A request has been dropped: nothing that was sent after it may be carried out. */
+  /** A request was dropped, so no later request may be handled. */
   isCut: boolean;
-  /** Resolves when no Produce is held back any more. */
+  /** Resolves when no Produce request is held any longer. */
   ahead: Promise<void> | undefined;
 }
 
-/** A request on its way through the faults. */
+/** The context of a request that passes through the faults. */
 export interface FaultContext {
   readonly host: FaultHost;
   readonly book: FaultRegistry;
   readonly brokers: BrokerInternals;
-  /** Of the broker. */
+  /** The broker's environment. */
   readonly env: Env;
   readonly broker: number;
   readonly context: RequestContext;
@@ -45,21 +45,24 @@ interface Hit extends FaultContext {
   readonly rule: KafkaRule;
   readonly asked: DecodedRequest;
   readonly chosen: readonly Subject[];
-  /** The other faults, and then the broker. */
+  /** Passes the request to the remaining faults and then to the broker. */
   next(rest?: Struct): HandlerReturn<unknown>;
 }
 
-/** Leaders are moved of partitions and sessions ended of members, which not every API names. */
+/**
+ * Whether an effect applies to an API. Moving a leader needs partitions, and expiring a session needs a
+ * member.
+ */
 export function canStrike(effect: KafkaEffect, api: Api): boolean {
   if (isAboutSession(effect)) return api.key === ApiKey.Fetch;
   if (effect.kind === 'moveLeader') return rolesOfApi(api).has('partition');
   if (effect.kind !== 'expireSession') return true;
   const { fields } = api.request;
-  // Who joins has no session yet.
+  // A joining member has no session yet.
   return 'groupId' in fields && 'memberId' in fields && api.key !== ApiKey.JoinGroup;
 }
 
-/** Of an API that it can strike: a request on which it would have no effect must not use a fault up. */
+/** Whether an applicable fault would affect this request. If not, the request must not count as a hit. */
 export function hasEffectOn(
   { effect, filter }: KafkaRule,
   asked: DecodedRequest,
@@ -92,12 +95,12 @@ export function strike(hit: Hit): HandlerReturn<unknown> {
     case 'loseAnswer':
       return then(next(), (answer) => (answer === noResponse ? completed(hit, answer) : swallowed(hit)));
     case 'killBroker': {
-      // An answer may take until the fault is over, and the broker of this id be that of the next test.
+      // The response may arrive after the fault is lifted, when this broker id may belong to the next test.
       const kill = (answer: unknown) =>
         effect.when === 'after' && fault.isLifted
           ? completed(hit, answer)
           : afterEvent(hit, host.killBroker(broker), () => cut(hit));
-      // No broker dies in the middle of a turn.
+      // Deferred, so that the broker is not killed in the middle of a turn.
       return then(effect.when === 'before' ? Promise.resolve() : Promise.resolve(next()), kill);
     }
     case 'moveLeader':
@@ -137,7 +140,7 @@ function cut({ line }: Hit): typeof closeConnection {
   return closeConnection;
 }
 
-/** A request goes on though its fault has failed: the test learns of that from `hit` and from the log. */
+/** The request continues even if the fault fails. The failure is reported through `hit` and the log. */
 async function afterEvent(
   { rule }: Hit,
   event: Promise<unknown>,
@@ -170,22 +173,22 @@ export function respondWithError(
   const { api, request } = asked;
   const error = new ErrorResponse(asked, filter, code);
   const answer = (served: unknown): unknown => {
-    // Who wants no answers learns of errors by losing the connection.
+    // With acks=0, errors are signaled by closing the connection.
     if (api.key === ApiKey.Produce && request.acks === 0) return disconnect();
     return typeof served === 'symbol' ? served : error.response(served as Struct | undefined);
   };
   const isFetch = api.key === ApiKey.Fetch || api.key === ApiKey.ShareFetch;
-  // A fetch that has an error to tell does not wait for records.
+  // A fetch that returns an error does not wait for records.
   const promptly = (fetch: Struct): Struct => (isFetch ? { ...fetch, maxWaitMs: 0 } : fetch);
   if (when === 'after') return then(next(promptly(request)), answer);
   const isShared = api.key === ApiKey.ShareFetch || api.key === ApiKey.ShareAcknowledge;
-  // The epoch of a share session goes on with every request that is answered by partition.
+  // The share session epoch must advance with every request that gets per-partition results.
   const rest = error.rest() ?? (isShared && !error.isOfWhole ? { ...request, topics: [] } : undefined);
   if (rest === undefined) return answer(undefined);
   return then(next(promptly(api.key === ApiKey.ShareFetch ? forgettingOthers(request, rest) : rest)), answer);
 }
 
-/** As quotas do it (KIP-219): the answer leaves at once, and the next request waits. */
+/** Throttles like a quota (KIP-219): the response is sent at once and the next request waits. */
 function throttled(
   { asked, context: { connection }, env, next }: Hit,
   throttleTimeMs: number,
@@ -196,7 +199,7 @@ function throttled(
       env.clock.monotonicMs() + throttleTimeMs,
     );
   };
-  // A producer's next requests are taken up before this one is answered.
+  // Mute now, because later Produce requests are processed before this one completes.
   if (asked.api.key === ApiKey.Produce) mute();
   return then(next(), (answer) => {
     if (asked.api.key !== ApiKey.Produce) mute();
@@ -205,7 +208,7 @@ function throttled(
   });
 }
 
-/** What is delayed is carried out though its client has given up meanwhile, as on a slow network. */
+/** A delayed request is handled even if its client has timed out, as on a slow network. */
 async function delayed(hit: Hit, ms: number, next: () => HandlerReturn<unknown>): Promise<unknown> {
   const { fault } = hit.rule;
   const ending = await new Promise((resolve) => {
@@ -222,7 +225,7 @@ async function delayed(hit: Hit, ms: number, next: () => HandlerReturn<unknown>)
   return ending === 'go on' && hit.host.isRunning({ role: 'broker', id: hit.broker }) ? next() : cut(hit);
 }
 
-/** Never answered: answers leave in order, so no later one of the connection is either. */
+/** Never responds. Responses are sent in order, so this also blocks all later ones on the connection. */
 function swallowed({ rule: { fault }, context: { connection } }: Hit): Promise<typeof closeConnection> {
   return new Promise((resolve) => {
     const forget = fault.hold(() => resolve(closeConnection));

@@ -16,7 +16,7 @@ import {
 } from './fetch-sessions.ts';
 import { type ConnectionState, canStrike, type FaultContext, hasEffectOn, strike } from './kafka-effects.ts';
 
-/** Puts the requests that come to brokers through the faults that choose them, the one that was set first outermost. */
+/** Passes broker requests through the matching faults, oldest fault first. */
 export class KafkaFaults {
   readonly #host: FaultHost;
   readonly #book: FaultRegistry;
@@ -28,7 +28,7 @@ export class KafkaFaults {
     this.#brokers = brokers;
   }
 
-  /** For one life of a broker, with whose timers all that is delayed ends. */
+  /** Creates the interceptor for one broker incarnation. Delays use that broker's timers and end with it. */
   interceptor(broker: number, env: Env): RequestInterceptor {
     const lines = new WeakMap<ConnectionInfo, ConnectionState>();
     const shareSessions = new WeakMap<ConnectionState, ShareSessions>();
@@ -51,7 +51,7 @@ export class KafkaFaults {
     };
   }
 
-  /** Those that may choose a request, as far as can be told without its body. */
+  /** Returns the rules that may match a request, without inspecting its body. */
   #rulesFor({ broker, context }: FaultContext, request: Struct): readonly KafkaRule[] {
     const rules = this.#book.kafka;
     if (rules.length === 0) return rules;
@@ -88,7 +88,7 @@ export class KafkaFaults {
     return serve(request);
   }
 
-  /** A broker takes up a producer's next request while it has not answered the last. None may overtake one that is held back. */
+  /** Brokers pipeline Produce requests, so this keeps later ones from overtaking a held one. */
   #inOrder(
     faultContext: FaultContext,
     request: Struct,
@@ -143,7 +143,8 @@ export class KafkaFaults {
         ? NO_SUCH_SESSION
         : this.#through(rules, faultContext, withoutSession(fetch), rest);
     };
-    // A consumer's Fetch waits at the broker nearly always. Without a second look the first records would get by every new fault.
+    // A consumer almost always has a Fetch waiting at the broker. Check again when it completes, or its
+    // records would bypass any fault added since.
     const serveWatchfully = (fetch: Struct): HandlerReturn<unknown> => {
       const response = serve(fetch);
       if (!(response instanceof Promise)) return response;

@@ -1,4 +1,7 @@
-/** `target` with some members replaced. Unlike a spread it keeps methods, getters and what the target lacks. */
+/**
+ * Returns `target` with some members replaced. Unlike a spread, it keeps methods and getters, and adds no
+ * member that `target` lacks.
+ */
 export function overriding<T extends object>(target: T, overrides: Partial<T>): T {
   return new Proxy(target, {
     get(_, name) {

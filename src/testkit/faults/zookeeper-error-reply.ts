@@ -6,7 +6,7 @@ import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import { ExistsRequest, ReplyHeader, RequestHeader } from '../../wire/zookeeper/protocol.ts';
 import { chosenParts, type OperationFilter, type SeenOperation } from './zookeeper-filter.ts';
 
-/** What a server finds wrong with one operation. All other errors are about the request, the session or the server. */
+/** Errors that apply to a single operation. All others apply to the request, the session or the server. */
 const OF_OPERATIONS: ReadonlySet<number> = new Set([
   ErrorCode.BADARGUMENTS,
   ErrorCode.NONODE,
@@ -22,13 +22,13 @@ const OF_OPERATIONS: ReadonlySet<number> = new Set([
 const failed = (err: number): MultiResult => ({ type: OpCode.error, response: { err } });
 
 /**
- * An error where `FinalRequestProcessor` (3.9) puts it: in the header, but for that of an operation within a multi, which stands
- * among the results under a header without one.
+ * Places an error as `FinalRequestProcessor` (3.9) does: in the reply header or, for an operation within a
+ * multi, in the results under an OK header.
  */
 export class ErrorReply {
   readonly #seen: SeenOperation;
   readonly #code: number;
-  /** Places within a multi; none where the header takes the error. */
+  /** Indexes of the selected operations in a multi. Empty if the error goes in the header. */
   readonly #chosen: readonly number[];
 
   constructor(seen: SeenOperation, filter: OperationFilter, code: number) {
@@ -37,7 +37,10 @@ export class ErrorReply {
     this.#chosen = seen.parts.length > 0 && OF_OPERATIONS.has(code) ? chosenParts(filter, seen) : [];
   }
 
-  /** Replies leave in the order of requests: the server is asked something harmless, and its reply takes the error. */
+  /**
+   * Replies must stay in request order, so the server gets a harmless substitute request whose reply then
+   * carries the error.
+   */
   inPlaceOf(request: Buffer): Buffer {
     if (this.#sparesOthers || this.#leavesWatch) return request;
     const header = RequestHeader.encode({ xid: request.readInt32BE(0), type: OpCode.exists });
@@ -63,12 +66,12 @@ export class ErrorReply {
     return Buffer.concat(writer.chunks());
   }
 
-  /** The one error upon which a client counts on its watch. */
+  /** NONODE from `exists` is the only error after which a client expects its watch to be set. */
   get #leavesWatch(): boolean {
     return this.#seen.operation === 'exists' && this.#code === ErrorCode.NONODE;
   }
 
-  /** Reads fail each by itself. */
+  /** The reads in a multiRead fail independently. */
   get #sparesOthers(): boolean {
     return this.#seen.operation === 'multiRead' && this.#chosen.length > 0;
   }

@@ -6,12 +6,15 @@ import { overriding } from './overriding.ts';
 import { fitsOperation } from './zookeeper-filter.ts';
 import { type Initiator, ZooKeeperTap } from './zookeeper-tap.ts';
 
-/** The connections to the servers of ZooKeeper, each of which goes through the faults. */
+/** Passes all connections to the ZooKeeper servers through the faults. */
 export class ZooKeeperFaults {
   readonly #host: FaultHost;
   readonly #book: FaultRegistry;
   readonly #taps = new Set<ZooKeeperTap>();
-  /** Who has made a connection, unless a client: ZooKeeper's protocol has no client ids. */
+  /**
+   * Records which broker or test kit client opened a connection, because the ZooKeeper protocol has no client
+   * ids.
+   */
   readonly #makers = new Map<string, Initiator>();
 
   constructor(host: FaultHost, book: FaultRegistry) {
@@ -25,7 +28,7 @@ export class ZooKeeperFaults {
         const connection = await net.connect(options);
         const key = keyOf(connection.localHost, connection.localPort, connection.remotePort);
         this.#makers.set(key, maker);
-        // The port may be a client's next.
+        // Forget the entry on close, because a client may reuse the port.
         const start = (handler: ConnectionHandler): void =>
           connection.start(
             overriding(handler, {
@@ -41,7 +44,7 @@ export class ZooKeeperFaults {
   }
 
   netOfServer(server: number, env: Env): Net {
-    // A server that was killed has not said goodbye to any.
+    // A killed server never closed its connections.
     for (const tap of this.#taps) if (tap.server === server) tap.gone();
     const tapped = (connection: Connection): Connection => {
       const key = keyOf(connection.remoteHost, connection.remotePort, connection.localPort);
@@ -68,13 +71,13 @@ export class ZooKeeperFaults {
     });
   }
 
-  /** All servers and clients are gone, without a word. */
+  /** Forgets all connections, after the servers and clients were killed. */
   clear(): void {
     this.#makers.clear();
     for (const tap of this.#taps) tap.gone();
   }
 
-  /** Resolves when ZooKeeper has ended the session. Throws for one that has no connection. */
+  /** Resolves when ZooKeeper has ended the session. Throws if the session has no connection. */
   async expire(whose: { readonly broker: number } | { readonly sessionId: bigint }): Promise<void> {
     const isMeant = (tap: ZooKeeperTap) =>
       'broker' in whose ? tap.broker === whose.broker : tap.sessionId === whose.sessionId;

@@ -23,7 +23,7 @@ const ON_A_PATH = [
   'addWatch',
 ] as const;
 
-/** What a client's library sends by itself. */
+/** Operations that client libraries send automatically. */
 const HOUSEKEEPING = ['connect', 'ping', 'auth', 'sasl', 'setWatches', 'closeSession'] as const;
 
 const WITH_PATHS: readonly OperationName[] = [...ON_A_PATH, 'multi', 'multiRead'];
@@ -32,7 +32,7 @@ const OPERATIONS = [...ON_A_PATH, 'multi', 'multiRead', 'reconfig', 'whoAmI', ..
 
 export type OperationName = (typeof OPERATIONS)[number];
 
-/** Clients choose among these by what their server can do, and their users do not know which. */
+/** Clients pick a variant based on the server's capabilities, so filters use the base name. */
 const VARIANTS: Readonly<Partial<Record<OpName, OperationName>>> = {
   create2: 'create',
   createContainer: 'create',
@@ -41,29 +41,32 @@ const VARIANTS: Readonly<Partial<Record<OpName, OperationName>>> = {
   setWatches2: 'setWatches',
 };
 
-/** A request that has come to a server of ZooKeeper. */
+/** A request received by a ZooKeeper server. */
 export interface SeenOperation {
   readonly operation: OperationName;
-  /** As the server sees them, with any chroot; of a sequential node without its number. Several in a multi. */
+  /** Server-side paths, including any chroot and excluding sequence numbers. A multi has several. */
   readonly paths: readonly string[];
-  /** Of a multi: what it does to each of `paths`. */
+  /** For a multi, the operation on each of `paths`. */
   readonly parts: readonly OperationName[];
-  /** 0 while a client asks for a new session. */
+  /** 0 when a client requests a new session. */
   readonly sessionId: bigint;
   readonly server: number;
-  /** Whose session it is, unless a client's. */
+  /** The broker that owns the session, or undefined for a client's session. */
   readonly broker: number | undefined;
 }
 
-/** Which operations are meant: those that fit all that is given. A list means any of it. */
+/** Selects the operations that match all given fields. A list matches any of its values. */
 export interface OperationFilter {
-  /** A multi is also chosen by what is in it. Default: all but what a client's library sends by itself. */
+  /**
+   * A multi also matches by the operations it contains. Default: all except those that client libraries send
+   * automatically.
+   */
   readonly operation?: OperationName | readonly OperationName[];
   readonly path?: TextFilter;
   readonly sessionId?: bigint;
-  /** The id of the server that is asked. */
+  /** Id of the receiving server. */
   readonly server?: number | readonly number[];
-  /** The sessions of these brokers. Default: those of clients. */
+  /** Selects the sessions of these brokers. Default: client sessions. */
   readonly broker?: number | readonly number[];
   readonly where?: (operation: SeenOperation) => boolean;
 }
@@ -99,7 +102,7 @@ export function checkOperationFilter(
 const isAmong = <T>(wanted: T | readonly T[] | undefined, value: T) =>
   wanted === undefined || listOf(wanted, 'a filter').includes(value);
 
-/** With `isAll` a filter that names no operation means those of housekeeping too. */
+/** With `isAll`, a filter without `operation` also matches housekeeping operations. */
 export function fitsOperation(filter: OperationFilter, seen: SeenOperation, isAll: boolean): boolean {
   const { operation, broker } = seen;
   const isOfSender =
@@ -114,7 +117,7 @@ export function fitsOperation(filter: OperationFilter, seen: SeenOperation, isAl
   return chosenParts(filter, seen).length > 0;
 }
 
-/** The places among its paths that fit. */
+/** Returns the indexes of the matching paths. */
 export function chosenParts(filter: OperationFilter, { operation, paths, parts }: SeenOperation): number[] {
   const isNamed = isAmong(filter.operation, operation);
   return paths.flatMap((path, at) =>
@@ -127,7 +130,7 @@ function nameOf(type: number): OperationName | undefined {
   return name === undefined ? undefined : (VARIANTS[name] ?? OPERATIONS.find((known) => known === name));
 }
 
-/** Undefined for what is no operation: the server has its own answer to that. */
+/** Returns undefined for an unknown or malformed operation, which is left to the server. */
 export function readOperation(
   type: number,
   body: Buffer,
@@ -141,7 +144,7 @@ export function readOperation(
       const paths = all.map(({ request }) => request.path ?? '');
       return { operation, paths, parts: all.map((part) => nameOf(part.type) ?? operation) };
     }
-    // Each of these begins with its path, which is all that a sync has.
+    // These requests all start with a path, so SyncRequest, which has only a path, can read it.
     const hasPath = ON_A_PATH.some((name) => name === operation);
     return { operation, paths: hasPath ? [SyncRequest.read(reader).path ?? ''] : [], parts: [] };
   } catch (error) {

@@ -13,11 +13,11 @@ import { overriding } from './overriding.ts';
 import { ErrorReply } from './zookeeper-error-reply.ts';
 import { readOperation, type SeenOperation } from './zookeeper-filter.ts';
 
-/** A broker by its id, or the kit. */
+/** A broker id, or the test kit. */
 export type Initiator = number | 'kit';
 
 interface TapOwner {
-  /** Of the server. */
+  /** The server's timers. */
   readonly timers: Timers;
   makerOf(): Initiator | undefined;
   rules(): readonly ZooKeeperRule[];
@@ -28,21 +28,20 @@ interface TapOwner {
 const HEAD_BYTES = 8;
 /** A connect request is a few numbers and a password. */
 const MAX_CONNECT_BYTES = 1024;
-/** The server is left to refuse what is larger than it takes. */
+/** Larger frames are passed through for the server to reject. */
 const MAX_FRAME_BYTES = 64 * 1024 * 1024;
-/** Stands for the first frame either way, which has no xid. */
+/** Identifies the first frame in each direction, which has no xid. */
 const CONNECT = 'connect';
-/** No client's. */
+/** An xid that no client uses. */
 const EXPIRY_XID = -0x7fff_0000;
 
 /**
- * The server's end of a connection, with the faults between it and the server. The server's other ports and four-letter
- * words are told by their first bytes, and left alone, as are the kit's own sessions.
- *
+ * Applies faults at the server's end of a connection. Peer connections and four-letter words are recognized
+ * by their first bytes and passed through, as are the test kit's own sessions.
  * States: new -> (a connect request) client -> gone; new -> (anything else) other -> gone.
  */
 export class ZooKeeperTap {
-  /** What the server is given. */
+  /** The connection that the server sees. */
   readonly connection: Connection;
   readonly server: number;
   broker: number | undefined;
@@ -54,13 +53,16 @@ export class ZooKeeperTap {
   #isEstablished = false;
   #hasAsked = false;
   #hasAnswered = false;
-  /** The server says no more to this client, which is to find out by itself. */
+  /**
+   * Set during a forced expiry. Replies are then withheld, so that the client discovers the expiry on its
+   * own.
+   */
   #expiry: { promise: Promise<void>; resolve(): void; reject(error: Error): void } | undefined;
   readonly #received = new FrameAssembler(MAX_FRAME_BYTES);
   readonly #sent = new FrameAssembler(0x7fff_ffff);
   readonly #requests: FrameQueue;
   readonly #replies: FrameQueue;
-  /** What is to happen to the replies to requests under way, by xid. Pings share theirs. */
+  /** The stages to apply to the replies of in-flight requests, by xid. Pings share one xid. */
   readonly #awaited: { readonly xid: number | typeof CONNECT; readonly stages: Stage[] }[] = [];
   readonly #holds = new Set<(ending: Ending) => void>();
   #isFull = false;
@@ -92,7 +94,10 @@ export class ZooKeeperTap {
     return this.#state === 'client' && this.#isEstablished;
   }
 
-  /** Closes the session behind its client's back, which loses the connection and is told at the next that it has expired. */
+  /**
+   * Closes the session without notifying the client. The client is disconnected and learns of the expiry when
+   * it reconnects.
+   */
   expire(): Promise<void> {
     if (this.#expiry !== undefined) return this.#expiry.promise;
     let settle = { resolve: (): void => {}, reject: (_error: Error): void => {} };
@@ -152,7 +157,9 @@ export class ZooKeeperTap {
     }
   }
 
-  /** A client begins with a length and the version 0 of the protocol; a learner with its type, 11 or 16. */
+  /**
+   * A client starts with a length and protocol version 0. A learner starts with its packet type, 11 or 16.
+   */
   #identify(): void {
     const length = this.#received.peekInt32();
     if (length === undefined) return;
@@ -199,7 +206,7 @@ export class ZooKeeperTap {
     const xid = isConnect ? CONNECT : frame.readInt32BE(0);
     const stages: Stage[] = [];
     const through = (from: number, request: Buffer): void => {
-      // What has been put in the place of a refused request is no one's to strike.
+      // No further fault applies to the substitute for a rejected request.
       const at =
         request !== frame
           ? -1
@@ -238,7 +245,7 @@ export class ZooKeeperTap {
     }
   }
 
-  /** `stages` are those of the reply, the innermost first. */
+  /** `stages` collects the stages for the reply, innermost first. */
   #strike(
     { fault, filter, effect }: ZooKeeperRule,
     seen: SeenOperation,
@@ -276,7 +283,7 @@ export class ZooKeeperTap {
     next(asked);
   }
 
-  /** What has been answered before still reaches the client. */
+  /** Replies that were already sent still reach the client. */
   #disconnect(): void {
     this.#inner.end();
   }
@@ -293,7 +300,7 @@ export class ZooKeeperTap {
     });
   }
 
-  /** Until the fault ends, or the connection, or the function that is returned is called. */
+  /** Holds until the fault ends, the connection closes, or the returned function is called. */
   #hold(fault: LiveFault, release: (ending: Ending) => void): () => void {
     const end = (ending: Ending): void => {
       forget();

@@ -6,11 +6,11 @@ export const LOOPBACK = '127.0.0.1';
 type Accept = (connection: Connection) => void;
 
 /**
- * The real ports of a cluster, held from its start to its end: one that was let go while its server is down might be given to
- * another test. Where no server listens, connections are broken as they come.
+ * Holds a cluster's real ports for its whole lifetime, so that another test cannot take the port of a stopped
+ * server. Connections to such a port are closed immediately.
  */
 export class HeldPorts {
-  /** The real network, on which `listen` takes one of these ports. */
+  /** The real network, except that `listen` on a held port reuses it. */
   readonly net: Net;
   private readonly real: Net;
   private readonly listeners: Listener[] = [];
@@ -28,7 +28,7 @@ export class HeldPorts {
     };
   }
 
-  /** 0 takes a free one. */
+  /** Binds and holds a port. 0 picks a free one. */
   async take(wanted: number): Promise<number> {
     const listener = await this.real.listen({ host: LOOPBACK, port: wanted }, (connection) =>
       this.arrive(connection.localPort, connection),
@@ -37,7 +37,10 @@ export class HeldPorts {
     return listener.port;
   }
 
-  /** Until {@link admit}, who connects waits: a client would find a cluster without its topics, and make them. */
+  /**
+   * Queues new connections until {@link admit}. Otherwise a client could find the topics missing and
+   * auto-create them.
+   */
   detain(): void {
     this.waiting ??= [];
   }

@@ -1,9 +1,11 @@
 import type { Connection, ConnectionHandler, ConnectOptions, Listener, Net } from '../../env/net.ts';
 
-/** What a process that is gone waits for. */
+/** Calls made by a killed process never settle. */
 const never = <T>() => new Promise<T>(() => undefined);
 
-/** The network of a process that can be killed: then its ports and connections close, and it hears nothing of that. */
+/**
+ * The network of a killable process. `end` closes its ports and connections without notifying its handlers.
+ */
 export class KillableNet implements Net {
   private readonly net: Net;
   private readonly listeners: Listener[] = [];

@@ -9,14 +9,14 @@ import { HeldPorts, LOOPBACK } from './held-ports.ts';
 import { KillableNet } from './killable-net.ts';
 import { mutableLog } from './mutable-log.ts';
 
-/** The disks of all machines at one moment. Nobody writes to these. */
+/** A read-only copy of the disks of all machines. */
 export type Disks = ReadonlyMap<string, MemoryDisk>;
 
-/** A server's or a client's share of this process. */
+/** The environment of one server or client within this process. */
 export interface LoopbackProcess {
   readonly env: Env;
   readonly timed: TimedMachine;
-  /** It logs nothing more. */
+  /** Stops its logging. */
   mute(): void;
   end(): void;
 }
@@ -29,7 +29,7 @@ export function diskAmong(disks: Disks, machine: MachineName): MemoryDisk {
   return disk;
 }
 
-/** Machines within this process: ports of 127.0.0.1, disks in memory, one time for all. */
+/** In-process machines with ports on 127.0.0.1, in-memory disks and a shared clock. */
 export class LoopbackMachines implements Machines {
   readonly ports: HeldPorts;
   readonly time: ClusterTime;
@@ -44,7 +44,9 @@ export class LoopbackMachines implements Machines {
     this.time = new ClusterTime({ ...real, net: this.ports.net });
   }
 
-  /** `first` has the port of the first server of each role, which the others follow; with 0 all take free ones. */
+  /**
+   * `first` holds the first port for each role. Other servers use the following ports, and 0 picks free ones.
+   */
   async takePorts(layout: Layout, first: Readonly<Record<MachineName['role'], number>>): Promise<void> {
     const take = async (machine: MachineName, port: PortName): Promise<void> => {
       const wanted = port === 'client' && first[machine.role] > 0 ? first[machine.role] + machine.id - 1 : 0;
@@ -76,11 +78,11 @@ export class LoopbackMachines implements Machines {
     if (process === undefined) return;
     this.processes.delete(name);
     process.end();
-    // What is left of the process may go on writing: to a disk that nobody reads.
+    // Leftover work of the killed process may still write, so the machine continues with a copy of the disk.
     this.disks.set(name, this.diskOf(machine).copy(this.time.clock));
   }
 
-  /** A process with the real disk. */
+  /** Creates a process that uses the real disk. */
   spawn(role: MachineName['role'] | 'client', name: string, options?: MachineOptions): LoopbackProcess {
     const timed = this.time.machine(role, options);
     const net = new KillableNet(timed.net);
@@ -105,7 +107,7 @@ export class LoopbackMachines implements Machines {
     return this.copiesOf(this.disks);
   }
 
-  /** Machines for which there is none get an empty one. */
+  /** Machines without an entry in `disks` get an empty disk. */
   replaceDisks(disks: Disks): void {
     assert(this.processes.size === 0, 'disks are replaced under running servers');
     this.disks = this.copiesOf(disks);

@@ -1,6 +1,6 @@
 import type { Log, LogFields, LogLevel } from '../../env/log.ts';
 
-/** A log that writes only while `isHeard`: what is left of a killed process has nothing to say. */
+/** Wraps a log that can be muted, to silence the leftover work of a killed process. */
 export function mutableLog(log: Log, isActive: () => boolean): Log {
   const line = (level: LogLevel) => (text: string, fields?: LogFields) => {
     if (isActive()) log[level](text, fields);

@@ -12,7 +12,7 @@ import type { DecodedRequest, Struct } from './subjects.ts';
 
 const FETCHER = /^broker-\d+-fetcher-\d+$/;
 
-/** Brokers give their ids as client ids, as any client may: they are known by what they ask. */
+/** Inter-broker APIs. Brokers use their id as client id, but so may any client, so the API is checked too. */
 const BETWEEN_BROKERS: ReadonlySet<ApiName> = new Set<ApiName>([
   ...ONLY_OF_BROKERS,
   'ApiVersions',
@@ -20,7 +20,9 @@ const BETWEEN_BROKERS: ReadonlySet<ApiName> = new Set<ApiName>([
   'WriteTxnMarkers',
 ]);
 
-/** What the brokers of this process know and do, reached without the network and so without its faults. */
+/**
+ * Direct access to the metadata and handlers of in-process brokers. It bypasses the network and its faults.
+ */
 export class BrokerInternals {
   readonly #host: FaultHost;
   readonly #brokers = new Map<number, { table: HandlerTable; metadata: MetadataCache }>();
@@ -56,7 +58,10 @@ export class BrokerInternals {
     return { api, version, request: request as Struct, topicName };
   }
 
-  /** In the newest version that the broker serves; undefined where it serves none. */
+  /**
+   * Calls a handler with the newest version it supports. Returns undefined if the broker does not support the
+   * API.
+   */
   async ask<Q extends Message, R extends Message>(
     broker: number,
     [request, response]: readonly [Q, R],

@@ -1,10 +1,10 @@
 import { inspect } from 'node:util';
 import { closestWord } from '../../base/closest-word.ts';
 
-/** A text as it is, a pattern, or any of several. */
+/** An exact string, a pattern, or a list of alternatives. */
 export type TextFilter = string | RegExp | readonly (string | RegExp)[];
 
-/** So many choices are listed where none is near. */
+/** Maximum number of choices listed in an error when none is similar. */
 const MAX_LISTED = 30;
 
 export function listOf<T>(given: T | readonly T[] | undefined, what: string): readonly T[] {
@@ -16,16 +16,16 @@ export function listOf<T>(given: T | readonly T[] | undefined, what: string): re
 
 export function fitsText(filter: TextFilter | undefined, text: string): boolean {
   if (filter === undefined) return true;
-  // `search` begins at the start, whatever the flags of a pattern and its last use.
+  // Unlike `test`, `search` ignores the pattern's `lastIndex`.
   if (filter instanceof RegExp) return text.search(filter) >= 0;
   return typeof filter === 'string' ? filter === text : filter.some((each) => fitsText(each, text));
 }
 
-/** Asks a user's `where`. A promise is truthy, and would choose everything. */
+/** Calls the user's `where`. Rejects a promise, which is truthy and would match everything. */
 export function fitsWhere<Seen>(where: ((seen: Seen) => boolean) | undefined, seen: Seen): boolean {
   const verdict: unknown = where === undefined || where(seen);
   if (!(verdict instanceof Promise)) return Boolean(verdict);
-  // The mistake is told below; how the promise ends is of no account.
+  // The TypeError below reports the mistake, so the promise's outcome is ignored.
   verdict.catch(() => undefined);
   throw new TypeError('where gave a promise: give true or false, and do not wait');
 }
@@ -46,7 +46,10 @@ export function checkChoice<T extends string | number>(what: string, given: T, c
   );
 }
 
-/** Names go by other spellings elsewhere (`END_TXN`, `ProduceRequest`), and some have changed (`NOT_LEADER_FOR_PARTITION`). */
+/**
+ * Finds a similar name, allowing for other spellings (`END_TXN`, `ProduceRequest`) and former names
+ * (`NOT_LEADER_FOR_PARTITION`).
+ */
 function nearest(given: string, names: readonly string[]): string | undefined {
   const bare = (name: string) =>
     name.toLowerCase().replace(/[^a-z0-9]|(?<=.)(request|exception|error)$/g, '');

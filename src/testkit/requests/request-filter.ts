@@ -4,28 +4,28 @@ import { checkChoice, checkTexts, fitsText, listOf, type TextFilter } from './ch
 import { NOT_SERVED, ONLY_OF_BROKERS, type Role } from './shapes.ts';
 import { rolesOfApi, type Subject } from './subjects.ts';
 
-/** Who has sent a request: users' clients, other brokers, or the kit for its assertions. */
+/** The sender of a request: a user's client, another broker, or the test kit itself. */
 export type Sender = 'clients' | 'brokers' | 'kit';
 
-/** A request that has come to a broker. */
+/** A request received by a broker. */
 export interface SeenRequest {
   readonly api: ApiName;
   readonly version: number;
   readonly broker: number;
   readonly clientId: string;
   readonly from: Sender;
-  /** Decoded, with the names of Apache's protocol guide in camel case. */
+  /** The decoded body, with the field names of Apache's protocol guide in camel case. */
   readonly request: Readonly<Record<string, unknown>>;
 }
 
-/** Which requests are meant: those that fit all that is given. A list means any of it. */
+/** Selects the requests that match all given fields. A list matches any of its values. */
 export interface RequestFilter {
   readonly api?: ApiName | readonly ApiName[];
   readonly topic?: TextFilter;
   readonly partition?: number | readonly number[];
   readonly group?: TextFilter;
   readonly transactionalId?: TextFilter;
-  /** The id of the broker that is asked. */
+  /** Id of the receiving broker. */
   readonly broker?: number | readonly number[];
   readonly clientId?: TextFilter;
   /** Default 'clients'. */
@@ -57,7 +57,7 @@ export function rolesIn(filter: RequestFilter): Role[] {
   return ROLES.filter((role) => filter[role] !== undefined);
 }
 
-/** Throws for what could never fit, for a test would pass without its fault. */
+/** Throws for a filter that can never match, because the test would pass without its fault. */
 export function checkFilter(filter: RequestFilter, brokerIds: readonly number[]): void {
   for (const name of listOf(filter.api, 'api')) {
     const roles = rolesOfApi(apiNamed(name));
@@ -78,7 +78,7 @@ export function checkFilter(filter: RequestFilter, brokerIds: readonly number[])
   }
 }
 
-/** For where `from` means clients when it is left out. */
+/** Throws if a broker-only API is selected while `from` defaults to clients. */
 export function checkSenders({ api, from }: RequestFilter): void {
   const name = listOf(api, 'api').find((each) => ONLY_OF_BROKERS.has(each));
   if (name !== undefined && from === undefined)
@@ -88,7 +88,7 @@ export function checkSenders({ api, from }: RequestFilter): void {
 const isAmong = <T>(wanted: T | readonly T[] | undefined, value: T): boolean =>
   wanted === undefined || wanted === value || (Array.isArray(wanted) && wanted.includes(value));
 
-/** All but what the body says. */
+/** Matches the filter fields that do not depend on the request body. */
 export function fitsHead(filter: RequestFilter, seen: SeenRequest): boolean {
   return (
     isAmong(filter.api, seen.api) &&

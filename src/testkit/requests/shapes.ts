@@ -1,39 +1,39 @@
 import type { ApiName } from '../../wire/kafka/apis.ts';
 
-/** What a request, or an item of it, can be about. */
+/** The kinds of resources that a request or request item can refer to. */
 export type Role = 'topic' | 'partition' | 'group' | 'transactionalId';
 
 /**
- * Where something stands: `name` in request and answer alike, `asked>answered` where they differ. `.` is the item itself,
- * in a list of plain values.
+ * A field path: `name` if request and response agree, else `requestField>responseField`. `.` is the item
+ * itself in a list of plain values.
  */
 type Place = string;
 
 /**
- * The fields that say which item this is. Besides the roles: `key` of FindCoordinator and `resource` of configurations,
- * whose roles depend on a type, and `user`. Ids of topics are `topicId` everywhere.
+ * The fields that identify an item. In addition to the roles there are `user`, `key` (FindCoordinator) and
+ * `resource` (configs). The role of the last two depends on a type field. Topic ids are always in `topicId`.
  */
 export type Names = Readonly<Partial<Record<Role | 'key' | 'resource' | 'user', Place>>>;
 
-/** A list of a request, and the list of the answer that has an entry for each of its items. */
+/** A list in a request, and the response list that has one entry per item. */
 export interface Level {
   readonly asked: string;
-  /** Empty where the answer has no such list, but the inner ones of all items in one. */
+  /** Empty if the response has no such list and concatenates the nested lists instead. */
   readonly answered: string;
   readonly names: Names;
-  /** Further fields that an answer repeats. */
+  /** Other fields that the response echoes. */
   readonly repeats: readonly string[];
   readonly inner: Level | undefined;
 }
 
 export interface Shape {
-  /** Of the request as a whole. `groupId` and `transactionalId` need no mention. */
+  /** Top-level identifying fields. `groupId` and `transactionalId` are implied. */
   readonly names?: Names;
-  /** Those that a version has count. */
+  /** Only the lists present in a request's version apply. */
   readonly levels?: readonly Level[];
-  /** An error of the whole request is told for each item too. */
+  /** A top-level error is also set on each item. */
   readonly tellsItemsToo?: true;
-  /** The items of the answer are not those of the request, which may ask for all there are. */
+  /** Response items need not match request items, because the request may ask for everything. */
   readonly lists?: true;
 }
 
@@ -61,7 +61,7 @@ const GROUP_IDS = of(list('groupIds>groups', { group: '.>groupId' }));
 const resources = (answered: string) =>
   of(list(`resources>${answered}`, { resource: 'resourceName' }, undefined, ['resourceType']));
 
-/** The answer to an API that is not here has one error for the whole. */
+/** APIs not listed here have only a top-level error. */
 const SHAPES: Readonly<Partial<Record<ApiName, Shape>>> = {
   Produce: of(
     list('topicData>responses', NAME, list('partitionData>partitionResponses', { partition: 'index' })),
@@ -166,7 +166,9 @@ export const ONLY_OF_BROKERS: ReadonlySet<ApiName> = new Set<ApiName>([
   'ReadShareGroupStateSummary',
 ]);
 
-/** Of KRaft, of telemetry and of streams groups: a broker closes the connection before any fault could choose them. */
+/**
+ * KRaft, telemetry and streams group APIs. The broker closes the connection before a fault could match them.
+ */
 export const NOT_SERVED: ReadonlySet<ApiName> = new Set<ApiName>([
   'Vote',
   'BeginQuorumEpoch',

@@ -3,20 +3,20 @@ import { type Fields, type Infer, type Message, ZERO_UUID } from '../../wire/kaf
 import { inVersions } from '../../wire/kafka/schema/version-range.ts';
 import { type Level, type Names, type Role, requestField, responseField, shapeOf } from './shapes.ts';
 
-/** A decoded request or answer, or a part of one. */
+/** A decoded request or response, or part of one. */
 export type Struct = Readonly<Record<string, unknown>>;
 
-/** What one item of a request is about, with all that the lists around it say. */
+/** The resources that one request item refers to, including those of its enclosing lists. */
 export interface Subject {
   readonly topic?: string;
   readonly partition?: number;
   readonly group?: string;
   readonly transactionalId?: string;
-  /** Roles of which the request asks for all there are. */
+  /** Roles for which the request asks for everything, such as all topics. */
   readonly open?: readonly Role[];
 }
 
-/** A request with what it takes to read it. */
+/** A request with the context needed to interpret it. */
 export interface DecodedRequest {
   readonly api: Api;
   readonly version: number;
@@ -28,7 +28,7 @@ export const TOPIC_RESOURCE = 2;
 const GROUP_RESOURCE = 32;
 const TRANSACTION_KEY = 1;
 
-/** For who knows of which message it is. */
+/** Casts a struct whose message type the caller knows. */
 export const decodedAs = <M extends Message>(struct: Struct): Infer<M> => struct as Infer<M>;
 
 export const fieldOf = (item: unknown, name: string): unknown =>
@@ -48,7 +48,7 @@ export function levelsOf({ api, version }: Pick<DecodedRequest, 'api' | 'version
   return (shapeOf(api.name).levels ?? []).filter(({ asked }) => hasField(api.request.fields, asked, version));
 }
 
-/** `outer` with what an item of a request, or an entry of an answer, adds. */
+/** Returns `outer` extended with the names in a request item or response entry. */
 export function subjectOf(
   asked: DecodedRequest,
   outer: Subject,
@@ -65,7 +65,7 @@ export function subjectOf(
       if (isNamed) subject.topic = value;
       else if (typeof id === 'string' && id !== ZERO_UUID) subject.topic = asked.topicName(id) ?? id;
     } else if (value === null || value === undefined || value === '' || name === 'user') {
-      // Nothing that a fault could choose.
+      // A fault cannot select by this field.
     } else if (name === 'key') {
       subject[asked.request.keyType === TRANSACTION_KEY ? 'transactionalId' : 'group'] = value;
     } else if (name === 'resource') {
@@ -77,13 +77,13 @@ export function subjectOf(
   return subject;
 }
 
-/** What the request says outside of its lists. */
+/** Returns the subject given by the request's top-level fields. */
 export function wholeSubjectOf(asked: DecodedRequest): Subject {
   const usual = subjectOf(asked, {}, { group: 'groupId', transactionalId: 'transactionalId' }, asked.request);
   return subjectOf(asked, usual, shapeOf(asked.api.name).names ?? {}, asked.request);
 }
 
-/** One for each innermost item; one for the whole where there is none. */
+/** Returns one subject per innermost item, or the top-level subject if there are no items. */
 export function subjectsOf(asked: DecodedRequest): Subject[] {
   const { lists = false } = shapeOf(asked.api.name);
   const below = (level: Level, parent: unknown, outer: Subject): Subject[] => {
@@ -101,7 +101,10 @@ export function subjectsOf(asked: DecodedRequest): Subject[] {
   return subjects.length > 0 ? subjects : [whole];
 }
 
-/** Likewise of an answer: that to a Fetch within a session has partitions that the request does not name. */
+/**
+ * Like {@link subjectsOf}, for a response. An incremental Fetch response has partitions that the request
+ * omits.
+ */
 export function responseSubjectsOf(asked: DecodedRequest, response: Struct): Subject[] {
   const below = (level: Level, parent: unknown, outer: Subject): Subject[] =>
     itemsOf(parent, level.answered).flatMap((entry) => {
@@ -116,7 +119,7 @@ export function responseLevel(level: Level): Level {
   return level.answered === '' && level.inner !== undefined ? level.inner : level;
 }
 
-/** Version 0 cannot say null. */
+/** Version 0 has no null list, so an empty list means all topics. */
 function isAllOfFirstMetadata({ api, version, request }: DecodedRequest): boolean {
   return api.name === 'Metadata' && version === 0 && itemsOf(request, 'topics').length === 0;
 }
@@ -129,12 +132,12 @@ function rolesIn(names: Names): Role[] {
   });
 }
 
-/** What a level and those within it tell apart. */
+/** Returns the roles of a level and its nested levels. */
 export function rolesOf(level: Level | undefined): Role[] {
   return level === undefined ? [] : [...rolesIn(level.names), ...rolesOf(level.inner)];
 }
 
-/** What requests of an API can be chosen by, in any version. */
+/** Returns the roles by which an API's requests can be filtered, in any version. */
 export function rolesOfApi({ name, request: { fields } }: Api): ReadonlySet<Role> {
   const { names = {}, levels = [] } = shapeOf(name);
   const roles = new Set([...rolesIn(names), ...levels.flatMap(rolesOf)]);

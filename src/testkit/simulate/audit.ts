@@ -2,17 +2,17 @@ import type { Evidence } from './rules.ts';
 
 type EvidenceByRule = ReadonlyMap<string, Evidence>;
 
-/** Follows the ready-made rules through all seeds, for the ways in which they hold without having judged anything. */
+/** Tracks the built-in rules across all seeds, to detect rules that pass without checking anything. */
 export class Audit {
   private readonly formerLists = new WeakSet<readonly unknown[]>();
   private readonly hasJudged = new Map<string, boolean>();
 
-  /** Those whose list has stayed empty in every run. */
+  /** The rules whose list was empty in every run. */
   get idleRules(): string[] {
     return [...this.hasJudged].filter(([, has]) => !has).map(([rule]) => rule);
   }
 
-  /** What one run has seen would make up for all that later ones lose. */
+  /** Rejects lists reused from an earlier run, whose items would hide losses in later runs. */
   begin(evidence: EvidenceByRule): void {
     for (const [rule, { seen }] of evidence) {
       if (seen.length === 0 || !this.formerLists.has(seen)) continue;

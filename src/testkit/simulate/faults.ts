@@ -40,13 +40,13 @@ export interface FaultInstance {
 
 export interface Fault {
   readonly aimsAt: Role;
-  /** How often it is drawn beside others: users' own code is what is under test. */
+  /** Relative probability. Faults of processes weigh more, because the user's code is under test. */
   readonly weight: number;
-  /** Resolves when it is over. `lasting` does when its time is up. */
+  /** Applies the fault and resolves when it is over. `lasting` resolves when its duration has elapsed. */
   strike(blow: FaultInstance, lasting: () => Promise<void>): Promise<void>;
 }
 
-/** The paths between machines, of which each is open when no fault blocks it any more. */
+/** The network paths between machines. A path is open when no fault blocks it. */
 export class Paths {
   private readonly network: SimNetwork;
   private readonly blocks = new Map<string, number>();
@@ -55,7 +55,7 @@ export class Paths {
     this.network = network;
   }
 
-  /** Gives what opens them again. */
+  /** Blocks a machine's paths and returns a function that unblocks them. */
   block(name: string, ways: 'inward' | 'both'): () => void {
     const paths = this.of(name, ways);
     const count = (by: number): void => {

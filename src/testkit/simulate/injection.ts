@@ -19,7 +19,10 @@ interface InjectionDependencies {
   nodes(): Nodes;
 }
 
-/** The faults of `startCluster`, for one run. What they cannot do in the midst of other faults is part of its story, and no failure. */
+/**
+ * Provides the fault API of `startCluster` for one run. If other faults prevent one from being applied, that
+ * is logged and does not fail the run.
+ */
 export function injectionOf({
   sim,
   story,
@@ -42,7 +45,7 @@ export function injectionOf({
     zookeeperIds: layout.zookeeperIds,
     files: env.disk,
     isRunning: (machine) => nodes().isRunning(machine),
-    // It is started again, as one that has given up.
+    // The broker is restarted, as after a crash.
     killBroker: async (id) => nodes().kill({ role: 'broker', id }),
     moveLeader: async (topic, partition) => new TestTopic(inspector, topic).moveLeader(partition),
     asKit: (work) => work(env, inspector().clientOptions),

@@ -3,7 +3,7 @@ import type { SimRandom } from '../../env/sim/sim-random.ts';
 import { FAULTS, type FaultKind, type FaultTarget, Paths, type Role } from './faults.ts';
 import { pass, type Stage } from './stage.ts';
 
-/** A run has one fault for so much of its duration at the most. */
+/** A run has at most one fault per this much of its duration. */
 const MS_PER_FAULT = 1500;
 const STEP_TRIGGER = { chance: 0.7, mostSteps: 12, patienceMs: 1500 } as const;
 const MIN_FAULT_MS = 10;
@@ -15,14 +15,14 @@ interface StepTrigger {
   spring(): void;
 }
 
-/** Draws the faults of a run, and carries them out. */
+/** Picks the random faults of a run and applies them. */
 export class Nemesis {
   readonly struck: FaultKind[] = [];
   private readonly stage: Stage;
   private readonly victims: Readonly<Record<Role, readonly FaultTarget[]>>;
   private readonly random: SimRandom;
   private readonly paths: Paths;
-  /** Each has one fault at a time. */
+  /** Targets with an active fault. A target has one fault at a time. */
   private readonly taken = new Set<FaultTarget>();
   private readonly ambushes = new Set<StepTrigger>();
 
@@ -37,7 +37,7 @@ export class Nemesis {
   async run(allowed: readonly FaultKind[]): Promise<void> {
     const { random, stage } = this;
     const possible = allowed.filter((kind) => this.victims[FAULTS[kind].aimsAt].length > 0);
-    // With few kinds a run has the same one several times, which many mistakes need.
+    // A random subset of kinds makes the same fault repeat within a run, which many bugs require.
     const some = possible.filter(() => random.chance(0.5));
     const kinds = some.length > 0 ? some : possible;
     const length = kinds.length === 0 ? 0 : 1 + random.below(Math.ceil(stage.durationMs / MS_PER_FAULT));
@@ -45,7 +45,7 @@ export class Nemesis {
     await Promise.all([pass(stage.sim, stage.durationMs), ...faults]);
   }
 
-  /** A machine has had a turn. */
+  /** Called after a machine has had a turn. */
   sawStep(host: SimMachine): void {
     for (const ambush of this.ambushes) if (ambush.host === host && --ambush.steps === 0) ambush.spring();
   }
@@ -79,7 +79,10 @@ export class Nemesis {
     taken.delete(victim);
   }
 
-  /** At any time a process is most often idle. Right behind one of its steps it is in the middle of something. */
+  /**
+   * Waits for the host to take some steps. A process is idle at most times, but right after a step it has
+   * work in progress.
+   */
   private async waitForSteps(host: SimMachine, steps: number): Promise<void> {
     const { sim } = this.stage;
     await new Promise<void>((resolve) => {
@@ -92,7 +95,10 @@ export class Nemesis {
     });
   }
 
-  /** A blink as often as a second; or so long that others take the victim for dead. */
+  /**
+   * Picks a fault duration: log-uniform up to a few seconds, or long enough for the target's sessions to
+   * expire.
+   */
   private drawLength(random: SimRandom): number {
     if (random.chance(0.4)) {
       return Math.max(SHORT_OF_SESSIONS_MS, this.stage.longestSessionMs) * random.between(1, 2);

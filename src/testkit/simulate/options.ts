@@ -7,32 +7,35 @@ import { FAULT_KINDS, FAULTS, type FaultKind } from './faults.ts';
 import type { Rule } from './rules.ts';
 import type { World } from './world.ts';
 
-/** `S` is the state that a run of the program makes, and that its rules look at. */
+/** `S` is the state that each run of the program creates and that the rules check. */
 export interface SimulateOptions<S> extends LayoutOptions {
-  /** Called for each seed: makes all state anew, spawns the processes, and gives what the rules need. */
+  /** Called for each seed. Creates fresh state, spawns the processes, and returns the state for the rules. */
   readonly program: (world: World) => S | Promise<S>;
   readonly rules?: (state: S) => Readonly<Record<string, Rule>>;
-  /** How many. Default 100. */
+  /** Number of seeds to run. Default 100. */
   readonly seeds?: number;
   /** Default 1. */
   readonly firstSeed?: number;
-  /** This one alone, whatever `seeds` says. */
+  /** Runs only this seed, and overrides `seeds`. */
   readonly seed?: number;
-  /** The kinds that may be drawn. Default: all. */
+  /** The kinds of random faults to allow. Default: all. */
   readonly faults?: readonly FaultKind[];
-  /** Called after `program`: sets faults for chosen requests, as on a test cluster. They are lifted when the others are over. */
+  /**
+   * Called after `program` to inject faults into selected requests, as on a test cluster. They are lifted
+   * when the random faults end.
+   */
   readonly inject?: (faults: Faults, state: S) => void;
-  /** For so much simulated time faults begin and records are fed. Default 10 s. */
+  /** Simulated time during which faults start and records are fed. Default 10 s. */
   readonly duration?: Duration;
-  /** So long after the last fault every `eventually` has to hold. Default 5 min. */
+  /** Time after the last fault within which every `eventually` rule must hold. Default 5 min. */
   readonly settleWithin?: Duration;
-  /** Prints the story of each seed as it happens. */
+  /** Prints each seed's events as they happen. */
   readonly verbose?: boolean;
-  /** Prints neither progress nor failure. */
+  /** Suppresses progress and failure output. */
   readonly quiet?: boolean;
 }
 
-/** The options, checked and with their defaults. */
+/** The validated options, with defaults applied. */
 export interface Plan<S> extends Required<Pick<SimulateOptions<S>, 'program' | 'rules' | 'faults'>> {
   readonly inject: SimulateOptions<S>['inject'];
   readonly layout: Layout;
@@ -60,7 +63,7 @@ const OPTIONS = [
   ],
   ...LAYOUT_OPTIONS,
 ];
-/** Sessions may be short, for each simulated second has its price. */
+/** Allows short sessions, because each simulated second costs real time. */
 const CONFIG = { 'group.min.session.timeout.ms': '1000', 'zookeeper.session.timeout.ms': '6000' };
 const ZOOKEEPER_CONFIG = {
   tickTime: '1000',

@@ -1,6 +1,6 @@
 import { type Check, type Evidence, evidenceOf, type Rule } from './rules.ts';
 
-/** What ends a run. */
+/** A rule violation, which ends the run. */
 export interface Breakage {
   readonly rule: string;
   readonly detail: string;
@@ -9,9 +9,9 @@ export interface Breakage {
 
 type Checks = (readonly [name: string, check: Check])[];
 
-/** The rules of one run. */
+/** Checks the rules of one run. */
 export class RuleChecker {
-  /** Of the ready-made rules, by their names. */
+  /** The lists of the built-in rules, by rule name. */
   readonly evidence = new Map<string, Evidence>();
   private readonly always: Checks = [];
   private readonly eventually: Checks = [];
@@ -41,7 +41,7 @@ export class RuleChecker {
     return firstFailing(this.always);
   }
 
-  /** The first rule that has still to come true. */
+  /** Returns the first `eventually` rule that does not hold yet. */
   outstanding(): Breakage | undefined {
     return firstFailing(this.eventually);
   }

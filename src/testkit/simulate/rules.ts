@@ -1,44 +1,47 @@
 import { isUtf8 } from 'node:buffer';
 import { inspect } from 'node:util';
 
-/** It holds with `true` or without a result. It is broken with `false`, with a text that says how, or by throwing. */
+/** Passes by returning `true` or nothing. Fails by returning `false` or an error message, or by throwing. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a function of assertions has no result
 export type Check = () => boolean | string | undefined | void;
 
-/** Something that has to hold, whatever goes wrong. */
+/** A property that must hold under all faults. */
 export interface Rule {
-  /** Judged after every step of a process. */
+  /** Checked after every step of a process. */
   readonly always?: Check;
-  /** Has to come true when the faults have stopped, and to stay so. */
+  /** Must become true after the faults have stopped, and stay true. */
   readonly eventually?: Check;
 }
 
 export interface ItemOptions<T> {
-  /** What makes two items the same. Default: the `value` of what has one, else the item itself; objects by their JSON. */
+  /**
+   * Returns an item's identity. Default: its `value` if it has one, else the item itself. Objects are
+   * compared as JSON.
+   */
   readonly id?: (item: T) => unknown;
 }
 
 export interface OrderOptions<S, T> extends ItemOptions<S | T> {
-  /** Default: the `key` of the item that was sent. Items without one are in one order. */
+  /** Default: the `key` of the sent item. Items without a key share one order. */
   readonly key?: (item: S) => unknown;
 }
 
-/** The lists at which a ready-made rule looks. */
+/** The lists that a built-in rule checks. */
 export interface Evidence {
   readonly seen: readonly unknown[];
-  /** While this one is empty the rule cannot be broken. */
+  /** The rule cannot fail while this list is empty. */
   readonly judged: readonly unknown[];
 }
 
 const SHOWN = 5;
 const EVIDENCE = new WeakMap<Check, Evidence>();
 
-/** Undefined for a check that is not ready-made. */
+/** Returns undefined for a user-defined check. */
 export function evidenceOf(check: Check): Evidence | undefined {
   return EVIDENCE.get(check);
 }
 
-/** In the end every item of `sent` is in `seen`. Both are lists to which the program adds. */
+/** Requires that every item in `sent` eventually appears in `seen`. The program appends to both lists. */
 export function nothingLost<S, T>(
   sent: readonly S[],
   seen: readonly T[],
@@ -58,7 +61,7 @@ export function nothingLost<S, T>(
   return { eventually };
 }
 
-/** No item is in `seen` twice. */
+/** Requires that no item appears in `seen` twice. */
 export function noDuplicates<T>(seen: readonly T[], options: ItemOptions<T> = {}): Rule {
   const idOf = identity('noDuplicates', options, seen);
   const found = new Set<string>();
@@ -76,8 +79,8 @@ export function noDuplicates<T>(seen: readonly T[], options: ItemOptions<T> = {}
 }
 
 /**
- * The items of a key come into `seen` in the order that they have in `sent`, where they are put before they are sent. An item
- * that comes again is not judged again.
+ * Requires that items with the same key appear in `seen` in the same order as in `sent`. Add items to `sent`
+ * before sending them. Duplicates are ignored.
  */
 export function orderPerKey<S, T>(
   sent: readonly S[],
@@ -113,7 +116,7 @@ export function orderPerKey<S, T>(
   return { always };
 }
 
-/** What is taken out of a list would never be judged. */
+/** Returns a length getter that throws if the list shrinks, because removed items would never be checked. */
 function lengthOf(list: readonly unknown[]): () => number {
   let { length } = list;
   return () => {
@@ -124,7 +127,7 @@ function lengthOf(list: readonly unknown[]): () => number {
   };
 }
 
-/** Gives what was added since the last call. */
+/** Returns a function that gives the items added since its last call. */
 function newsOf<T>(list: readonly T[]): () => readonly T[] {
   const length = lengthOf(list);
   let known = 0;
@@ -140,7 +143,7 @@ function identity<T>(rule: string, { id }: ItemOptions<T>, ...lists: unknown[]):
   return (item) => {
     const own = id === undefined ? (fieldOf(item, 'value') ?? item) : id(item);
     const text = textOf(own);
-    // So does the JSON of every Map, Set and promise look: one such item would stand for all.
+    // Every Map, Set and promise has the JSON `{}`, so all such items would be equal.
     const isBlank = own === undefined || (typeof own === 'object' && text === '{}');
     if (isBlank)
       throw new TypeError(
@@ -155,7 +158,7 @@ function fieldOf(item: unknown, name: string): unknown {
 }
 
 function textOf(value: unknown): string {
-  // As text, all bytes that are none would be the same.
+  // Invalid UTF-8 is shown as hex, because decoding it would make different values equal.
   if (value instanceof Uint8Array) return Buffer.from(value).toString(isUtf8(value) ? 'utf8' : 'hex');
   if (typeof value !== 'object' || value === null) return String(value);
   return JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part));

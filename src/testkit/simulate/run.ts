@@ -18,7 +18,7 @@ import { RunWorld } from './world.ts';
 export const STAYS_INSIDE = 'the program stays in the simulation';
 
 const CHECK_INTERVAL_MS = 250;
-/** For so long all has to be well before a run ends: what is on its way may still break a rule. */
+/** All rules must hold for this long before a run ends, because in-flight work may still violate one. */
 const QUIET_MS = 2000;
 const YEAR_MS = 365 * 24 * 60 * 60_000;
 const REMEDIES: Readonly<Record<Reach, string>> = {
@@ -34,7 +34,7 @@ export interface Outcome {
   readonly faults: readonly FaultKind[];
   readonly events: number;
   readonly simulatedMs: number;
-  /** Equal for equal sequences of events. */
+  /** Hash of the event sequence. */
   readonly digest: number;
 }
 
@@ -45,7 +45,10 @@ export interface RunOptions {
   readonly echo?: ((line: string) => void) | undefined;
 }
 
-/** One seed: the servers start, the program runs under faults, and then in peace until all has come true. */
+/**
+ * Runs one seed: starts the servers, runs the program under faults, then continues without faults until all
+ * rules hold.
+ */
 export class Run<S> {
   private readonly plan: Plan<S>;
   private readonly audit: Audit;
@@ -85,7 +88,7 @@ export class Run<S> {
           this.fail({ rule: 'every rejection is handled', detail: textOfError(cause), cause });
       },
     });
-    // Only who asks for it pays for it.
+    // Request interception is set up only if `inject` is given.
     this.injection =
       plan.inject &&
       injectionOf({
@@ -122,7 +125,7 @@ export class Run<S> {
     const crash = (cause: unknown): void => {
       this.fail({ rule: 'no mistake in the program', detail: textOfError(cause), cause });
     };
-    // From an event, so that it begins behind the seal.
+    // Start from a simulation event, so that the program runs inside the seal.
     sim.schedule(0, 'begin', () => void this.play().catch(crash));
     await sim.runUntil(() => this.check(), { withinMs: YEAR_MS }).catch(crash);
     await this.seal.opened();
@@ -138,14 +141,14 @@ export class Run<S> {
   }
 
   private fail(breakage: Breakage): void {
-    // Whatever else went wrong may have come of that.
+    // Leaving the simulation takes precedence, because it may have caused any other failure.
     const outweighs = breakage.rule === STAYS_INSIDE && this.breakage?.rule !== STAYS_INSIDE;
     if (this.breakage !== undefined && !outweighs) return;
     this.breakage = breakage;
     this.ending = this.stage.story.ending();
   }
 
-  /** Between events. True when the run is over. */
+  /** Called between events. Returns true when the run is over. */
   private check(): boolean {
     const { events, lastHost } = this.sim;
     if (this.breakage === undefined && events !== this.eventsSeen) {

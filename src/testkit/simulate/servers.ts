@@ -15,11 +15,11 @@ import type { FaultTarget } from './faults.ts';
 
 const PORTS = { broker: 9092, client: 2181, quorum: 2888, election: 3888 } as const;
 const RESTART_AFTER_MS = 500;
-/** The files of a run are from a minute before it. */
+/** The template's files are dated one minute before a run starts. */
 const FIRST_START_EPOCH_MS = Date.UTC(2023, 11, 31, 23, 59);
 
 const ignore = (): void => {};
-/** What servers make of faults is no part of a program's story. */
+/** Server logs are left out of a run's output. */
 const SILENT_LOG: Log = {
   trace: ignore,
   debug: ignore,
@@ -37,16 +37,16 @@ const addressOf: Machines['addressOf'] = (machine, port) => ({
   port: PORTS[machine.role === 'broker' ? 'broker' : port],
 });
 
-/** A cluster that has been started, given its topics and stopped: every seed begins with its files. */
+/** A cluster that was started, given its topics and stopped. Every seed starts from its files. */
 export interface Template {
   readonly blueprint: Blueprint;
-  /** By the names of their hosts. */
+  /** By host name. */
   readonly disks: ReadonlyMap<string, SimDisk>;
-  /** How many each topic has. */
+  /** Partition count by topic. */
   readonly partitions: ReadonlyMap<string, number>;
 }
 
-/** `log` hears what is amiss with the configuration. */
+/** Configuration warnings are written to `log`. */
 export async function createTemplate(layout: Layout, log: Log): Promise<Template> {
   const blueprint = new Blueprint(layout, { addressOf });
   const topics = layout.brokerIds.length === 0 ? [] : firstTopics(blueprint, { log });
@@ -63,7 +63,7 @@ export async function createTemplate(layout: Layout, log: Log): Promise<Template
     for (const { name } of topics)
       partitions.set(name, servers.nodes.images()[0]?.topic(name)?.partitions.size ?? 0);
     await servers.stop();
-    // Or each seed replays the log.
+    // Compact, so that each seed need not replay the transaction log.
     const [id, ...others] = layout.zookeeperIds;
     if (id !== undefined && others.length === 0)
       await blueprint.compactZooKeeper(id, sim.host(hostNameOf({ role: 'zookeeper', id })).restart());
@@ -72,14 +72,14 @@ export async function createTemplate(layout: Layout, log: Log): Promise<Template
   return { blueprint, disks, partitions };
 }
 
-/** The servers of a run. One that gives up is started again, as by an init system. */
+/** The servers of a run. A server that exits is restarted, as by an init system. */
 export class Servers {
   readonly nodes: Nodes;
   readonly brokers: readonly FaultTarget[];
   readonly zookeepers: readonly FaultTarget[];
   private readonly sim: Simulation;
   private readonly hosts = new Set<SimMachine | undefined>();
-  /** Hosts that are meant to be down. */
+  /** Hosts that were stopped on purpose and must not be restarted. */
   private readonly downed = new Set<SimHost>();
 
   constructor(sim: Simulation, { blueprint, disks }: Template, hooks?: NodeHooks) {
@@ -107,7 +107,7 @@ export class Servers {
     return this.hosts.has(host);
   }
 
-  /** Resolves when all serve, and all replicas are in sync. */
+  /** Resolves when all servers are serving and all replicas are in sync. */
   async start(): Promise<void> {
     const { nodes, sim } = this;
     await nodes.startAll('zookeeper');
@@ -124,12 +124,12 @@ export class Servers {
     );
   }
 
-  /** Resolves when that is so in the eyes of all brokers. */
+  /** Resolves when the condition holds for the metadata of every broker. */
   agree(isSo: (image: ClusterImage) => boolean): Promise<void> {
     return this.sim.runUntil(() => this.nodes.images().every(isSo));
   }
 
-  /** In good order. */
+  /** Stops all servers gracefully. */
   async stop(): Promise<void> {
     const { brokerIds, zookeeperIds } = this.nodes.blueprint.layout;
     for (const { host } of [...this.brokers, ...this.zookeepers]) this.downed.add(host);
@@ -150,7 +150,7 @@ export class Servers {
   }
 
   private bringUp(machine: MachineName): void {
-    // A start that fails ends the process, which brings the next one.
+    // A failed start ends the process, which schedules another start.
     this.nodes.start(machine).catch(ignore);
   }
 

@@ -9,16 +9,16 @@ import { type Outcome, Run, type RunOptions, STAYS_INSIDE } from './run.ts';
 import { createTemplate } from './servers.ts';
 import { SimulationFailure } from './simulation-failure.ts';
 
-/** Of all seeds together. */
+/** Totals over all seeds. */
 export interface SimulationReport {
   readonly seeds: number;
-  /** How often each kind has struck. */
+  /** Number of injected faults by kind. */
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
   readonly events: number;
   readonly simulatedMs: number;
-  /** Equal where the same has happened in the same order. */
+  /** Hash of the event sequence. Identical runs have the same digest. */
   readonly digest: string;
-  /** The ready-made rules that have held only because their list stayed empty in every seed. */
+  /** The built-in rules that passed only because their list was empty for every seed. */
   readonly idleRules: readonly string[];
 }
 
@@ -31,8 +31,8 @@ const NOT_REPEATED: Breakage = {
 };
 
 /**
- * Runs a program with a cluster in simulated time, once for each seed, under faults that are drawn from it. Rejects with a
- * {@link SimulationFailure} at the first seed that breaks a rule.
+ * Runs a program against a cluster in simulated time, once per seed, with random faults derived from the
+ * seed. Rejects with a {@link SimulationFailure} for the first seed that violates a rule.
  */
 export async function simulate<S>(options: SimulateOptions<S>): Promise<SimulationReport> {
   const plan = planOf(options);
@@ -77,7 +77,7 @@ export async function simulate<S>(options: SimulateOptions<S>): Promise<Simulati
   };
 }
 
-/** Runs a seed again under closer watch, and with stacks: a seed that is named has to be one that can be repeated. */
+/** Reruns a seed with stricter checks and stack traces, because a reported seed must be reproducible. */
 async function verify(runOf: RunOf, seed: number, first: Outcome): Promise<SimulationFailure | undefined> {
   const scrutiny = first.breakage?.rule === STAYS_INSIDE ? 'origins' : 'imports';
   const again = await runOf({ seed, scrutiny });

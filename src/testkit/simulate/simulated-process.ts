@@ -14,23 +14,29 @@ import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.t
 import type { Env } from '../../env/env.ts';
 import type { Stage } from './stage.ts';
 
-/** Options of a client, whose address is the simulated cluster's whatever they say. */
+/** Client options. Any address in them is replaced by the simulated cluster's. */
 type Anywhere<O, Address extends keyof O> = Omit<O, Address> & Partial<Pick<O, Address>>;
 
-/** What clients have where nothing is said. */
+/** The clients' default session timeouts. */
 const SESSION_MS = { group: 45_000, kafkajs: 30_000 } as const;
 
-/** One life of a process: all that its code needs of the outside. What it waits for never comes once it is killed. */
+/**
+ * One incarnation of a simulated process, and its access to the outside. After a kill, its pending waits
+ * never settle.
+ */
 export interface SimulatedProcess {
-  /** The same in each life: `billing`, or `billing-1` where there are several. */
+  /** The same across restarts: `billing`, or `billing-1` if there are several instances. */
   readonly name: string;
-  /** Counts the starts of the process from 1. */
+  /** The incarnation number, starting at 1. */
   readonly life: number;
   /** Aborted when the process is asked to stop, as by SIGTERM. */
   readonly signal: AbortSignal;
-  /** Resolves then. A process ends when its function does: one whose work goes on in the background waits for this. */
+  /**
+   * Resolves when `signal` is aborted. A process exits when its function returns, so await this if work
+   * continues in the background.
+   */
   readonly stopping: Promise<void>;
-  /** For classes that take an environment, with the two addresses. */
+  /** The simulated environment, for classes that take one. Use it with the two addresses below. */
   readonly env: Env;
   readonly bootstrapServers: string;
   readonly zookeeperConnect: string;
@@ -45,18 +51,21 @@ export interface SimulatedProcess {
   ): ShareConsumer<K, V>;
   admin(options?: Anywhere<AdminOptions, 'bootstrapServers'>): Admin;
   zookeeperClient(options?: Anywhere<ZooKeeperClientOptions, 'connectString'>): Promise<ZooKeeperClient>;
-  /** What `new Kafka(config)` of `streamkeeper/kafkajs` gives. */
+  /** Like `new Kafka(config)` from `streamkeeper/kafkajs`. */
   kafkajs(config?: Anywhere<KafkaConfig, 'brokers'>): Pick<CompatKafka, keyof CompatKafka>;
-  /** Lets simulated time pass. It stands for whatever takes time, and is where faults like to strike. */
+  /** Waits in simulated time. Use it to model slow work, during which faults are likely to occur. */
   sleep(duration: Duration): Promise<void>;
-  /** Waits for a promise that another process settles, without going on when this one is paused or killed by then. */
+  /**
+   * Awaits a promise that another process settles. Does not continue while this process is paused or after it
+   * is killed.
+   */
   wait<T>(promise: PromiseLike<T>): Promise<T>;
   /** Milliseconds since the epoch. */
   now(): number;
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   random(): number;
   uuid(): string;
-  /** A line for the story that is told when a rule is broken. */
+  /** Adds a line to the event log that is printed when a rule is violated. */
   log(text: string): void;
 }
 

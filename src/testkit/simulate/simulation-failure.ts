@@ -1,11 +1,11 @@
 import type { Breakage } from './rule-checker.ts';
 
-/** A seed has broken a rule. The message tells all; `cause` is what was thrown, if anything was. */
+/** A seed violated a rule. The message has the details, and `cause` is the thrown error, if any. */
 export class SimulationFailure extends Error {
   override name = 'SimulationFailure';
   declare readonly seed: number;
   declare readonly rule: string;
-  /** The last faults, starts, crashes and lines of output, each with its time. */
+  /** The most recent faults, starts, crashes and output lines, with timestamps. */
   declare readonly story: readonly string[];
 
   constructor(seed: number, { rule, detail, cause }: Breakage, story: readonly string[]) {
@@ -15,7 +15,7 @@ export class SimulationFailure extends Error {
       `To run it alone, give simulate { seed: ${seed} }; with { verbose: true } it tells all.`,
     ];
     super(lines.join('\n'), cause === undefined ? {} : { cause });
-    // Not enumerable, or the story is shown twice wherever the error is.
+    // Not enumerable, because printing the error would otherwise show `story` twice.
     Object.defineProperties(this, { seed: { value: seed }, rule: { value: rule }, story: { value: story } });
   }
 }

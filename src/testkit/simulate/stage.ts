@@ -2,23 +2,23 @@ import type { Simulation } from '../../env/sim/simulation.ts';
 import type { Breakage } from './rule-checker.ts';
 import type { Story } from './story.ts';
 
-/** What all parts of a run have in common. */
+/** State shared by all parts of a run. */
 export interface Stage {
   readonly sim: Simulation;
   readonly story: Story;
   readonly bootstrapServers: string;
   readonly zookeeperConnect: string;
-  /** Of the clients that feed and watch: injected faults spare them. */
+  /** Options for the `feed` and `watch` clients, which injected faults skip. */
   readonly outsideOptions: { readonly clientId?: string };
-  /** For how long faults begin and records are fed. */
+  /** The period during which faults start and records are fed. */
   readonly durationMs: number;
-  /** The longest session of a client so far: some faults have to outlast it. */
+  /** The longest client session timeout so far. Some faults must last longer than this. */
   longestSessionMs: number;
-  /** Ends the run, unless something has done so before. */
+  /** Fails the run, unless it has already failed. */
   fail(breakage: Breakage): void;
 }
 
-/** A pause of the run itself, which no fault touches. */
+/** Waits in simulated time, unaffected by faults. */
 export function pass(sim: Simulation, ms: number): Promise<void> {
   return new Promise((resolve) => void sim.schedule(Math.max(0, ms), 'the run goes on', resolve));
 }

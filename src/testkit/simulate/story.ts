@@ -2,14 +2,14 @@ const MAX_KEPT = 10_000;
 const SHOWN = { happening: 20, output: 8 } as const;
 const MAX_LINE_LENGTH = 200;
 
-/** `output` is what programs have logged. */
+/** `output` lines are logged by the program. */
 type Kind = keyof typeof SHOWN;
 
 export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
 
-/** What has happened in a run, for people. */
+/** The human-readable event log of a run. */
 export class Story {
   private readonly lines: { readonly kind: Kind; readonly text: string }[] = [];
   private readonly nowMs: () => number;
@@ -25,11 +25,11 @@ export class Story {
     this.echo?.(text);
     this.lines.push({ kind, text });
     if (this.lines.length <= MAX_KEPT) return;
-    // A chatty program does not crowd out the faults.
+    // Trim each kind separately, so that verbose program output does not displace the faults.
     this.lines.splice(0, this.lines.length, ...this.latest());
   }
 
-  /** The last lines of each kind, in their order. */
+  /** Returns the last lines of each kind, in order. */
   ending(): string[] {
     return this.latest().map(({ text }) => {
       const [first = ''] = text.split('\n', 1);

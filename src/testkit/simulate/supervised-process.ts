@@ -6,22 +6,21 @@ import { type Stage, textOfError } from './stage.ts';
 
 export type ProcessMain = (self: SimulatedProcess) => unknown;
 
-/** From being asked to stop to being killed. */
+/** Time between a stop request and the kill. */
 const GRACE_MS = 5000;
 const NAMES_OF_MISTAKES = /^(?:Type|Reference|Range|Syntax|Assertion|Config)Error$/;
 
-/** No fault explains it, and no new start mends it. */
+/** Whether an error is a programming error, which no fault causes and no restart fixes. */
 function isMistake(error: unknown): boolean {
   const { name, code } = Object(error) as { name?: unknown; code?: unknown };
   return NAMES_OF_MISTAKES.test(String(name)) || code === 'INVALID_ARGUMENT';
 }
 
 /**
- * A process of the user's, on a machine of its own.
- *
- *     running --its function returns--> done
- *     running --it throws; it ends or its time is up after it was asked to stop--> down, and running again soon
- *     running --kill()--> down, until bringUp()
+ * A user's process on its own simulated machine.
+ *   running --its function returns--> done
+ *   running --it throws, or exits or times out after a stop request--> down, then restarted
+ *   running --kill()--> down, until bringUp()
  */
 export class SupervisedProcess {
   readonly name: string;
@@ -61,7 +60,7 @@ export class SupervisedProcess {
     this.supervisor.kill();
   }
 
-  /** As a deployment does. `gone` is called when this life is over. */
+  /** Requests a graceful stop, as a deployment does. Calls `gone` when the grace period is over. */
   askToStop(gone: () => void): void {
     const { host, stop, supervisor, stage } = this;
     const { life } = supervisor;
@@ -76,7 +75,7 @@ export class SupervisedProcess {
     });
   }
 
-  /** Rejects to be started again. */
+  /** Runs one incarnation. A rejection makes the supervisor restart the process. */
   private async live(env: Env, life: number): Promise<void> {
     const { name, stage, supervisor, host } = this;
     const turn = (): Promise<void> => new Promise((resolve) => env.timers.soon(resolve));
@@ -100,7 +99,7 @@ export class SupervisedProcess {
       }
       throw error;
     } finally {
-      // Ended between two turns, none of its code is left that could run on.
+      // End the process between turns, so that none of its code can still run.
       await turn();
     }
     signal.throwIfAborted();

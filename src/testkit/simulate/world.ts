@@ -8,9 +8,9 @@ import { pass, type Stage, textOfError } from './stage.ts';
 import { type ProcessMain, SupervisedProcess } from './supervised-process.ts';
 
 export interface SpawnOptions {
-  /** So many processes run the function, named `NAME-1`, `NAME-2` and so on. */
+  /** Number of processes that run the function. They are named `NAME-1`, `NAME-2` and so on. */
   readonly count?: number;
-  /** With `false` no fault aims at it: for what is not under test. */
+  /** With `false`, no fault targets the process. Use this for code that is not under test. */
   readonly faults?: boolean;
 }
 
@@ -28,19 +28,19 @@ export interface WatchedRecord {
   readonly value: string | null;
 }
 
-/** What a program sets up its run with. */
+/** The API that a program uses to set up a run. */
 export interface World {
   readonly seed: number;
-  /** A process that is started again when it throws or is killed, and is done when `main` returns. */
+  /** Starts a process. It is restarted if it throws or is killed, and finishes when `main` returns. */
   spawn(name: string, main: ProcessMain, options?: SpawnOptions): void;
   /**
-   * Writes each of these records once and in order, at times that are drawn, while the faults go on. A number stands for so
-   * many, `TOPIC-1`, `TOPIC-2` and so on, with five keys. Gives the records.
+   * Produces each record once and in order, at random times while faults occur. A number generates that many
+   * records with values `TOPIC-1`, `TOPIC-2` and so on, over five keys. Returns the records.
    */
   feed(topic: string, records: number | readonly FedRecord[]): readonly FedRecord[];
-  /** A list that grows by what is committed in a topic. */
+  /** Returns a list to which the topic's committed records are appended. */
   watch(topic: string): readonly WatchedRecord[];
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   random(): number;
 }
 
@@ -49,23 +49,23 @@ const KEYS = 5;
 const MAX_PROCESSES = 100;
 const MAX_RECORDS = 1_000_000;
 const START_WITHIN_MS = 50;
-/** The machine of feeds and watches. No process can have this name. */
+/** The machine that runs `feed` and `watch`. No process can have this name. */
 const OUTSIDE = '(outside)';
 
-/** The world of one run. */
+/** Implements {@link World} for one run. */
 export class RunWorld implements World {
   readonly seed: number;
   readonly processes: SupervisedProcess[] = [];
-  /** Those that faults aim at. */
+  /** The processes that faults may target. */
   readonly targets: SupervisedProcess[] = [];
-  /** Records that are fed and not acknowledged yet. */
+  /** Number of fed records that are not yet acknowledged. */
   unwritten = 0;
   private readonly stage: Stage;
   private readonly topics: ReadonlyMap<string, number>;
   private readonly draws: SimRandom;
   private feeder: Producer | undefined;
 
-  /** `topics` has the number of partitions of each. */
+  /** `topics` maps each topic to its partition count. */
   constructor(stage: Stage, topics: ReadonlyMap<string, number>) {
     this.seed = stage.sim.seed;
     this.stage = stage;
@@ -107,7 +107,7 @@ export class RunWorld implements World {
       requestTimeoutMs: 5000,
     });
     const { feeder } = this;
-    // Some come together, as under load.
+    // Send some records in bursts, as under load.
     let atMs = this.draws.between(0, durationMs);
     const times = records.map(() => {
       if (this.draws.chance(0.5)) atMs = this.draws.between(0, durationMs);

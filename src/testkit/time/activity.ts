@@ -1,9 +1,12 @@
 import type { Env } from '../../env/env.ts';
 
-/** Real time in which a cluster with a large backlog gets through it on a busy machine. */
+/** Real time allowed for the cluster to become idle. Enough for a large backlog on a busy host. */
 const IDLE_TIMEOUT_MS = 10_000;
 
-/** Counts what is under way in a cluster and needs no time: bytes on links, work put off to the next turn. */
+/**
+ * Counts pending work that needs no cluster time to finish: bytes on links and actions deferred to the next
+ * turn.
+ */
 export class Activity {
   private readonly real: Pick<Env, 'clock' | 'timers'>;
   private inProgress = 0;
@@ -29,12 +32,14 @@ export class Activity {
     }
   }
 
-  /** A turn of the event loop, in which real sockets are read too. */
+  /** Waits one turn of the event loop, in which real sockets are also read. */
   turn(): Promise<void> {
     return new Promise((resolve) => this.real.timers.soon(resolve));
   }
 
-  /** For how long things may go on without any time passing. The function throws once that is over. */
+  /**
+   * Returns a function that throws if the cluster has stayed busy for too long without its clock advancing.
+   */
   deadline(): () => void {
     const { clock } = this.real;
     const endMs = clock.monotonicMs() + IDLE_TIMEOUT_MS;
@@ -47,7 +52,7 @@ export class Activity {
     };
   }
 
-  /** Resolves when nothing more will happen until time passes. */
+  /** Resolves when nothing more can happen until the clock advances. */
   async untilIdle(): Promise<void> {
     const check = this.deadline();
     await this.turn();

@@ -6,7 +6,7 @@ interface Entry {
   readonly close: () => Promise<unknown>;
 }
 
-/** The clients that a cluster has made, by which tests name whom to freeze or kill. */
+/** Maps a cluster's clients to their machines, for `freeze` and `kill`. */
 export class ClientMachines {
   private readonly entries = new Map<unknown, Entry>();
 
@@ -18,15 +18,17 @@ export class ClientMachines {
     return this.entryOf(this.ownerOf(client)).machine;
   }
 
-  /** It is closed when nobody can hear it any more, so that what waits for it ends. */
+  /**
+   * Disconnects the client and then closes it, so that its pending calls settle without reaching a server.
+   */
   async kill(client: unknown): Promise<void> {
     const owner = this.ownerOf(client);
     const { machine, close } = this.entryOf(owner);
     machine.cut();
     machine.thaw();
-    // That its goodbye fails is the purpose.
+    // The graceful shutdown is meant to fail.
     const closed = Promise.allSettled([close()]);
-    // kafkajs's `disconnect` waits for the handler, in the middle of which a test likes to kill.
+    // kafkajs's `disconnect` waits for the running handler, and tests often kill a client from inside one.
     if (!(owner instanceof TrackingKafka)) await closed;
   }
 

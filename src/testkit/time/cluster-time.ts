@@ -12,28 +12,31 @@ import { Timeline } from './timeline.ts';
 import { Turns } from './turns.ts';
 import { ZooKeeperStandIn } from './zookeeper-stand-in.ts';
 
-/** Beyond it the monotonic clock is too coarse for fractions of a millisecond. */
+/** Beyond this, the monotonic clock loses sub-millisecond precision. */
 const MAX_LEAD_MS = 100 * 365 * 86_400_000;
 
 export type MachineRole = 'broker' | 'zookeeper' | 'client';
 
 export interface MachineOptions {
-  /** Time that is advanced counts as time in which a consumer was not asked for records. Default false. */
+  /** Whether advanced time counts toward a consumer's max poll interval. Default false. */
   readonly mindsPolls?: boolean;
 }
 
-/** What a server or a client has of the cluster's time. */
+/** A server's or client's clock, timers and network. */
 export interface TimedMachine extends Pick<Env, 'clock' | 'timers' | 'net'> {
-  /** It does nothing and hears nothing, and its connections stay open. */
+  /** Pauses the machine. Its connections stay open. */
   freeze(): void;
   thaw(): void;
-  /** Its connections within the cluster break, and it gets no new ones. */
+  /** Breaks its connections within the cluster and refuses new ones. */
   cut(): void;
-  /** Cut, and none of its timers goes off any more. */
+  /** Like `cut`, and also cancels its timers. */
   end(): void;
 }
 
-/** The time of one cluster: its clock, the timers and links of its machines, and `advance`. See docs/testing/virtual-time.md. */
+/**
+ * Virtual time for one cluster: the clock, the timers and links of its machines, and `advance`. See
+ * docs/testing/virtual-time.md.
+ */
 export class ClusterTime {
   private readonly real: Pick<Env, 'clock' | 'timers' | 'net'>;
   private readonly timeline: Timeline;
@@ -52,7 +55,7 @@ export class ClusterTime {
     return this.timeline;
   }
 
-  /** How far the cluster's date is ahead of the real one. It is set only while no machine runs. */
+  /** How far the cluster's wall clock is ahead of the real one. Set it only while no machine is running. */
   get leadMs(): number {
     return this.timeline.wallLeadMs;
   }
@@ -61,7 +64,7 @@ export class ClusterTime {
     this.timeline.wallLeadMs = leadMs;
   }
 
-  /** A port on which a machine is going to listen: the others never reach it by a socket. */
+  /** Registers a server port, so that other machines always reach it by link and never by socket. */
   reserve(port: number): void {
     this.switchboard.acceptors.set(port, undefined);
   }
@@ -88,13 +91,13 @@ export class ClusterTime {
     };
   }
 
-  /** One at a time. */
+  /** Calls must not overlap. */
   async advance(duration: Duration): Promise<void> {
     const durationMs = millisecondsOf(duration, 'the time to advance by');
     const { timeline, activity, externalConnections: guests } = this;
     if (timeline.wallLeadMs + durationMs > MAX_LEAD_MS)
       throw new RangeError('a cluster can be advanced by 100 years in all: give less, or start another');
-    // Who has just closed a socket is seen to be gone.
+    // Let the servers notice sockets that were just closed.
     await activity.turn();
     await activity.turn();
     const standIn = (): void => {

@@ -1,15 +1,18 @@
 import type { Connection, ConnectionHandler } from '../../env/net.ts';
 
-/** What is done on behalf of one client whose clock is not the cluster's. */
+/** Acts on behalf of a client that does not use the cluster's clock. */
 export interface StandIn {
-  /** Sees what the client sends, and gives what the server is to get of it now. */
+  /** Inspects the client's bytes and returns those to forward to the server now. */
   pass(bytes: Buffer): Buffer | undefined;
-  /** Gives the sign of life that the client would have given. `toServer` puts bytes into its connection. */
+  /**
+   * Sends the heartbeat that the client would have sent. `toServer` injects bytes into the client's
+   * connection.
+   */
   beat(toServer: (bytes: Buffer) => void): void;
   close?(): void;
 }
 
-/** A connection that has come through a real port. Its client counts as alive for as long as it is open. */
+/** A connection accepted on a real port. Its client is considered alive while the connection is open. */
 export class ExternalConnection implements Connection {
   readonly remoteHost: string;
   readonly remotePort: number;

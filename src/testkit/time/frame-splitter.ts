@@ -1,8 +1,8 @@
 const LENGTH_BYTES = 4;
-/** Text and TLS begin with what would be a greater length. */
+/** Plain text and TLS start with bytes that would read as a larger length. */
 const MAX_FRAME_BYTES = 128 * 1024 * 1024;
 
-/** Hands a stream on in whole frames, and unchanged from where it turns out to have none: what is wrong is the server's to say. */
+/** Forwards a stream in whole frames. Unframed data is forwarded unchanged, for the server to reject. */
 export class FrameSplitter {
   private chunks: Buffer[] = [];
   private bytes = 0;
@@ -13,7 +13,7 @@ export class FrameSplitter {
     return this.hasFrames;
   }
 
-  /** `see` is given each frame without its length, and may change it. */
+  /** Calls `see` with each frame, without its length prefix. `see` may modify the frame. */
   push(chunk: Buffer, see: (frame: Buffer) => void): Buffer | undefined {
     if (!this.hasFrames) return chunk;
     this.chunks.push(chunk);

@@ -19,12 +19,12 @@ import type { Infer } from '../../wire/kafka/schema/index.ts';
 import { KIT_CLIENT_ID } from '../common/inspector.ts';
 import type { StandInConnection } from './stand-in-connection.ts';
 
-/** Goes under the member's own client id, so that a fault which silences the member silences this too. */
+/** Sends a heartbeat with the member's client id, so that faults for that member apply to it too. */
 export type HeartbeatSender = (line: StandInConnection) => Promise<unknown>;
 
-/** The first version that knows static members. */
+/** The first version that supports static membership. */
 const HEARTBEAT_VERSION = 3;
-/** Of the four requests below, the one that every broker with such groups serves. */
+/** The version of the four requests below that every broker with such groups supports. */
 const EPOCH_VERSION = 1;
 const LEAVING_EPOCH = -1;
 
@@ -39,7 +39,10 @@ const EPOCH_PROTOCOLS = {
   },
 } as const;
 
-/** Once the member has left or fallen behind, the broker refuses it as it would the client's. */
+/**
+ * If the member has left or its generation is stale, the broker rejects this heartbeat as it would the
+ * client's.
+ */
 export function classicHeartbeat(
   clientId: string | null,
   { groupId, generationId, memberId, groupInstanceId }: Infer<typeof HeartbeatRequest>,
@@ -48,7 +51,7 @@ export function classicHeartbeat(
   return (line) => line.ask([HeartbeatRequest, HeartbeatResponse], HEARTBEAT_VERSION, clientId, heartbeat);
 }
 
-/** Of a member of a group of KIP-848 or of a share group. */
+/** The heartbeat of a KIP-848 or share group member. */
 export function epochHeartbeat(
   kind: keyof typeof EPOCH_PROTOCOLS,
   clientId: string | null,
@@ -56,14 +59,16 @@ export function epochHeartbeat(
 ): HeartbeatSender {
   const { describe, heartbeat } = EPOCH_PROTOCOLS[kind];
   return async (line) => {
-    // The client's last request has the epoch before the one that it was answered with.
+    // Look up the current epoch: the one in the client's last request may be older than the one in the
+    // response.
     const asked = { groupIds: [groupId], includeAuthorizedOperations: false };
     const described = await line.ask(describe, EPOCH_VERSION, KIT_CLIENT_ID, asked);
     const memberEpoch = described?.groups[0]?.members.find((each) => each.memberId === memberId)?.memberEpoch;
     if (memberEpoch === undefined || memberEpoch <= 0) return;
     const response = await line.ask(heartbeat, EPOCH_VERSION, clientId, { groupId, memberId, memberEpoch });
     if (response === undefined || response.assignment === null) return;
-    // A coordinator tells of new partitions once. The client hears of them when it joins again.
+    // The coordinator sends a new assignment only once. Leave the group, so that the client gets it when it
+    // rejoins.
     await line.ask(heartbeat, EPOCH_VERSION, clientId, { groupId, memberId, memberEpoch: LEAVING_EPOCH });
   };
 }

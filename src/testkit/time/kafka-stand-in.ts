@@ -19,21 +19,24 @@ const EPOCH_HEARTBEATS = [
   ['consumer', ConsumerGroupHeartbeatRequest],
   ['share', ShareGroupHeartbeatRequest],
 ] as const;
-/** A batch that was stamped within so long of the real present was stamped by a real clock. */
+/** A batch timestamp this close to the real time is assumed to come from a real clock. */
 const PRESENT_MS = 60_000;
-/** A cluster that is less ahead than this leaves timestamps alone. */
+/** Timestamps are not shifted if the cluster's clock is ahead by less than this. */
 const MIN_LEAD_MS = 1000;
-/** Of one connection; the oldest gives way. */
+/** Per connection. The oldest member is evicted. */
 const MAX_MEMBERS = 64;
 
 export interface KafkaStandInDependencies {
   readonly realClock: Clock;
   readonly clock: Clock;
-  /** A link to the broker. */
+  /** Opens a link to the broker. */
   connect(): Promise<Connection>;
 }
 
-/** Sends the heartbeats of the members that a connection has spoken for, and brings its records' timestamps to the cluster's time. */
+/**
+ * Sends heartbeats for the group members seen on a connection, and shifts produced timestamps to the
+ * cluster's time.
+ */
 export class KafkaStandIn implements StandIn {
   private readonly parts: KafkaStandInDependencies;
   private readonly splitter = new FrameSplitter();
@@ -50,14 +53,14 @@ export class KafkaStandIn implements StandIn {
       try {
         this.see(new ByteReader(request));
       } catch (error) {
-        // The broker gets it as it is, and says what is wrong.
+        // Forward a malformed request unchanged, for the broker to reject.
         if (!(error instanceof MalformedError)) throw error;
       }
     });
   }
 
   beat(): void {
-    // A fault has swallowed the last one, and all behind it would wait: a client connects anew, too.
+    // A fault dropped the last heartbeat, which would block all later ones. Reconnect, as a client would.
     if (this.line.isWaiting) {
       this.line.close();
       this.line = new StandInConnection(this.parts.connect);
@@ -96,14 +99,17 @@ export class KafkaStandIn implements StandIn {
     if (this.members.size > MAX_MEMBERS) this.members.delete(oldest);
   }
 
-  /** After a week's advance they would be a week old as they come, and retention would take them at once. */
+  /**
+   * Shifts real-time timestamps. After advancing a week, new records would otherwise be a week old and
+   * deleted by retention.
+   */
   private restamp(reader: ByteReader, version: number): void {
     const realMs = this.parts.realClock.nowMs();
     const leadMs = this.parts.clock.nowMs() - realMs;
     if (leadMs < MIN_LEAD_MS) return;
     const isPresent = (timestamp: number | bigint): boolean => {
       const offMs = Number(timestamp) - realMs;
-      // Nearer to the cluster's present, it was stamped by `cluster.now()`.
+      // A timestamp closer to the cluster's time came from `cluster.now()`.
       return Math.abs(offMs) <= PRESENT_MS && offMs < leadMs / 2;
     };
     for (const { partitionData } of ProduceRequest.at(version).read(reader).topicData) {
@@ -118,7 +124,7 @@ export class KafkaStandIn implements StandIn {
   }
 }
 
-/** The timestamps of records count from that of their batch, so that nothing needs unpacking. */
+/** Record timestamps are relative to the batch's, so no decompression is needed. */
 function shift(batch: RecordBatch, byMs: number): void {
   const { buffer, start } = batch;
   for (const at of [start + BatchField.baseTimestamp, start + BatchField.maxTimestamp])

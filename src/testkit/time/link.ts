@@ -4,19 +4,24 @@ import type { Timer } from '../../env/timers.ts';
 import type { Turns } from './turns.ts';
 
 const HOST = '127.0.0.1';
-/** As a socket: so much is taken for a receiver that does not read, and as much again waits before `write` says to stop. */
+/**
+ * Models socket buffers: the receiver buffers this much, and the sender as much again before `write` returns
+ * false.
+ */
 const BUFFER_BYTES = 256 * 1024;
-/** After `end` the other side has so long to close, too. */
+/** Time that the peer has to close its side after `end`. */
 const LINGER_MS = 2000;
 
 export interface LinkSide {
   readonly turns: Turns;
   readonly port: number;
-  /** Its connections that are open. */
+  /** The machine's open links. */
   readonly open: Set<Link>;
 }
 
-/** One end of a connection within this process. It has no socket, so it can be known that nothing is on its way. */
+/**
+ * One end of an in-process connection. Unlike with a socket, it is always known whether data is in flight.
+ */
 export class Link implements Connection {
   readonly remoteHost = HOST;
   readonly localHost = HOST;
@@ -62,7 +67,7 @@ export class Link implements Connection {
 
   write(chunks: readonly Buffer[], waits = false): boolean {
     if (this.state !== 'open') return false;
-    // A copy: the memory is the writer's again once it is sent, and the receiver may change what it gets.
+    // Copy, because the writer may reuse its buffers and the receiver may modify the data.
     const bytes = Buffer.concat(chunks);
     this.outbox.push(bytes);
     this.outboxBytes += bytes.length;
@@ -130,7 +135,7 @@ export class Link implements Connection {
     });
   }
 
-  /** One event, so that what it sets off has run before the next. */
+  /** Delivers one event per turn, so that its effects complete before the next event. */
   private turn(): void {
     const { handler } = this;
     if (this.peer.inboxBytes < BUFFER_BYTES) this.send();

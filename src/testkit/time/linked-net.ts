@@ -4,7 +4,7 @@ import { Link } from './link.ts';
 import type { Turns } from './turns.ts';
 
 const OWN_HOSTS = new Set(['127.0.0.1', 'localhost']);
-/** Links come from ports below those that systems give to sockets. */
+/** Links use local ports below the operating system's ephemeral range. */
 const FIRST_PORT = 1024;
 const PORTS = 31_744;
 
@@ -16,7 +16,7 @@ interface Acceptor {
 
 /** The ports of one cluster. */
 export class PortTable {
-  /** One at which nobody listens has no door. */
+  /** The value is undefined for a port with no listener. */
   readonly acceptors = new Map<number, Acceptor | undefined>();
   private links = 0;
 
@@ -30,11 +30,14 @@ export interface LinkedNetDependencies {
   readonly switchboard: PortTable;
   readonly activity: Activity;
   readonly turns: Turns;
-  /** What a server is given of a connection that comes through its real port. */
+  /** Wraps a connection accepted on the real port before the server gets it. */
   readonly admit: (connection: Connection) => Connection;
 }
 
-/** The network of one machine: real ports for everybody, and links in place of sockets to the cluster's own. */
+/**
+ * The network of one machine. It listens on real ports, but connects to the cluster's servers by in-process
+ * links.
+ */
 export class LinkedNet implements Net {
   private readonly parts: LinkedNetDependencies;
   private readonly open = new Set<Link>();
@@ -77,7 +80,7 @@ export class LinkedNet implements Net {
     return near;
   }
 
-  /** For good: its links break, and it reaches nobody any more. */
+  /** Permanently breaks the machine's links and refuses its new connections. */
   cut(): void {
     this.isCut = true;
     for (const link of this.open) link.destroy();

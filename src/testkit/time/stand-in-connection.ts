@@ -8,7 +8,10 @@ import { RequestHeader, ResponseHeader } from '../../wire/kafka/headers.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 
-/** A stand-in's own connection to a broker. Behind the client's requests, which may wait for long, a heartbeat would come too late. */
+/**
+ * A separate broker connection for heartbeats, which could otherwise be delayed by the client's long-running
+ * requests.
+ */
 export class StandInConnection {
   private readonly connect: () => Promise<Connection>;
   private link: Promise<Connection | undefined> | undefined;
@@ -23,7 +26,7 @@ export class StandInConnection {
     return this.awaited.length > 0;
   }
 
-  /** Undefined where the connection has ended first. */
+  /** Returns undefined if the connection closes before the response arrives. */
   async ask<Q extends Message, R extends Message>(
     [request, response]: readonly [Q, R],
     version: number,
@@ -57,7 +60,7 @@ export class StandInConnection {
       this.link = undefined;
       for (const resolve of this.awaited.splice(0)) resolve(undefined);
     };
-    // A broker that is stopping refuses, and has no members to keep.
+    // A stopping broker refuses the connection, and needs no heartbeats.
     const link = await this.connect().catch(forget);
     const splitter = new FrameSplitter();
     link?.start({

@@ -3,35 +3,39 @@ import type { LeapStage } from '../../env/timers.ts';
 import type { Activity } from './activity.ts';
 import type { Alarm, Timeline, TimerOwner } from './timeline.ts';
 
-/** Up to here every timer goes off at its own time. */
+/** In advances up to this length, every timer fires at its exact time. */
 const EXACT_UP_TO_MS = 60_000;
 const FIRST_STRIDE_MS = 1000;
-/** Strides grow until they are this part of the whole, which is how late the consequence of a consequence can be. */
+/** Strides grow to the total duration divided by this. That bounds how late a chained timer can fire. */
 const STRIDES = 12;
 const GROWTH = 3;
-/** Lived through behind a leap, for the short pauses of what it has set off. Less than a fetch waits, so mostly it costs nothing. */
+/**
+ * Time stepped through exactly after each jump, for the short delays that it triggered. It is below the fetch
+ * wait, so it is usually free.
+ */
 const AFTERMATH_MS = 250;
-/** A client's timer that is set again and again with one delay is routine after so many times, and is leapt over. */
+/** A client timer that is set this many times with the same delay counts as periodic and is jumped over. */
 const STOPS_UNTIL_ROUTINE = 2;
-/** A round of checks may give the next something to do: a container in a container. */
+/** One round of checks may create work for the next, as with nested container znodes. */
 const CHECK_ROUNDS = 3;
 
 export interface TimeAdvanceDependencies {
   readonly timeline: Timeline;
   readonly activity: Activity;
   tell(stage: LeapStage): void;
-  /** Has signs of life given for clients whose clocks do not move. */
+  /** Sends heartbeats for clients whose clocks do not advance. */
   standIn(): void;
 }
 
 /**
- * One advance of a timeline that stands. To ring every timer of a week would take minutes, and after one blind jump everybody would
- * take everybody else for dead. So it leaps, and after each leap those who live are heard before any timer judges them.
+ * One `advance` of a stopped timeline. Firing every timer in a week would take minutes, and a single jump
+ * would expire every session. The clock therefore moves in several jumps, and after each one heartbeats are
+ * processed before any timeout fires.
  */
 export class TimeAdvance {
   private readonly parts: TimeAdvanceDependencies;
   private readonly timeline: Timeline;
-  /** How often a leap was cut short for a client, by the magnitude of the delay. */
+  /** How often a jump stopped early for a client timer, by the magnitude of its delay. */
   private readonly stops = new Map<TimerOwner, Map<number, number>>();
 
   constructor(parts: TimeAdvanceDependencies) {
@@ -57,7 +61,7 @@ export class TimeAdvance {
     for (let strideMs = FIRST_STRIDE_MS; timeline.monotonicMs() < endMs; ) {
       await this.live(Math.min(endMs, timeline.monotonicMs() + AFTERMATH_MS));
       const nowMs = timeline.monotonicMs();
-      // The last one is long, so that what is done every now and then is done at the very end.
+      // Make the last stride long, so that periodic tasks run at the very end.
       const targetMs = endMs - nowMs < 2 * strideMs ? endMs : nowMs + strideMs;
       for (let stop = this.nextStop(targetMs); stop !== undefined; stop = this.nextStop(targetMs)) {
         await this.leap(stop.dueMs);
@@ -69,7 +73,10 @@ export class TimeAdvance {
     }
   }
 
-  /** The first timer that a program waits for: a linger, a pause, a time-out. Were it late, what follows it would time out. */
+  /**
+   * Returns the first timer that a client waits for, such as a linger, sleep or timeout. Firing it late would
+   * make later steps time out.
+   */
   private nextStop(untilMs: number): Alarm | undefined {
     let first: Alarm | undefined;
     for (const alarm of this.timeline.alarms) {
@@ -83,7 +90,7 @@ export class TimeAdvance {
     return first;
   }
 
-  /** What has not been set again was no routine. */
+  /** Resets the counts of timers that were not set again, and so are not periodic. */
   private forgetStops(): void {
     const alarms = [...this.timeline.alarms];
     for (const [owner, counts] of this.stops) {
@@ -115,7 +122,10 @@ export class TimeAdvance {
     timeline.moveTo(untilMs);
   }
 
-  /** In their order, and each when all that the one before has set off is done: an answer comes before its time-out. */
+  /**
+   * Fires due timers in order and waits for each one's effects, so that a response arrives before its timeout
+   * fires.
+   */
   private async fireDueTimers(): Promise<void> {
     const { timeline, activity } = this.parts;
     const nowMs = timeline.monotonicMs();

@@ -3,33 +3,32 @@ import type { Clock } from '../../env/clock.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer, TimerOptions } from '../../env/timers.ts';
 
-/** Whom a timer is for. */
+/** The machine that a timer belongs to. */
 export interface TimerOwner {
   readonly isClient: boolean;
-  /** Runs what is due: now, later or never. */
+  /** Runs a due action immediately, later or never, depending on the machine's state. */
   take(action: () => void): void;
 }
 
 export interface Alarm {
-  /** By the monotonic clock. */
+  /** On the monotonic clock. */
   readonly dueMs: number;
   readonly delayMs: number;
   readonly owner: TimerOwner;
   readonly options: TimerOptions | undefined;
   readonly action: () => void;
-  /** While time flows. */
+  /** The backing real timer, while the clock is running. */
   real: Timer | undefined;
 }
 
 /**
- * The clock of a cluster and all that is set by it.
- *
- *     flowing (as real time does, ahead of it; every alarm is a real timer)  --stop-->  standing
- *     standing (moved and rung by hand)  --flow-->  flowing
+ * A cluster's clock and timers.
+ *   running (real time plus an offset; each alarm is a real timer)  --stop-->  stopped
+ *   stopped (time moves and alarms fire only on request)  --flow-->  running
  */
 export class Timeline implements Clock {
   private readonly real: Pick<Env, 'clock' | 'timers'>;
-  /** In the order in which they were set. */
+  /** Pending alarms, in the order they were set. */
   private readonly waiting = new Set<Alarm>();
   private standing: { monotonicMs: number; readonly wallAheadMs: number } | undefined;
   private leadMs = 0;
@@ -74,7 +73,7 @@ export class Timeline implements Clock {
     alarm.real?.cancel();
   }
 
-  /** The one that is due first, if that is no later than `untilMs`. */
+  /** Returns the earliest alarm, if it is due by `untilMs`. */
   next(untilMs: number): Alarm | undefined {
     let first: Alarm | undefined;
     for (const alarm of this.waiting) if (first === undefined || alarm.dueMs < first.dueMs) first = alarm;
@@ -88,7 +87,7 @@ export class Timeline implements Clock {
 
   stop(): void {
     const monotonicMs = this.monotonicMs();
-    // The next millisecond: what was stamped in this one is then older than the time that passes, however quick the test was.
+    // Add 1 ms, so that anything timestamped in the current millisecond is older than the advanced duration.
     this.standing = { monotonicMs, wallAheadMs: this.nowMs() + 1 - monotonicMs };
     for (const alarm of this.waiting) alarm.real?.cancel();
   }
@@ -98,7 +97,7 @@ export class Timeline implements Clock {
     this.standing.monotonicMs = Math.max(this.standing.monotonicMs, monotonicMs);
   }
 
-  /** Neither clock goes back, and neither falls behind the real one. */
+  /** Resumes real time. Neither clock moves backward or falls behind the real one. */
   flow(): void {
     const { clock } = this.real;
     this.leadMs = Math.max(this.leadMs, this.monotonicMs() - clock.monotonicMs());

@@ -4,10 +4,9 @@ import type { Activity } from './activity.ts';
 import type { Timeline, TimerOwner } from './timeline.ts';
 
 /**
- * The turns of one server or client.
- *
- *     running  <--freeze, thaw-->  frozen (what becomes due waits)
- *     running, frozen  --end-->  ended (nothing runs any more)
+ * The timers and deferred actions of one server or client.
+ *   running  <--freeze, thaw-->  frozen (due actions are queued)
+ *   running, frozen  --end-->  ended (no action runs)
  */
 export class Turns implements Timers, TimerOwner {
   readonly isClient: boolean;
@@ -28,7 +27,7 @@ export class Turns implements Timers, TimerOwner {
   }
 
   after(delayMs: number, action: () => void, options?: TimerOptions): Timer {
-    // It may be cancelled while it waits for the thaw.
+    // The timer may be canceled while its action is queued in a frozen machine.
     let isCancelled = false;
     const unlessCancelled = (): void => {
       if (!isCancelled) action();
@@ -43,7 +42,7 @@ export class Turns implements Timers, TimerOwner {
     };
   }
 
-  /** Once for all the intervals that were leapt over. */
+  /** Fires only once for all the intervals that a jump skips. */
   every(intervalMs: number, action: () => void, options?: TimerOptions): Timer {
     assert(intervalMs > 0, `timer interval ${intervalMs} must be positive`);
     const again = (): void => {

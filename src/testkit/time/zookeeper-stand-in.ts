@@ -4,7 +4,10 @@ import { OpCode, SpecialXid } from '../../wire/zookeeper/op-codes.ts';
 import type { StandIn } from './external-connection.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 
-/** Pings through the client's own connection, for another would move the session. Clients pass over the answers to pings. */
+/**
+ * Sends pings on the client's own connection, because a second connection would move the session. Clients
+ * ignore ping responses.
+ */
 export class ZooKeeperStandIn implements StandIn {
   private readonly splitter = new FrameSplitter();
   private hasGreeted = false;

@@ -17,7 +17,7 @@ import {
 } from '../requests/subjects.ts';
 import type { Outcome, Recorded, Recording } from './recording.ts';
 
-/** A record that a Produce has brought, or the answer to a fetch has taken away. */
+/** A record in a Produce request or a fetch response. */
 export interface TrafficRecord {
   readonly topic: string;
   readonly partition: number;
@@ -27,19 +27,19 @@ export interface TrafficRecord {
   readonly timestamp: number;
 }
 
-/** A request as its client has sent it, with what the client was answered. */
+/** A client's request and the response it received. */
 export interface Exchange extends SeenRequest {
-  /** Since the first of the recording. */
+  /** Time since the first recorded request. */
   readonly atMs: number;
   readonly outcome: Outcome;
   readonly response: Readonly<Record<string, unknown>> | undefined;
-  /** The names of the errors anywhere in the answer, each once. */
+  /** The distinct error names anywhere in the response. */
   readonly errors: readonly string[];
   readonly topics: readonly string[];
   readonly records: readonly TrafficRecord[];
 }
 
-/** Throws MalformedError for bytes that are no such request. */
+/** Decodes a recorded request. Throws MalformedError for invalid bytes. */
 export function askedOf(
   { api, version }: Recorded,
   bytes: Buffer | undefined,
@@ -97,7 +97,7 @@ function recordsOf(asked: DecodedRequest, response: Struct | undefined): Traffic
   );
 }
 
-/** As far as they can be read: a client under test may send what the broker refuses as corrupt. */
+/** Decodes as many records as possible. A client under test may send corrupt batches. */
 function readable(bytes: unknown): Omit<TrafficRecord, 'topic' | 'partition'>[] {
   const records: Omit<TrafficRecord, 'topic' | 'partition'>[] = [];
   if (!Buffer.isBuffer(bytes)) return records;

@@ -1,22 +1,22 @@
 import type { ApiName } from '../../wire/kafka/apis.ts';
 import type { Sender } from '../requests/request-filter.ts';
 
-/** `unanswered`: none is wanted (acks=0). `cut`: the connection was closed in the place of an answer. */
+/** `unanswered`: no response is expected (acks=0). `cut`: the connection was closed instead of responding. */
 export type Outcome = 'answered' | 'waiting' | 'unanswered' | 'cut';
 
-/** What a broker has made of a request, which faults may have made other than what its client asked and heard. */
+/** A request and response as the broker saw them. Faults can make them differ from the client's view. */
 export interface Done {
-  /** Counts up in the order in which brokers took requests up. */
+  /** The order in which brokers began to handle requests. */
   readonly order: number;
   readonly atMs: number;
-  /** Undefined where it is the client's. */
+  /** Undefined if it equals the client's request. */
   readonly request: Buffer | undefined;
   response: Buffer | undefined;
-  /** The topics that it names, with how many partitions each had. */
+  /** The topics in the request, with their partition counts at the time. */
   readonly topics: readonly (readonly [name: string, partitions: number])[];
 }
 
-/** A request and its answer, as bodies of Kafka's protocol: they are decoded for who looks. */
+/** A request and its response as encoded Kafka message bodies. They are decoded on demand. */
 export interface Recorded {
   readonly api: ApiName;
   readonly version: number;
@@ -24,19 +24,19 @@ export interface Recorded {
   readonly clientId: string;
   readonly from: Sender;
   readonly atMs: number;
-  /** Undefined where a file has left it out. */
+  /** Undefined if it was omitted from a saved file. */
   readonly request: Buffer | undefined;
   response: Buffer | undefined;
   outcome: Outcome;
-  /** Only of what can be replayed. */
+  /** Set only for replayable requests. */
   done: Done | undefined;
 }
 
 export interface Recording {
   readonly requests: readonly Recorded[];
-  /** By id. */
+  /** By topic id. */
   readonly topicNames: ReadonlyMap<string, string>;
-  /** So many of the oldest have made room for others. */
+  /** Number of oldest requests dropped to stay within the limits. */
   readonly dropped: number;
 }
 

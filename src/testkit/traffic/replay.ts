@@ -7,15 +7,15 @@ import type { CompressionName } from '../../wire/kafka/records/batch.ts';
 import type { Recording } from './recording.ts';
 import { type Appended, type Committed, type Step, stepsOf } from './steps.ts';
 
-/** What a replay has done. */
+/** The results of a replay. */
 export interface ReplayReport {
-  /** That were made. */
+  /** Number of topics created. */
   readonly topics: number;
-  /** Those of aborted transactions too. */
+  /** Number of records produced, including those in aborted transactions. */
   readonly records: number;
   readonly committedTransactions: number;
   readonly abortedTransactions: number;
-  /** One for each partition of each commit. */
+  /** Number of offsets committed, counted per partition and commit. */
   readonly offsets: number;
 }
 
@@ -24,10 +24,10 @@ export interface ReplayPlan {
   readonly commits: boolean;
 }
 
-/** As much as a broker takes: what the recorded one has taken is not refused here. */
+/** The broker's request limit, so that the replay accepts everything that the recorded broker did. */
 const MAX_REQUEST_BYTES = 100 * 1024 * 1024;
 
-/** Does to a cluster, by clients of its own, what a recorded one has done. */
+/** Applies a recording to a cluster, using its own clients. */
 export class Replay {
   readonly #env: Env;
   readonly #target: ClusterOptions;
@@ -37,7 +37,9 @@ export class Replay {
   readonly #plain = new Map<CompressionName, Producer>();
   readonly #transactional = new Map<string, { readonly producer: Producer; isOpen: boolean }>();
   readonly #timeoutsMs = new Map<string, number>();
-  /** Topic -> partition -> the offset there and here of each record, ascending. */
+  /**
+   * Topic -> partition -> each record's recorded offset (`there`) and replayed offset (`here`), ascending.
+   */
   readonly #offsets = new Map<string, Map<number, { there: number; here: number }[]>>();
 
   constructor(env: Env, target: ClusterOptions) {
@@ -101,7 +103,7 @@ export class Replay {
         return this.#append(step);
       case 'begin':
         this.#timeoutsMs.set(step.transactionalId, step.timeoutMs);
-        // A producer that starts anew aborts what the one before it has left open.
+        // A restarted producer aborts its predecessor's open transaction.
         return this.#end(step.transactionalId, false);
       case 'end':
         return this.#end(step.transactionalId, step.isCommit);
@@ -161,7 +163,7 @@ export class Replay {
         key,
         value,
         headers,
-        // Records of the oldest format have none.
+        // Message format v0 has no timestamps.
         ...(typeof timestamp === 'bigint' ? { exactTimestamp: timestamp } : timestamp >= 0 && { timestamp }),
       })),
     );
@@ -176,7 +178,10 @@ export class Replay {
       offsets.push({ there: baseOffset + index, here: offset });
   }
 
-  /** Just behind the last replayed record that the group had read, or at the first; nowhere in a partition without any. */
+  /**
+   * Translates a committed offset: just after the last replayed record that the group had read, or else the
+   * first replayed record. Returns nothing if the partition has no replayed records.
+   */
   #here(committed: Committed): Committed[] {
     const offsets = this.#offsets.get(committed.topic)?.get(committed.partition) ?? [];
     const read = offsets.findLast(({ there }) => there < committed.offset);

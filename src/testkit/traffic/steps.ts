@@ -36,14 +36,14 @@ export interface Appended {
   readonly kind: 'append';
   readonly topic: string;
   readonly partition: number;
-  /** In the recorded cluster; unknown with acks=0. */
+  /** The offset in the recorded cluster. Unknown with acks=0. */
   readonly baseOffset: number | undefined;
   readonly transactionalId: string | undefined;
   readonly compression: CompressionName;
   readonly records: readonly LogRecord[];
 }
 
-/** One thing that a recorded cluster has done. */
+/** One change made in a recorded cluster. */
 export type Step =
   | {
       readonly kind: 'create';
@@ -51,7 +51,7 @@ export type Step =
       readonly partitions: number | undefined;
       readonly configs: Record<string, string | null>;
     }
-  /** The topic is there, with at least so many. */
+  /** Ensures that the topic exists with at least this many partitions. */
   | { readonly kind: 'have'; readonly topic: string; readonly partitions: number }
   | { readonly kind: 'delete'; readonly topic: string }
   | {
@@ -72,7 +72,7 @@ export type Step =
 
 const OPERATIONS = ['SET', 'DELETE', 'APPEND', 'SUBTRACT'] as const;
 
-/** What has succeeded, in the order in which brokers took it up. */
+/** Yields the successful changes, in the order the brokers handled them. */
 export function* stepsOf(recording: Recording): Generator<readonly [atMs: number, step: Step]> {
   const batches = new Set<string>();
   const all = recording.requests.flatMap((recorded) =>
@@ -172,7 +172,7 @@ function* appends(
       const [first] = isAppended && records !== null ? batchesIn(records) : [];
       if (records === null || first === undefined) continue;
       if (first.hasProducerId) {
-        // An idempotent producer is told the same offset for what it sends again.
+        // Skip retries of an idempotent producer, which get the same offset.
         const batch = [
           topic,
           partition,
@@ -197,7 +197,7 @@ function* appends(
   }
 }
 
-/** The older API has the same fields, but for the operation. */
+/** Also handles AlterConfigs, which has the same fields except for the operation. */
 function* alterations(
   request: Struct,
   response: Struct,
@@ -221,7 +221,7 @@ function* alterations(
   }
 }
 
-/** Those within a transaction have the same fields. */
+/** Also handles TxnOffsetCommit, which has the same fields. */
 function commits(request: Struct, response: Struct): Committed[] {
   const { topics: results } = decodedAs<typeof OffsetCommitResponse>(response);
   return decodedAs<typeof OffsetCommitRequest>(request).topics.flatMap(({ name: topic, partitions }) => {

@@ -5,13 +5,16 @@ import { itemsOf, type Struct, TOPIC_RESOURCE } from '../requests/subjects.ts';
 import { askedOf, responseOf } from './exchange.ts';
 import type { Done, Outcome, Recorded, Recording } from './recording.ts';
 
-/* Lines of JSON: a head, one for each request, and the SHA-256 of all before it. Bodies are base64 of Kafka's protocol. */
+/*
+ * JSON lines: a header, one line per request, and the SHA-256 of all preceding lines. Bodies are
+ * base64-encoded Kafka messages.
+ */
 
 const FORMAT = 'streamkeeper-traffic';
 const VERSION = 1;
 const OUTCOMES: readonly Outcome[] = ['answered', 'waiting', 'unanswered', 'cut'];
 
-/** Passwords, their hashes and tokens travel in these, or may. */
+/** APIs that may carry passwords, password hashes or tokens. */
 const WITH_CREDENTIALS: ReadonlySet<ApiName> = new Set<ApiName>([
   'SaslAuthenticate',
   'AlterUserScramCredentials',
@@ -38,7 +41,10 @@ export function encodeRecording(recording: Recording): Buffer {
   return Buffer.concat([body, Buffer.from(`${JSON.stringify({ sha256: digestOf(body) })}\n`)]);
 }
 
-/** Of configurations only those of topics stay: a broker's have the passwords of key stores and logins. */
+/**
+ * Removes credentials. Only topic configs are kept, because broker configs contain keystore and SASL
+ * passwords.
+ */
 function withoutCredentials(recorded: Recorded, recording: Recording): Recorded {
   const { api, done } = recorded;
   if (WITH_CREDENTIALS.has(api)) return { ...recorded, request: undefined, response: undefined };
@@ -56,7 +62,7 @@ function withoutCredentials(recorded: Recorded, recording: Recording): Recorded 
   };
   const both = ({ request, response }: Pick<Done, 'request' | 'response'>) => ({
     request: ofTopics(request, 'request', 'resources'),
-    // Errors quote the values that they refuse.
+    // Error messages quote the rejected values.
     response: ofTopics(response, 'response', 'responses'),
   });
   return { ...recorded, ...both(recorded), done: done && { ...done, ...both(done) } };
@@ -64,9 +70,9 @@ function withoutCredentials(recorded: Recorded, recording: Recording): Recorded 
 
 const digestOf = (body: Buffer): string => createHash('sha256').update(body).digest('hex');
 
-/** Throws an error that names the file, and says what is wrong with it. */
+/** Throws an error that names the file and the problem. */
 export function decodeRecording(content: Buffer, path: string): Recording {
-  // Git may have given it the line ends of Windows.
+  // Git may have converted the line endings to CRLF.
   const lines = linesOf(content);
   const head = parsed(lines[0]);
   if (head?.format !== FORMAT)
@@ -110,7 +116,7 @@ function linesOf(content: Buffer): Buffer[] {
   return lines;
 }
 
-/** Undefined for what is no object of JSON. */
+/** Returns undefined unless the line is a JSON object. */
 function parsed(line: Buffer | undefined): Struct | undefined {
   try {
     const value: unknown = parseJson(line?.toString() ?? '');
@@ -145,7 +151,7 @@ function recordedOf(line: Struct, recording: Recording): Recorded {
       topics: pairsOf(done.topics).map(([name, partitions]) => [name, numberOf(partitions)]),
     },
   };
-  // What cannot be decoded shows here, and not in the middle of a replay.
+  // Decode now, so that invalid data fails the load and not a replay halfway through.
   for (const bodies of [recorded, recorded.done])
     responseOf(askedOf(recorded, bodies?.request, recording), bodies?.response);
   return recorded;

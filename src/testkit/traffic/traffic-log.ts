@@ -22,14 +22,14 @@ export interface Limits {
   readonly maxBytes: number;
 }
 
-/** Keeps the newest requests, while it is told to. */
+/** Stores the most recent requests while recording is on. */
 export class TrafficLog {
   readonly #monotonicMs: () => number;
   readonly #brokers: BrokerInternals;
   #running: { readonly filter: RequestFilter; readonly limits: Limits } | undefined;
-  /** With their bytes, the oldest first. */
+  /** Maps each request to its size in bytes, oldest first. */
   readonly #kept = new Map<Recorded, number>();
-  /** Of the last recording; unknown of one from a file. */
+  /** The filter of the last recording. Undefined for a recording loaded from a file. */
   #filter: RequestFilter | undefined;
   #isBegun = false;
   #failure: Error | undefined;
@@ -45,7 +45,7 @@ export class TrafficLog {
     this.#brokers = brokers;
   }
 
-  /** Throws where none was begun: an assertion that nothing was sent would hold for ever. */
+  /** Throws if recording was never started, because an assertion that nothing was sent would always pass. */
   get recording(): Recording {
     if (!this.#isBegun) throw new Error('no traffic has been recorded: call traffic.record() first');
     if (this.#failure !== undefined) throw this.#failure;
@@ -60,7 +60,10 @@ export class TrafficLog {
     this.#running = { filter, limits };
   }
 
-  /** Throws for requests that the recording leaves out: an assertion that none was sent would hold for ever. */
+  /**
+   * Throws if the recording excludes these requests, because an assertion that none was sent would always
+   * pass.
+   */
   checkCovers({ api, from }: RequestFilter): void {
     const recorded = this.#filter;
     if (recorded === undefined) return;
@@ -97,7 +100,7 @@ export class TrafficLog {
     this.#dropped = dropped;
   }
 
-  /** Before the faults: sees what clients ask and hear. */
+  /** The interceptor in front of the faults. It records what clients send and receive. */
   outside(broker: number): RequestInterceptor {
     return (request, given, next) => {
       const filter = this.#running?.filter;
@@ -107,7 +110,7 @@ export class TrafficLog {
       const asked = this.#noting(this.#brokers.asked(broker, request, given));
       const fits = (subjects: Subject[]) => subjects.some((subject) => fitsSubject(filter, subject));
       const isNamed = fits(subjectsOf(asked));
-      // Within a session only the answer tells which partitions a request was about.
+      // For an incremental fetch, only the response shows which partitions are involved.
       if (!isNamed && seen.api !== 'Fetch' && seen.api !== 'ShareFetch') return next();
       if (!this.#isChosen(filter, seen)) return next();
       const { api, version, clientId, from } = seen;
@@ -118,14 +121,14 @@ export class TrafficLog {
         clientId,
         from,
         atMs: this.#nowMs(),
-        // Now, for a broker writes offsets into the records that it has received.
+        // Copy now, because the broker writes offsets into the received records.
         request: copyOf(asked.api.request.at(version).encode(request)),
         response: undefined,
         outcome: 'waiting',
         done: undefined,
       };
       if (isNamed) this.#keep(recorded);
-      // Without room for slices of files, records that are fetched are in memory.
+      // Without `room`, fetched records are read into memory instead of being sent as file slices.
       const context = { ...given, room: undefined };
       this.#underWay.set(context, { recorded, asked });
       return observing(next(request, context), (answer) => {
@@ -141,7 +144,7 @@ export class TrafficLog {
     };
   }
 
-  /** Behind the faults: sees what brokers do. */
+  /** The interceptor behind the faults. It records what brokers execute. */
   inside(): RequestInterceptor {
     return (request, context, next) => {
       const { recorded, asked } = this.#underWay.get(context) ?? {};
@@ -164,7 +167,7 @@ export class TrafficLog {
     };
   }
 
-  /** A `where` that throws ends the recording, and not the client's connection. */
+  /** If `where` throws, stop the recording instead of closing the client's connection. */
   #isChosen({ where }: RequestFilter, seen: SeenRequest): boolean {
     try {
       return fitsWhere(where, seen);
@@ -183,14 +186,14 @@ export class TrafficLog {
 
   #encoded(recorded: Recorded, asked: DecodedRequest, answer: unknown): Buffer | undefined {
     if (typeof answer === 'symbol') return undefined;
-    // For the names of its topics.
+    // Called to record the topic names.
     responseSubjectsOf(asked, answer as Struct);
     const bytes = copyOf(asked.api.response.at(asked.version).encode(answer));
     this.#count(recorded, bytes);
     return bytes;
   }
 
-  /** Ids are told by their names when their topics are long gone. */
+  /** Records topic names as ids are resolved, so that they are still known after a topic is deleted. */
   #noting(asked: DecodedRequest): DecodedRequest {
     const topicName = (id: string): string | undefined => {
       const name = asked.topicName(id);
@@ -222,7 +225,7 @@ export class TrafficLog {
   }
 }
 
-/** What an encoder gives may be a view of a much larger buffer, or of one that changes. */
+/** An encoder may return a view of a much larger or reused buffer. */
 const copyOf = (bytes: Buffer): Buffer => Buffer.from(bytes);
 
 function observing(

@@ -19,34 +19,36 @@ import { Replay, type ReplayReport } from './replay.ts';
 import { decodeRecording, encodeRecording } from './traffic-file.ts';
 import type { TrafficLog } from './traffic-log.ts';
 
-/** What recording and replay need of their cluster. */
+/** The operations that recording and replay need from a cluster. */
 export interface TrafficHost {
-  /** Lends a machine and the options of the kit's own clients. */
+  /** Runs `work` with the environment and options of the test kit's own clients. */
   asKit<T>(work: (env: Env, options: ClusterOptions) => Promise<T>): Promise<T>;
-  /** Where recordings are saved. */
+  /** The disk that recordings are saved to. */
   readonly files: Disk;
 
   readonly brokerIds: readonly number[];
 }
 
 export interface RecordOptions extends RequestFilter {
-  /** Beyond either limit the oldest are dropped. Default 100,000. */
+  /** The oldest requests are dropped when this limit or `maxBytes` is exceeded. Default 100,000. */
   readonly maxRequests?: number;
-  /** Of requests and answers together. Default 64 MiB. */
+  /** Limit for the total size of requests and responses. Default 64 MiB. */
   readonly maxBytes?: number;
 }
 
 export interface ReplayOptions {
-  /** 1 keeps the original timing, 10 is ten times as fast. Default: without any wait. */
+  /** 1 keeps the original timing, and 10 is ten times as fast. Default: no delays. */
   readonly speed?: number;
-  /** Whether offsets of groups are committed. Default true. */
+  /** Whether to replay offset commits. Default true. */
   readonly commits?: boolean;
 }
 
 const MAX_FILE_BYTES = 1024 ** 3;
 const OWNER_ONLY = 0o600;
 
-/** The requests to a cluster's brokers, for assertions and replay: docs/testing/fault-injection.md. */
+/**
+ * Records requests to a cluster's brokers, for assertions and replay. See docs/testing/fault-injection.md.
+ */
 export class Traffic {
   readonly #host: TrafficHost;
   readonly #log: TrafficLog;
@@ -57,7 +59,7 @@ export class Traffic {
     this.#log = log;
   }
 
-  /** Begins a recording, in the place of the last one. */
+  /** Starts a new recording and discards the previous one. */
   record(options: RecordOptions = {}): void {
     refuseUnknown('traffic.record', options, [...Object.keys(FILTER_OPTIONS), 'maxRequests', 'maxBytes']);
     const { maxRequests = 100_000, maxBytes = 64 * 1024 * 1024, ...filter } = options;
@@ -68,17 +70,19 @@ export class Traffic {
     this.#log.start(filter, { maxRequests, maxBytes });
   }
 
-  /** What has been recorded stays. */
+  /** Stops recording and keeps the recorded requests. */
   stop(): void {
     this.#log.stop();
   }
 
-  /** So many of the oldest requests have made room for others. */
+  /** Number of oldest requests dropped to stay within the limits. */
   get dropped(): number {
     return this.#log.recording.dropped;
   }
 
-  /** In the order in which they came. Unlike elsewhere `from` means all senders when it is left out. */
+  /**
+   * Returns the matching requests in arrival order. Unlike in other filters, `from` defaults to all senders.
+   */
   requests(filter: RequestFilter = {}): Exchange[] {
     refuseUnknown('traffic.requests', filter, Object.keys(FILTER_OPTIONS));
     const recording = this.#log.recording;
@@ -96,7 +100,7 @@ export class Traffic {
     });
   }
 
-  /** Writes the recording so far, without what logins, tokens and the configurations of brokers have in them. */
+  /** Saves the recording so far, without credentials, tokens and broker configs. */
   async save(path: string): Promise<void> {
     checkPath(path);
     await replaceFileAsync(
@@ -108,12 +112,12 @@ export class Traffic {
     );
   }
 
-  /** Makes a saved recording this cluster's, for `requests` to look at. */
+  /** Loads a saved recording, to be queried with `requests`. */
   async load(path: string): Promise<void> {
     this.#log.replaceBy(this.#read(path));
   }
 
-  /** Does to this cluster what a recorded one has done: a file, or the `traffic` of another cluster. */
+  /** Replays a recording on this cluster, from a file or from another cluster's `traffic`. */
   async replay(source: string | Traffic, options: ReplayOptions = {}): Promise<ReplayReport> {
     refuseUnknown('traffic.replay', options, ['speed', 'commits']);
     const { speed = Number.POSITIVE_INFINITY, commits = true } = options;
