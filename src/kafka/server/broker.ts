@@ -331,7 +331,7 @@ class BrokerServer implements Broker {
         await coordination.loadTopic(topic);
       },
     });
-    const controller = this.createController(stores, commands, presence);
+    const controller = this.newController(stores, commands, presence);
     this.controller = controller;
     this.controllerClient = new ControllerClient(env, {
       brokerId: this.brokerId,
@@ -470,11 +470,7 @@ class BrokerServer implements Broker {
     return this.controllerClient.alterPartition(command);
   }
 
-  private createController(
-    stores: ZkStores,
-    commands: BrokerCommands,
-    presence: BrokerRegistrar,
-  ): Controller {
+  private newController(stores: ZkStores, commands: BrokerCommands, presence: BrokerRegistrar): Controller {
     const { brokerId } = this;
     const env = withLogger(this.env, 'kafka.controller');
     const channel = new CommandChannel(env, (id, brokers) => {
