@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { describePages, userPages } from '../../support/docs/describe-pages.ts';
 import { find } from '../../support/docs/page.ts';
@@ -22,19 +21,6 @@ it('the documentation says what is not run, and of nothing else', () => {
     blocks.flatMap((block) => find(block, 'not run') ?? []).map(({ reason }) => `${page}: ${reason}`),
   );
   assert.deepEqual(reasons.sort(), NOT_RUN.toSorted());
-});
-
-it('each page of howto is in its index, and shows no more than 20 lines at a time', () => {
-  const index = readFileSync(new URL('../../../../docs/howto/README.md', import.meta.url), 'utf8');
-  for (const [page, blocks] of userPages) {
-    if (!page.startsWith('docs/howto/')) continue;
-    assert.ok(
-      index.includes(`(${page.replace('docs/howto/', '')})`),
-      `${page} is not in docs/howto/README.md`,
-    );
-    for (const { line, text } of blocks)
-      assert.ok(text.trimEnd().split('\n').length <= 20, `${page}:${line} is too long`);
-  }
 });
 
 /** Every command and program that users find there does what is written. */

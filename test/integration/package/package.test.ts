@@ -12,13 +12,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { Workspace } from '../../../tools/workspace.ts';
 import { provideDeclarations } from '../../support/declarations.ts';
+import { relativeLinks } from '../../support/docs/links.ts';
 import { untar } from '../../support/tar.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -204,7 +205,8 @@ describe('the packed package', { timeout: 240_000 }, () => {
   }
 
   it('holds what users need and no more', () => {
-    const names = [...files.keys()].map((name) => name.replace(/^package\//, ''));
+    const code = new Map([...files].filter(([name]) => !name.startsWith('package/docs/')));
+    const names = [...code.keys()].map((name) => name.replace(/^package\//, ''));
     const kinds = new Set(
       names.map((name) => name.replace(/^(dist\/bundle|dist\/types)\/.*?(\.d\.ts|\.[a-z]+)$/, '$1/*$2')),
     );
@@ -236,8 +238,23 @@ describe('the packed package', { timeout: 240_000 }, () => {
     }
     const schemas = names.filter((name) => /^dist\/types\/wire\/kafka\/(messages|stored)\//.test(name));
     assert.deepEqual(schemas, [], 'declarations of message schemas slow the compilers of users down');
-    const bytes = [...files.values()].reduce((sum, content) => sum + content.length, 0);
+    const bytes = [...code.values()].reduce((sum, content) => sum + content.length, 0);
     assert.ok(bytes < 6.25 * 2 ** 20, `${bytes} bytes`);
+  });
+
+  it('has the manual, whose links resolve within the package', () => {
+    const manual = [...files].filter(([name]) => /^package\/(docs\/|README)/.test(name));
+    assert.ok(files.has('package/docs/README.md'));
+    const broken = manual
+      .filter(([name]) => name.endsWith('.md'))
+      .flatMap(([name, text]) =>
+        relativeLinks(String(text))
+          .filter(({ file }) => file !== '' && !files.has(posix.join(posix.dirname(name), file)))
+          .map(({ file }) => `${name}: ${file}`),
+      );
+    assert.deepEqual(broken, []);
+    const bytes = manual.reduce((sum, [, content]) => sum + content.length, 0);
+    assert.ok(bytes < 2 ** 20, `${bytes} bytes`);
   });
 
   it('has a README that names every entry point', () => {
